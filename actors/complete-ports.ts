@@ -32,6 +32,7 @@ export function completePorts(ports: GrovePorts): NodePorts {
   const noVerifier: DefinitionVerifier = {
     offer: (_offer, done) => soon(() => done({ ok: false, reason: unverifiable })),
     hasSigners: () => false,
+    signers: () => null,
     watchSigners: () => nothing,
   };
   const prepare: Required<AppChanges>['prepare'] = (_task, handler) => {

@@ -203,7 +203,7 @@ export class Reporter {
         program,
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
-        ...(ports.verifier.hasSigners() && { hasSigners: true }),
+        ...(ports.verifier.hasSigners() && { hasSigners: true, signers: ports.verifier.signers() }),
         listed: {
           apps: [],
           cutCount: 0,

@@ -181,7 +181,9 @@ WantedBy=multi-user.target\n`,
     await publish('app-ssh-keys --kind app --file ssh-keys.yaml --on clinic-3', exitCode);
   };
   await leader.run(
-    'cp -r /usr/share/doc/grove-node/docs/recipes .; seedling-ctl apps sign recipes --key ana',
+    `cp -r /usr/share/doc/grove-node/docs/recipes .
+    sed -i 's|KEY_FROM_THE_SAFE|${ana.split(' ')[1]}|; s|KEY_FOR_DAILY_USE|${ben.split(' ')[1]}|' recipes/app-signers.yaml
+    seedling-ctl apps sign recipes --key ana`,
   );
   say('every recipe can be signed');
   await publishKeys([ana], 0);

@@ -1,6 +1,14 @@
 /** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
 export { createAppActions } from './app-actions.ts';
-export { appSignersBytesMax, appSignersPath, readAppSigners } from './app-signers.ts';
+export {
+  appSignersBytesMax,
+  appSignersPath,
+  listRefusal,
+  listWrittenBy,
+  mayWriteList,
+  readAppSigners,
+  writtenListProblem,
+} from './app-signers.ts';
 export type { ClosableChanges } from './changes/index.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';

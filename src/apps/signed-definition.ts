@@ -5,6 +5,7 @@ import { type Document, isMap, isSeq, parseDocument, Scalar } from 'yaml';
 import { fileReason, readTextFile } from '../files/index.ts';
 import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
+import { writtenListProblem } from './app-signers.ts';
 import { parseDefinitionFile } from './definition-file.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from './rules/index.ts';
 import type { Environment } from './scrubbed-environment.ts';
@@ -63,7 +64,9 @@ export async function checkAppValue(
   if (!verified.ok) return verified;
   const parsed = parseDefinitionFile(verified.value.text);
   const message = parsed.ok
-    ? (signedDefinitionProblem(parsed.definition) ?? nameProblem(param, parsed.definition))
+    ? (signedDefinitionProblem(parsed.definition) ??
+      nameProblem(param, parsed.definition) ??
+      writtenListProblem(parsed.definition, verified.value.signer, environment))
     : `is no valid definition: ${describeProblems(parsed.problems, null)}`;
   return message === null ? verified : { ok: false, reason: { code: 'bad-signature', message } };
 }

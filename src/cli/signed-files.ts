@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { expandHome } from '../files/index.ts';
-import { appOfParam, parseAppSigners, type SignerKey } from '../protocol/index.ts';
+import { appOfParam, parseAppSigners, type SignerList } from '../protocol/index.ts';
 import type { Level, ParsedSettings, WantedParam } from '../settings/types.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError, exitCodes, usageError } from './exit.ts';
@@ -76,22 +76,26 @@ async function inOrder<Item>(items: readonly Item[], read: (item: Item) => Promi
   return results;
 }
 
-/** Each of `given` is a public key, a file of keys, or `-`. No error repeats its text, which may be a private key. */
-export async function readSignerKeys(io: CtlIo, given: readonly string[]): Promise<readonly SignerKey[]> {
-  const found = new Map<string, SignerKey>();
+/** Each of `given` is a line of a list, a file of such lines, or `-`. No error repeats its text, which may be a private key. */
+export async function readSignerList(io: CtlIo, given: readonly string[]): Promise<SignerList> {
   if (given.some((word) => /^AAAA\S{40}/.test(word)))
     throw usageError('put each key in quotes, with its type: "ssh-ed25519 AAAA…"');
+  const texts: string[] = [];
   for (const word of given) {
     const isFile = !/\s/.test(word) || existsSync(expandHome(word, io.env));
     const [name, text] = isFile ? [inputName(word), await readInput(io, word)] : ['the given key', word];
     if (text.includes('PRIVATE KEY-----'))
       throw usageError(`${name} is a private key: give the public one, from its .pub file`);
-    const { keys, problems } = parseAppSigners(text);
-    if (problems.length > 0 || keys.length === 0)
+    const { serial, keys, problems } = parseAppSigners(text);
+    if (problems.length > 0 || (keys.length === 0 && (isFile || serial === 0)))
       throw usageError(`${name}: ${problems[0] ?? 'it has no key'}`);
-    for (const key of keys) found.set(key.fingerprint, key);
+    texts.push(text);
   }
-  return [...found.values()];
+  const { problems, ...list } = parseAppSigners(texts.join('\n'));
+  if (problems.length > 0)
+    throw usageError('these lists have different serial numbers: give only the newest');
+  if (given.length > 0 && list.keys.length === 0) throw usageError('the given list has no key');
+  return list;
 }
 
 export function refusal(message: string, options?: ErrorOptions): CtlError {

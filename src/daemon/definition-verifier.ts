@@ -5,17 +5,18 @@ import { appDefinitionSchema, readAppSigners, watchFiles } from '../apps/index.t
 import { isCode } from '../files/index.ts';
 import { type Answer, type Perform, problemOf } from '../helper/index.ts';
 import type { DefinitionVerifier, Offer, OfferAnswer } from '../ports/index.ts';
-import { readSignedApp } from '../protocol/index.ts';
+import { type ReportedSigners, readSignedApp, reportedSigners } from '../protocol/index.ts';
 
 // g[impl signed.signers-change]
 export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {
-  let hasSigners = listsSigners(signersPath);
+  let listed = listedSigners(signersPath);
   return {
-    hasSigners: () => hasSigners,
+    hasSigners: () => listed !== null,
+    signers: () => (listed === 'unreadable' ? null : listed),
     offer: (offer, done) =>
       ask(offer, (answer) => {
         // Read the list of signers again: the system may have run out of file watches.
-        hasSigners = listsSigners(signersPath);
+        listed = listedSigners(signersPath);
         done(answerOf(offer, answer));
         return null;
       }).cancel,
@@ -28,24 +29,25 @@ export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: strin
             unwatch();
             unwatch = watch();
           }
-          hasSigners = listsSigners(signersPath);
+          listed = listedSigners(signersPath);
           changed();
         });
       let unwatch = watch();
-      hasSigners = listsSigners(signersPath);
+      listed = listedSigners(signersPath);
       return () => unwatch();
     },
   };
 }
 
 /** A list that only root can read counts: the helper judges it. */
-function listsSigners(path: string): boolean {
+function listedSigners(path: string): ReportedSigners | 'unreadable' | null {
   try {
     accessSync(path, constants.R_OK);
   } catch (error) {
-    return isCode(error, 'EACCES');
+    return isCode(error, 'EACCES') ? 'unreadable' : null;
   }
-  return readAppSigners(path).keys.length > 0;
+  const list = readAppSigners(path);
+  return list.keys.length === 0 ? null : reportedSigners(list);
 }
 
 function answerOf({ value }: Offer, answer: Answer): OfferAnswer {

@@ -18,7 +18,9 @@ import type { NodeLog } from './log.ts';
 const tokenFileBytesMax = 65_536;
 const retryMsMin = 1_000;
 const retryMsMax = 60_000;
-const shutRetryMs = 3_600_000;
+/** An operator who watches a machine start admits it within the first hour. Later the machine spares its line. */
+const eagerRefusalsMax = 60;
+const refusedRetryMs = 10 * 60_000;
 
 export interface EnrolNodeOptions {
   /** A token, or the full path of a file that holds one. */
@@ -30,7 +32,7 @@ export interface EnrolNodeOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: NodeLog;
-  /** Called once when the leader refuses the token, with the operator's next step. */
+  /** Called when `join` is no token, with the operator's next step. */
   refused(message: string): void;
 }
 
@@ -41,12 +43,13 @@ export interface NodeEnrolment {
 }
 
 // i[impl daemon.join]
-/** Asks until the node is a member or the leader refuses. Returns at once on a node that is, or was, a member. */
+/** Asks until the node is a member, also after a refusal: an operator may still invite it, and nobody may be there to start it again. Returns at once on a node that is, or was, a member. */
 export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
   const { store, clock, random, log } = options;
   let problem: string | null = null;
   let timer: unknown = null;
   let isOver = false;
+  let refusals = 0;
 
   async function run(token: EnrolmentToken, retryMs: number): Promise<void> {
     if (store.membership() !== null) return;
@@ -58,11 +61,16 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
     }
     if (outcome.ok) return;
     const { kind, message } = outcome.reason;
-    if (kind === 'refused') return refuse(message);
-    problem = message;
-    const delayMs = kind === 'shut' ? shutRetryMs : Math.round(retryMs * (0.5 + random.uint32() / 2 ** 32));
+    if (kind !== 'later') refusals += 1;
+    const pauseMs = kind !== 'later' && refusals > eagerRefusalsMax ? refusedRetryMs : retryMs;
+    const delayMs = Math.round(pauseMs * (0.5 + random.uint32() / 2 ** 32));
     log.warn({ detail: message, retryMs: delayMs }, 'the node could not join with its token yet');
-    timer = clock.setTimeout(() => start(token, Math.min(retryMs * 2, retryMsMax)), delayMs);
+    problem = message;
+    timer = clock.setTimeout(() => {
+      // The file may have another token by now.
+      const read = readToken(options.join);
+      start(read.ok && !wasMember(read.value, store) ? read.value : token, Math.min(retryMs * 2, retryMsMax));
+    }, delayMs);
   }
   function start(token: EnrolmentToken, retryMs: number): void {
     run(token, retryMs).catch((error: unknown) => {

@@ -24,6 +24,7 @@ import {
   openAuthorisedKeys,
   type Problem,
   packageVersion,
+  type RefusedMachine,
   refuse,
   serveOperators,
   settingsOf,
@@ -100,7 +101,7 @@ export interface NodeOptions {
   readonly helper?: string;
   /** An enrolment token, or the full path of a file with one: makes a node that is in no grove a member. */
   readonly join?: string;
-  /** Called when the token of `join` is refused for good. */
+  /** Called when `join` is no token. A node whose token the leader refuses asks again. */
   readonly joinRefused?: (message: string) => void;
   /** Answers `seedling-ctl reload`. Absent: the settings are a program's, and the request is refused. */
   readonly reload?: (node: ReloadableNode) => Promise<MethodOutcome>;
@@ -317,6 +318,7 @@ function assemble(
       return reachOf(endpoint.listening, advertise).loopbackOnly;
     },
     partProblems,
+    refusedMachines: (): readonly RefusedMachine[] => operators.refusedMachines(),
     carrierOf,
     dial: transport.dial,
     kept: apps.kept,

@@ -1,23 +1,33 @@
-/** Adds keys to root's list of signers, and keeps its other lines. */
+/** Writes the keys of `apps trust` into root's list of signers. */
 import { chmodSync, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { appSignersBytesMax } from '../apps/index.ts';
 import { fileReason, isRoot, readTextFile, replaceFileDurably } from '../files/index.ts';
-import { parseAppSigners, type SignerKey, signedAppNamespace } from '../protocol/index.ts';
+import { listsKey, parseAppSigners, type SignerList, signedAppNamespace } from '../protocol/index.ts';
 import { ownUsers } from './accounts.ts';
 import { makePublicDirectory } from './install-app.ts';
 import { pathProblem } from './trusted-paths.ts';
 
-/** Returns the fingerprints that were not listed yet. Throws an `Error` with advice for the operator. */
-export function addAppSigners(path: string, keys: readonly SignerKey[]): readonly string[] {
-  const before = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';
-  const listed = new Set(parseAppSigners(before).keys.map(({ fingerprint }) => fingerprint));
-  const added = keys.filter(({ fingerprint }) => !listed.has(fingerprint));
+// i[impl signing.trust]
+/**
+ * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to its lines.
+ * Throws an `Error` with advice for the operator.
+ */
+export function addAppSigners(path: string, given: SignerList): void {
+  const text = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';
+  const present = parseAppSigners(text);
   const unsafe = pathProblem(resolve(path), ownUsers());
   if (unsafe !== null) throw new Error(unsafe);
-  if (added.length === 0) return [];
-  // OpenSSH's form begins each line with a name. Grove gives that name no meaning.
-  const bytes = Buffer.from(before + added.map(({ key }) => `${signedAppNamespace} ${key}\n`).join(''));
+  if (given.serial > 0 && given.serial < present.serial)
+    throw new Error(
+      `this list has a lower serial number (${given.serial}) than ${path} (${present.serial}), and may have a retired key: take the newest list from git`,
+    );
+  const isNewer = given.serial > present.serial;
+  const added = given.keys.filter(({ fingerprint }) => isNewer || !listsKey(present, fingerprint));
+  if (added.length === 0) return;
+  // OpenSSH's form begins each line with a name.
+  const lines = added.map(({ name = signedAppNamespace, key }) => `${name} ${key}\n`);
+  const bytes = Buffer.from((isNewer ? `# serial ${given.serial}\n` : text) + lines.join(''));
   if (bytes.length > appSignersBytesMax)
     throw new Error(`${path} would be longer than ${appSignersBytesMax} bytes: remove keys from it`);
   try {
@@ -29,5 +39,4 @@ export function addAppSigners(path: string, keys: readonly SignerKey[]): readonl
       cause,
     });
   }
-  return added.map(({ fingerprint }) => fingerprint);
 }

@@ -12,6 +12,7 @@ import {
   appDefinitionSchema,
   appSignersPath,
   definitionToJson,
+  listRefusal,
   parseDefinitionFile,
   readAppSigners,
   signedDefinitionProblem,
@@ -123,12 +124,13 @@ export class SignedApps {
   }: OfferRequest | AppRequest): Promise<Verdict<Admitted, OfferRefusal>> {
     const read = readSignedApp(signed);
     if (!read.ok) return refuse('app-refused', read.reason);
-    const { text, digest, signature } = read.value;
+    const { text, digest, signature, signer } = read.value;
     const record = this.#read(app);
     // An offer also vouches for the signer that the node will show.
-    const isExempt = [record?.running, record?.lastGood].some(
+    const exempt = [record?.running, record?.lastGood].find(
       (known) => known?.digest === digest && (method !== 'offer' || known.signature === signature),
     );
+    const isExempt = exempt !== undefined;
     const doubt = isExempt ? null : await this.#verify(signed);
     if (doubt !== null) return doubt;
     const file = parseDefinitionFile(text);
@@ -140,6 +142,12 @@ export class SignedApps {
         ? signedDefinitionProblem(definition)
         : `defines another app, ${definition.name}`;
     if (problem !== null) return refuse('app-refused', problem);
+    // An exempt text too: neither a repair nor an undo may write an earlier list.
+    const mayWrite = method === 'offer' || method === 'change' || method === 'undo';
+    const badList = mayWrite
+      ? listRefusal(definition, signerOf(exempt, text) ?? signer, this.#options.environment)
+      : null;
+    if (badList !== null) return refuse('app-refused', badList);
     if (record !== null && record.user !== definition.user)
       return refuse(
         'app-refused',
@@ -148,7 +156,7 @@ export class SignedApps {
     return (
       (isExempt ? null : machineRefusal(definition)) ?? {
         ok: true,
-        value: { definition, verified: { digest, signature } },
+        value: { definition, verified: exempt ?? { digest, signature } },
       }
     );
   }
@@ -280,6 +288,12 @@ type Refused = { readonly ok: false; readonly reason: OfferRefusal };
 
 function refuse(code: OfferRefusal['code'], message: string): Refused {
   return { ok: false, reason: { code, message: printable(message, messageCharactersMax) } };
+}
+
+/** The signature that comes with an exempt text is not verified, so the recorded one says who signed the text. */
+function signerOf(exempt: Verified | undefined, text: string): string | null {
+  const read = exempt === undefined ? null : readSignedApp(text + exempt.signature);
+  return read?.ok === true ? read.value.signer : null;
 }
 
 // g[impl signed.only-with]

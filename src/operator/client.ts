@@ -67,12 +67,16 @@ export interface ConnectOptions {
   readonly user?: string;
 }
 
+/** Whichever node answers: only for requests that are sealed, and answers that are signed. */
+type ConnectToAnyOptions = Omit<ConnectOptions, 'fingerprint'> & { readonly fingerprint: null };
+type Connected = Omit<ConnectOptions, 'fingerprint'>;
+
 const connectTimeoutMsDefault = 5_000;
 /** A join tries several addresses and may take this long. */
 const answerTimeoutMsDefault = 90_000;
 
 /** Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has answered. */
-export function connectOver(options: ConnectOptions): Promise<OperatorClient> {
+export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Promise<OperatorClient> {
   const { endpoint, address, fingerprint } = options;
   return new Promise((resolve, reject) => {
     endpoint.dial(
@@ -90,7 +94,7 @@ export function connectOver(options: ConnectOptions): Promise<OperatorClient> {
   });
 }
 
-function clientOn(connection: Connection, options: ConnectOptions): OperatorClient {
+function clientOn(connection: Connection, options: Connected): OperatorClient {
   let reader: LineReader | null = null;
   let over: OperatorError | null = null;
   /** Takes the stream of the feed that is being opened; null for a stream when the connection has closed. */
@@ -182,7 +186,7 @@ type WhyOver = () => OperatorError | Promise<OperatorError>;
 async function requestOn(
   connection: Connection,
   request: { readonly method: string; readonly params: unknown },
-  options: ConnectOptions,
+  options: Connected,
   whyOver: WhyOver,
 ): Promise<Verdict<Json, Refusal>> {
   // A join goes on while its payload arrives, which takes minutes on a slow line.
@@ -206,7 +210,7 @@ async function requestOn(
 
 const lateReasonMs = 1_000;
 
-async function lateReason(whyOver: WhyOver, options: ConnectOptions): Promise<OperatorError> {
+async function lateReason(whyOver: WhyOver, options: Connected): Promise<OperatorError> {
   const timers = options.timers ?? systemTimers;
   let timer: unknown;
   const unexplained = new Promise<OperatorError>((resolve) => {

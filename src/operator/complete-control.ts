@@ -26,6 +26,7 @@ export function completeControl(control: NodeControl): CompleteControl {
       member: async () => null,
     },
     recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
+    signers: () => refuse('not_found', 'this node has no reports of members'),
     trialOutputs: () => [],
     firstWave: (before, after, wanted) => {
       const chosen = typeof wanted === 'number' ? control.chooseTrialMembers(before, after, wanted) : null;

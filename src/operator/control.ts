@@ -27,6 +27,7 @@ import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
 import type { FleetControl } from './fleet-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
+import type { SignersControl } from './signers-control.ts';
 import type { TrialControl, TrialState } from './trial-control.ts';
 
 export type GroveCommand =
@@ -328,7 +329,7 @@ export interface RecoveryKeyControl {
   wasMadeUnder(fingerprint: string): boolean;
 }
 
-export interface NodeControl extends TrialControl {
+export interface NodeControl extends TrialControl, SignersControl {
   readonly ownFingerprint: string;
   /** Empty outside a grove. */
   leadingKeys(): readonly LeadingKey[];

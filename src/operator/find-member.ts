@@ -12,8 +12,18 @@ export function findMember(control: Pick<NodeControl, 'members'>, text: string):
 }
 
 // i[impl grove.invite-revoked]
-/** Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. */
+/**
+ * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A label means the member
+ * that had it last, and not one that this member had replaced.
+ */
 export function findRevoked(control: Pick<NodeControl, 'rollout'>, text: string): Verdict<Named, Refusal> {
   const revoked = control.rollout().members.filter(({ state }) => state === 'revoked');
-  return findNamed(text, revoked, '`grove rollout`');
+  // The rollout lists the latest revocation first.
+  const lastHolders = revoked.filter((one) => revoked.find((other) => isSameLabel(one, other)) === one);
+  const found = findNamed(text, lastHolders, '`grove rollout`');
+  return found.ok ? found : findNamed(text, revoked, '`grove rollout`');
+}
+
+function isSameLabel(one: Named, other: Named): boolean {
+  return one.label.toLowerCase() === other.label.toLowerCase();
 }

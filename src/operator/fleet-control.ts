@@ -1,4 +1,5 @@
 /** What the members' reports say about their apps. The daemon implements it. */
+import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import type { FleetState } from '../text/fleet-words.ts';
 
@@ -78,6 +79,8 @@ export interface MemberApps {
   readonly heard_through: string | null;
   /** Worst first. */
   readonly apps: readonly MemberApp[];
+  /** The signing keys that the member trusts. Absent when it trusts none, or does not report them. */
+  readonly signers?: ShownSigners;
   /** Why `apps` is empty or incomplete; null for a complete list. */
   readonly apps_gap: Pick<FleetGap, 'cause' | 'text'> | null;
 }

@@ -23,6 +23,7 @@ export {
   type ResultOf,
   roleNeededFor,
 } from './contract/methods.ts';
+export type { RefusedMachine } from './contract/results.ts';
 export type * from './control.ts';
 export {
   addressFileName,
@@ -75,5 +76,6 @@ export { type GroveSettings, settingsOf } from './settings/embedded.ts';
 export { Names } from './settings/names.ts';
 export type * from './settings/types.ts';
 export { showValue, sourceOf } from './settings/views.ts';
+export type { GroveSigners, MemberSigners } from './signers-control.ts';
 export type { Timers } from './timers.ts';
 export type * from './trial-control.ts';

@@ -9,7 +9,10 @@ import type { Json, RequestActor } from '../protocol/types.ts';
 import type { Connection, Endpoint, Registration, Stream } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { type Body, type BodyFailure, openBody } from './body.ts';
+
 import { completeControl } from './complete-control.ts';
+import type { RefusedMachine } from './contract/results.ts';
+
 import type { NodeControl } from './control.ts';
 import { EnrolmentDesk } from './enrolment/desk.ts';
 import type { Passing } from './enrolment/passing-leader.ts';
@@ -72,6 +75,7 @@ export interface FeedWanted {
 export interface OperatorServer {
   /** Requests being read, worked on or answered. */
   requestsInFlight(): number;
+  refusedMachines(): readonly RefusedMachine[];
   /**
    * Answers a request that did not arrive over a stream. The caller has authenticated `actor`, and an actor named in
    * the request is ignored. The request counts towards the limit of parallel requests. Never rejects.
@@ -112,6 +116,7 @@ export function serveOperators(options: OperatorServerOptions): OperatorServer {
   });
   return {
     requestsInFlight: () => session.inFlight,
+    refusedMachines: () => session.enrolment.desk.refused(),
     answer: (bytes, actor, role = 'admin') => answerElsewhere(session, bytes, actor, role),
     close: () => {
       registration.unregister();

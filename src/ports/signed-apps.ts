@@ -1,5 +1,6 @@
 /** The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store. */
 import type { AppDefinition } from '../apps/rules/app-types.ts';
+import type { ReportedSigners } from '../protocol/signers/reported-signers.ts';
 import type { Verdict } from '../protocol/types.ts';
 
 export interface OfferRefusal {
@@ -34,6 +35,8 @@ export interface DefinitionVerifier {
   offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;
+  /** The keys that root lists. Null without any, and when only root can read them. Reads no file. */
+  signers(): ReportedSigners | null;
   /** Calls `changed` when the list of signers may have changed. Returns a function that ends the watch. */
   watchSigners(changed: () => void): () => void;
 }

@@ -100,6 +100,8 @@ export * from './secrets/exposure.ts';
 export * from './secrets/readers-rule.ts';
 export * from './secrets/secret-values.ts';
 export * from './secrets/secrets.ts';
+export * from './signers/reported-signers.ts';
+export * from './signers/signer-list.ts';
 export * from './trials/after-trial.ts';
 export { type Bake, bakeLeftMs, setbacksMax } from './trials/bake.ts';
 export { changedPlaces, triedPlaces } from './trials/changed-places.ts';

@@ -40,7 +40,7 @@ export interface DialTarget {
   readonly alpn: string;
   /** `ip:port`, `[ip]:port`, or `name:port`, which is looked up. */
   readonly address: string;
-  /** The pinned fingerprint, or null to learn it (a probe: use a single-use identity, send nothing). */
+  /** The pinned fingerprint, or null to learn it (send nothing that a stranger must not read). */
   readonly fingerprint: string | null;
   readonly timeoutMs?: number;
 }

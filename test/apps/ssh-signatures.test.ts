@@ -57,7 +57,7 @@ describe('a signed definition', () => {
 describe('the list of signers', () => {
   it('is read as Windows saves it, without the lines that have options or half a key', () => {
     const path = join(directory, 'signers');
-    expect(readAppSigners(path)).toEqual({ keys: [], problems: [] });
+    expect(readAppSigners(path)).toEqual({ serial: 0, keys: [], problems: [] });
     const lines = [
       '\ufeff# serial 2',
       `ops ${ours.publicKey}`,
@@ -66,7 +66,8 @@ describe('the list of signers', () => {
     ];
     writeFileSync(path, lines.join('\r\n'));
     expect(readAppSigners(path)).toEqual({
-      keys: trusted,
+      serial: 2,
+      keys: [{ ...trusted[0], name: 'ops' }],
       problems: [
         expect.stringContaining('line 3 has options'),
         expect.stringContaining('line 4 has a key that is damaged'),

@@ -178,6 +178,9 @@ describe('a leader that cannot be dialled', () => {
       ...(await stranger()),
       token: { ...whole, invite: hidingLeader(whole.invite) },
     });
+    expect(asked).toMatchObject({
+      reason: { message: expect.stringContaining('another member takes over') },
+    });
     expect(asked).toMatchObject({ reason: { kind: 'later', message: expect.stringMatching(waysOut) } });
   });
 });
@@ -218,6 +221,35 @@ describe('a member that passes an enrolment on', () => {
     await office.run('grove', 'token', 'withdraw', id);
     await soon(() => expect(heard.slice(-2)).toMatchObject([{ step: 'offer' }, { valid_ms: 0 }]));
     expect(await askToEnrol({ ...second, token })).toMatchObject(shut);
+  });
+
+  // g[verify enrolment.any-hub]
+  it('may have another key than the token names, as after its replacement', async () => {
+    const { token } = await starWithToken(1);
+    const inviters = token.invite.inviters.map(({ address, fingerprint }) => ({
+      address,
+      fingerprint: address === closedPort ? fingerprint : 'ab'.repeat(32),
+    }));
+    const site = await start({
+      join: encodeEnrolmentToken({ ...token, invite: { ...token.invite, inviters } }),
+    });
+    await soon(() => expect(stateOf(site)).toBe('following'));
+  });
+
+  // g[verify enrolment.refused] i[verify daemon.join]
+  it('names a machine with a withdrawn token to the leader, and the machine asks until it is invited', async () => {
+    const { office, heard, id, token } = await starWithToken(1);
+    await office.run('token', 'withdraw', id);
+    await soon(() => expect(heard.at(-1)).toMatchObject({ valid_ms: 0 }));
+    const site = await start({ join: encodeEnrolmentToken(token) });
+    await soon(async () =>
+      expect((await office.run('token', 'refused')).stdout).toMatch(
+        new RegExp(`through hub.*invite ${site.fingerprint}`, 's'),
+      ),
+    );
+    expect((await office.run('status')).stderr).toContain(site.fingerprint.slice(0, 12));
+    await office.run('invite', site.fingerprint, 'site');
+    await soon(() => expect(stateOf(site)).toBe('following'));
   });
 
   // g[verify enrolment.passed-bounds]

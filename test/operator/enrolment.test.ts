@@ -1,5 +1,6 @@
 /** Tokens on a leader, and machines that ask it over real QUIC to become members. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
 import { askToEnrol, type ClosableOperatorClient } from '../../src/operator/index.ts';
 import { decodeEnrolmentToken, type EnrolmentToken } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
@@ -165,6 +166,33 @@ describe('a token', () => {
         .toReversed()
         .map(({ method }) => method),
     ).toContain('/grove/token/withdraw');
+  });
+
+  // g[verify enrolment.refused] g[verify enrolment.again]
+  it('that is refused names its machine on the leader, which strangers cannot hide, until an invite admits it', async () => {
+    const { id, decoded } = await createToken({ groups: ['north'] });
+    await done('/grove/token/withdraw', { token: id });
+    const machine = await startMachine();
+    const { fingerprint } = machine;
+    await ask(decoded, 'reception', machine);
+    expect(await done('/grove/token/refused')).toMatchObject([
+      { fingerprint, cause: 'gate-shut', token: null },
+    ]);
+    await createToken();
+    await ask(decoded, 'reception', machine);
+    const { refusedStrangersMax } = enrolmentLimits;
+    for (let count = 0; count <= refusedStrangersMax; count += 1)
+      await ask({ ...decoded, secret: 'ab'.repeat(32) });
+    expect(await done('/grove/token/refused')).toMatchObject([
+      { fingerprint, cause: 'withdrawn', token: id, host: 'reception', groups: ['north'] },
+      ...Array.from({ length: refusedStrangersMax }, () => ({ cause: 'unknown-token', token: null })),
+    ]);
+    await done('/grove/invite', { fingerprint, label: 'clinic-7' });
+    const forgotten = { ...decoded, secret: 'cd'.repeat(32) };
+    expect(await ask(forgotten, 'reception', machine)).toMatchObject({ value: { label: 'clinic-7' } });
+    expect(await done('/grove/token/refused')).toHaveLength(refusedStrangersMax);
+    nowMs += 24 * hourMs;
+    expect(await done('/grove/token/refused')).toEqual([]);
   });
 
   // g[verify enrolment.guesses]

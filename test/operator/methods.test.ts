@@ -227,7 +227,7 @@ describe('/grove', () => {
   });
 
   // i[verify grove.invite-revoked]
-  it('invites a member that was revoked lately by its label alone, and asks which one when it fits two', async () => {
+  it('invites a member that was revoked lately by its label alone, and of two with one label the later', async () => {
     await done('/grove/init', { label: 'clinic-1' });
     const twin = createEphemeralIdentity().fingerprint;
     for (const [fingerprint, label] of [
@@ -241,10 +241,11 @@ describe('/grove', () => {
     expect(await done('/grove/invite', { fingerprint: 'clinic-7' })).toMatchObject({ members_count: 2 });
     const again = expect.objectContaining({ fingerprint: other, label: 'clinic-7' });
     expect(await done('/grove/members')).toEqual(expect.arrayContaining([again]));
-    expect(await refused('/grove/invite', { fingerprint: 'Nelson' })).toMatchObject({
-      message: expect.stringContaining('give the fingerprint'),
-    });
-    expect(await done('/grove/invite', { fingerprint: twin })).toMatchObject({ members_count: 3 });
+    await done('/grove/invite', { fingerprint: 'Nelson' });
+    const later = expect.objectContaining({ fingerprint: 'ab'.repeat(32), label: 'Nelson' });
+    expect(await done('/grove/members')).toEqual(expect.arrayContaining([later]));
+    const earlier = { fingerprint: twin.slice(0, 12), label: 'Picton' };
+    expect(await done('/grove/invite', earlier)).toMatchObject({ members_count: 4 });
     expect(await refused('/grove/invite', { fingerprint: 'Westport' })).toMatchObject({
       message: expect.stringContaining('no member is called "Westport"'),
     });

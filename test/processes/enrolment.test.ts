@@ -34,9 +34,18 @@ async function joined(daemon: Daemon): Promise<Daemon> {
 
 const membersOf = async (daemon: Daemon) =>
   (await daemon.ask('grove', 'members')) as { fingerprint: string; label: string }[];
-/** Runs a new node until its process exits. */
-const startRefused = (name: string, token: string) =>
-  place.run(['--data-dir', place.directory(name), '--listen', '127.0.0.1:0', '--join', token]);
+
+/** Starts a node, returns its problem `not-enrolled` once it has one, and stops it. */
+async function refusalOf(name: string, token: string): Promise<string> {
+  const daemon = await place.start(name, { argv: ['--join', token] });
+  const told = (status: unknown) =>
+    (status as { problems: { code: string; message: string }[] }).problems.find(
+      ({ code }) => code === 'not-enrolled',
+    )?.message ?? null;
+  const message = await askUntil((await daemon.follow()).client, '/grove/status', told, 'the refusal');
+  await daemon.stop();
+  return message;
+}
 
 // i[verify daemon.join] g[verify enrolment.together]
 it('several machines with one token and one app file are members, and their apps follow the grove', {
@@ -71,12 +80,7 @@ it('several machines with one token and one app file are members, and their apps
     const isWritten = async () => (readIfThere(target).trim() === 'server 192.0.2.2' ? true : null);
     await watch.until(isWritten, `the new value in ${target}`);
   }
-  expect(await startRefused('one-more', token)).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining(
-      `seedlingd: the enrolment token is used up: it was made for ${count} machines`,
-    ),
-  });
+  expect(await refusalOf('one-more', token)).toContain(`is used up: it was made for ${count} machines`);
 });
 
 function readIfThere(path: string): string {
@@ -112,18 +116,19 @@ it('a machine that is started again with its token stays what it is: a member, o
 });
 
 // i[verify daemon.join] g[verify enrolment.end]
-it('a node ends with a message when its token is mistyped, withdrawn, a day old, or of a grove that is no more', {
+it('a node ends when its token is mistyped, and has a problem when it is withdrawn, a day old, or of a grove that is no more', {
   timeout: 3 * deadlineMs,
 }, async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader, '--uses', '5');
-  const refusal = (message: RegExp) => ({ code: 2, stderr: expect.stringMatching(message) });
-  expect(await startRefused('mistyped', `${token.slice(0, 90)}${token.slice(91)}`)).toMatchObject(
-    refusal(/--join .*copy it again/),
-  );
+  const mistyped = `${token.slice(0, 90)}${token.slice(91)}`;
+  expect(await place.run(['--data-dir', place.directory('mistyped'), '--join', mistyped])).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/--join .*copy it again/),
+  });
   const withdrawn = await createToken(leader);
   await leader.ask('grove', 'token', 'withdraw', withdrawn.id);
-  expect(await startRefused('withdrawn', withdrawn.token)).toMatchObject(refusal(/was withdrawn at/));
+  expect(await refusalOf('withdrawn', withdrawn.token)).toMatch(/was withdrawn at/);
 
   // A day passes: the leader's clock cannot be moved, so the token's end is.
   const [address = ''] = leader.listening;
@@ -132,7 +137,7 @@ it('a node ends with a message when its token is mistyped, withdrawn, a day old,
   database.exec("UPDATE enrolment_tokens SET expires_at = strftime('%Y-%m-%dT%H:%M:%SZ', 'now', '-1 day')");
   database.close();
   const restarted = await place.start('leader', { listen: [address] });
-  expect(await startRefused('late', token)).toMatchObject(refusal(/expired at .*token create/));
+  expect(await refusalOf('late', token)).toMatch(/expired at .*token create/);
 
   // g[verify enrolment.leader-only]
   const former = await createToken(restarted);
@@ -141,14 +146,9 @@ it('a node ends with a message when its token is mistyped, withdrawn, a day old,
   expect(await restarted.ask('grove', 'token', 'list')).toContainEqual(
     expect.objectContaining({ id: former.id, state: 'withdrawn', withdrawn_because: 'not-leading' }),
   );
-  const waiting = await place.start('waiting', { argv: ['--join', former.token] });
-  const isShut = (status: unknown) => (JSON.stringify(status).includes('has no valid token') ? true : null);
-  await askUntil((await waiting.follow()).client, '/grove/status', isShut, 'the shut gate');
-  expect(waiting.log()).toContainEqual(expect.objectContaining({ retryMs: 3_600_000 }));
+  expect(await refusalOf('waiting', former.token)).toContain('has no valid token');
   await createToken(restarted);
-  expect(await startRefused('former', former.token)).toMatchObject(
-    refusal(/for a grove that this node left/),
-  );
+  expect(await refusalOf('former', former.token)).toContain('for a grove that this node left');
   expect(await membersOf(restarted)).toHaveLength(1);
 });
 
@@ -185,10 +185,7 @@ it('copies of one data directory become members of their own after --new-identit
   expect(await renew('first')).toMatchObject({ code: 1 });
   await first.stop();
   copy(first, 'late');
-  expect(await startRefused('early', token)).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining('--new-identity'),
-  });
+  expect(await refusalOf('early', token)).toContain('--new-identity');
 
   for (const name of ['early', 'late']) {
     const { code, stdout } = await renew(name);

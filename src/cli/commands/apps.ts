@@ -21,7 +21,7 @@ import { addFleetCommand } from './fleet.ts';
 import { valueHelp } from './params.ts';
 import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
-import { addTrustCommand } from './trust-signers.ts';
+import { addSignersCommands } from './trust-signers.ts';
 
 interface CreateOptions {
   readonly from?: string;
@@ -69,7 +69,7 @@ export function addAppsCommands(program: Command, run: Run): void {
   addReadingCommands(apps, run);
   addChangingCommands(apps, run);
   addSignCommand(apps, run);
-  addTrustCommand(apps, run);
+  addSignersCommands(apps, run);
 }
 
 function addReadingCommands(apps: Command, run: Run): void {

@@ -1,7 +1,7 @@
 /** `apps fleet` and `members NAME`: what the members run, and why it fails. */
 import type { Command } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
-import { membersMax, shortDigest } from '../../protocol/index.ts';
+import { membersMax, shortDigest, signersText } from '../../protocol/index.ts';
 import { fleetStateWord, isRetriable } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { type Run, withExamples } from '../help.ts';
@@ -122,6 +122,7 @@ export async function showMember({ request, output }: CommandContext, name: stri
       ...(member.heard_through === null ? [] : [['heard through', member.heard_through] as const]),
       ['program', member.program ?? (member.is_older === true ? 'older program' : '-')],
       ...(apps_gap === null ? [] : [['apps', apps_gap.text] as const]),
+      ...(member.signers === undefined ? [] : [['signers', signersText(member.signers)] as const]),
     ]),
   );
   if (apps.length === 0) return;

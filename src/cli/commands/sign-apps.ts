@@ -9,6 +9,7 @@ import {
   paramOfApp,
   paramValueProblem,
   type SignedApp,
+  safeKeyOf,
   sha256Hex,
   shortDigest,
   utf8Bytes,
@@ -54,6 +55,7 @@ async function signApps(
   const key = expandHome(options.key, io.env);
   const sources = await readSources(paths.map((path) => expandHome(path, io.env)));
   const signer = await fingerprintOfKeyFile(key, io.env);
+  await checkLists(context, sources, signer);
   const reviews = [];
   for (const source of sources) {
     const last = await lastSigned(context, source, signer);
@@ -90,6 +92,21 @@ async function readSources(paths: readonly string[]): Promise<readonly Source[]>
   for (const template of sources.flatMap(({ templates }) => templates)) problems.delete(template);
   if (problems.size > 0) throw refusal([...problems.values(), 'Nothing was signed.'].join('\n'));
   return sources;
+}
+
+// g[impl signers.own-key]
+/** Finds what every machine would refuse in a list of signers, and warns of two lines that may have changed places. */
+async function checkLists({ io, output }: CommandContext, sources: readonly Source[], signer: string) {
+  const { listWrittenBy, writtenListProblem } = await import('../../apps/index.ts');
+  for (const { path, definition } of sources) {
+    const problem = writtenListProblem(definition, signer, io.env);
+    if (problem !== null) throw refusal(`${path} ${problem}\nNothing was signed.`);
+    const list = listWrittenBy(definition, io.env);
+    if (list !== null && safeKeyOf(list) !== signer)
+      showWarnings(output, [
+        `${path} writes a list of signers in which the signing key is not the one named safe: a machine that has missed a list may not trust this key`,
+      ]);
+  }
 }
 
 function definitionsAt(path: string): readonly string[] {

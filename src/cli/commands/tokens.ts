@@ -1,11 +1,11 @@
 /** `grove token …`: tokens with which new machines join by themselves. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { expiresSecondsMax } from '../../operator/index.ts';
-import { joinLine } from '../../protocol/index.ts';
+import { type AnswerOf, expiresSecondsMax } from '../../operator/index.ts';
+import { joinLine, signerLines } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showAdvice, showNotes, table } from '../output.ts';
-import { readSignerKeys } from '../signed-files.ts';
+import { readSignerList } from '../signed-files.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 export function addTokenCommands(grove: Command, run: Run): void {
@@ -23,7 +23,7 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .addOption(groupOption('put them into this group'))
     .option(
       '--signer <key|file>',
-      'a public SSH key, or a file of keys, whose apps they run; repeatable',
+      'a public SSH key, or the list of signers, whose apps they run; repeatable',
       (key: string, earlier: readonly string[] = []) => [...earlier, key],
     )
     .addHelpText(
@@ -41,6 +41,11 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .description('every token, and the members that joined with it')
     .addHelpText('after', example('seedling-ctl token list'))
     .action(run(list));
+  token
+    .command('refused')
+    .description('the machines that asked to join and were refused, and how to admit them')
+    .addHelpText('after', example('seedling-ctl token refused'))
+    .action(run(listRefused));
   token
     .command('withdraw')
     .description('end a token; the members that joined with it stay')
@@ -74,16 +79,16 @@ async function create(
   { uses, expires, labelPrefix, group, signer }: CreateOptions,
 ): Promise<void> {
   const { request, output } = context;
-  const keys = await readSignerKeys(context.io, signer ?? []);
+  const list = await readSignerList(context.io, signer ?? []);
   const created = await request('/grove/token/create', {
     uses,
     expires_secs: expires,
     label_prefix: labelPrefix,
     groups: group,
-    signers: signer && keys.map(({ key }) => key),
+    signers: signer && signerLines(list),
   });
   // The line is made here, so that a stolen leader cannot add a key to it.
-  const line = joinLine(created.token, keys);
+  const line = joinLine(created.token, list);
   output.result({ ...created, line });
   if (output.json) return;
   output.line(safe(created.token, 16_384));
@@ -93,7 +98,7 @@ async function create(
   // A script that captures the token often logs stderr, so the token is repeated there only for somebody who wants the line.
   if (context.io.stdout.isTTY === true || signer !== undefined)
     output.note(`paste this line on each new machine that has the package:\n  ${line}`);
-  else output.note(`on each new machine that has the package: ${joinLine('TOKEN', [])}`);
+  else output.note(`on each new machine that has the package: ${joinLine('TOKEN')}`);
   output.note('without the package: seedlingd --join TOKEN');
   showNotes(output, created.notes ?? []);
   await warnIfUnreachable(context);
@@ -104,10 +109,12 @@ const endings: { readonly [because: string]: string } = {
   'not-leading': 'ended with the lead',
 };
 
-async function list({ request, output }: CommandContext): Promise<void> {
+async function list(context: CommandContext): Promise<void> {
+  const { request, output } = context;
   const tokens = await request('/grove/token/list');
   output.result(tokens);
   if (output.json) return;
+  await noteRefused(context);
   if (tokens.length === 0)
     return showAdvice(output, 'no tokens: `seedling-ctl grove token create` makes one');
   const ifGrouped = (cell: string) => (tokens.some(({ groups = [] }) => groups.length > 0) ? [cell] : []);
@@ -139,6 +146,51 @@ async function list({ request, output }: CommandContext): Promise<void> {
         `${label} joined without the groups ${groups_left_out.join(', ')}: \`grove group add\` says why`,
     );
   showNotes(output, notes);
+}
+
+async function noteRefused({ request, output }: CommandContext): Promise<void> {
+  const status = await request('/grove/status');
+  const advice = status.is_member
+    ? status.advice?.find(({ code }) => code === 'machines-refused')
+    : undefined;
+  if (advice !== undefined) output.note(safe(advice.message, 2_000));
+}
+
+const causes: { readonly [cause in AnswerOf<'/grove/token/refused'>[number]['cause']]: string } = {
+  withdrawn: 'its token was withdrawn',
+  expired: 'its token has expired',
+  'used-up': 'its token is used up',
+  revoked: 'it was revoked',
+  'unknown-token': 'its token is unknown',
+  'gate-shut': 'no token is valid',
+};
+
+async function listRefused({ request, output }: CommandContext): Promise<void> {
+  const machines = await request('/grove/token/refused');
+  output.result(machines);
+  if (output.json) return;
+  if (machines.length === 0)
+    return output.line('no machine was refused in the last day, since this node started');
+  const rows = machines.map(({ fingerprint, host, from, token, cause, asked_at }) => [
+    short(fingerprint),
+    host ?? '-',
+    from ?? '-',
+    token ?? '-',
+    causes[cause],
+    asked_at,
+  ]);
+  output.line(table(output.style, ['FINGERPRINT', 'MACHINE', 'FROM', 'TOKEN', 'WHY', 'LAST ASKED'], rows));
+  output.line();
+  output.line('a machine that you invite joins when it asks next. Invite only machines that you expect:');
+  for (const { fingerprint, groups } of machines.filter(({ cause }) => cause !== 'revoked'))
+    showAdvice(
+      output,
+      `  seedling-ctl grove invite ${safe(fingerprint)} LABEL${groups.map((group) => ` --group ${safe(group)}`).join('')}`,
+    );
+  if (machines.some(({ token }) => token === null))
+    output.note(
+      'a machine without a token here may be a stranger. While any token is valid, machines show theirs: `seedling-ctl grove token create` makes one',
+    );
 }
 
 async function withdraw({ request, output }: CommandContext, token: string): Promise<void> {

@@ -1,20 +1,29 @@
-/** `apps trust`: root lists the keys whose signed apps this machine runs. It needs no node. */
+/** `apps trust`, with which root lists the keys whose signed apps this machine runs, and `apps signers`, which shows the lists of all members. */
 import type { Command } from 'commander';
+import { listsKey, signersText } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { safe, showWarnings, withWarnings } from '../output.ts';
-import { readSignerKeys, refusing } from '../signed-files.ts';
+import { memberTable, safe, showWarnings, withWarnings } from '../output.ts';
+import { readSignerList, refusing } from '../signed-files.ts';
 
-export function addTrustCommand(apps: Command, run: Run): void {
+export function addSignersCommands(apps: Command, run: Run): void {
   const command = apps
     .command('trust')
     .description('let this machine run the apps that a key signs (as root)')
-    .argument('[keys...]', 'public SSH keys, or files of them (default: list the keys)');
-  withExamples(command, '"ssh-ed25519 AAAA…"', 'grove-apps.pub safe.pub').action(run(trust));
+    .argument(
+      '[keys...]',
+      'public SSH keys, or files of them; a list with a higher serial number replaces all keys (default: list the keys)',
+    );
+  withExamples(command, '"ssh-ed25519 AAAA…"', 'app-signers').action(run(trust));
+  const signers = apps
+    .command('signers')
+    .description(
+      'the keys that each member trusts, those first that differ from the newest list (leader only)',
+    );
+  withExamples(signers, '').action(run(showSigners));
 }
 
-// i[impl signing.trust]
 async function trust({ io, options, output }: CommandContext, given: readonly string[]): Promise<void> {
   if (options.host !== undefined)
     throw usageError(
@@ -23,14 +32,37 @@ async function trust({ io, options, output }: CommandContext, given: readonly st
   const { appSignersPath, readAppSigners } = await import('../../apps/index.ts');
   const { addAppSigners } = await import('../../helper/index.ts');
   const file = appSignersPath(io.env);
-  const wanted = await readSignerKeys(io, given);
-  const added = await refusing(() => addAppSigners(file, wanted));
-  const { keys, problems } = readAppSigners(file);
-  const signers = keys.map((key) => ({ ...key, added: added.includes(key.fingerprint) }));
-  output.result(withWarnings({ file, signers }, problems));
+  const wanted = await readSignerList(io, given);
+  const before = readAppSigners(file);
+  await refusing(() => addAppSigners(file, wanted));
+  const { problems, ...list } = readAppSigners(file);
+  const { serial, keys } = list;
+  const signers = keys.map((key) => ({ ...key, added: !listsKey(before, key.fingerprint) }));
+  const removed = before.keys.map(({ fingerprint }) => fingerprint).filter((key) => !listsKey(list, key));
+  output.result(withWarnings({ file, serial, signers, removed }, problems));
   output.line(
     `${safe(file)} lists ${keys.length === 0 ? 'no key: this machine runs no signed app' : 'these keys:'}`,
   );
   for (const signer of signers) output.line(`  ${signer.fingerprint}${signer.added ? '  added' : ''}`);
+  if (serial > 0) output.note(`its serial number is ${serial}`);
+  if (removed.length > 0) output.note(`no longer trusted: ${removed.join(', ')}`);
   showWarnings(output, problems);
+}
+
+async function showSigners({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/grove/signers');
+  output.result(answer);
+  if (output.json) return;
+  const { newest, members } = answer;
+  const rows = members.map(({ label, state, signers }) => [
+    label,
+    state,
+    signers === null ? 'does not report its keys' : signersText(signers),
+  ]);
+  output.line(memberTable(output.style, ['MEMBER', 'STATE', 'TRUSTS'], rows));
+  output.note(
+    newest === null
+      ? 'no list has a serial number, so none is the newest'
+      : `the newest is ${safe(signersText(newest))}, ${safe(newest.source)}`,
+  );
 }

@@ -1,8 +1,10 @@
 /** The parts of a node that operator requests read from. */
 import type { GroveSystem, NodeSystem } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
-import type { Problem } from '../../operator/index.ts';
+
+import type { Problem, RefusedMachine } from '../../operator/index.ts';
 import type { Clock, CompleteStore, GroveStore, LinkTransport } from '../../ports/index.ts';
+
 import type { InvitedDials } from './invited-dials.ts';
 
 /** Inside the control, the system and the store have every member. */
@@ -30,6 +32,8 @@ export interface GivenSources {
   readonly carrierOf?: (linkId: string) => 'quic' | 'tcp' | null;
   /** For a handshake that shows whether a linked peer still runs. Absent where links are simulated. */
   readonly dial?: LinkTransport['dial'];
+  /** Absent where no machine can ask to enrol. */
+  readonly refusedMachines?: () => readonly RefusedMachine[];
   /** Problems of other parts of the node: its ports, and the files that it writes for other programs. */
   readonly partProblems?: () => readonly Problem[];
 }

@@ -8,7 +8,7 @@ import type {
   MemberApp,
 } from '../../operator/fleet-control.ts';
 import { refuse } from '../../operator/index.ts';
-import { detailsOf, type JudgedMember } from '../../protocol/index.ts';
+import { detailsOf, type JudgedMember, shownSigners } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { fleetStates, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -33,7 +33,9 @@ export function fleetControl(parts: ControlSources): FleetControl {
       const shown = worstFirst(apps).map((app) =>
         shownApp(app, runningOf(app), showsOutput ? outputOf(parts, app) : null),
       );
+      const signers = member.evidence.heard && detailsOf(member.evidence.heard.report).signers;
       return {
+        ...(signers && { signers: shownSigners(signers) }),
         hostname,
         addresses,
         heard_through: forwarderOf(member, payload, parts.ownFingerprint),

@@ -38,6 +38,7 @@ import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
 import type { ControlSources, GivenSources } from './control-sources.ts';
 import { fleetControl } from './fleet-control.ts';
+import { groveSigners } from './grove-signers.ts';
 import {
   connectedPeers,
   currentPayload,
@@ -75,6 +76,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     apps: createAppsControl(parts),
     changes: changeControl(parts),
     fleet: fleetControl(parts),
+    signers: () => groveSigners(parts),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),

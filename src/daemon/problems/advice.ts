@@ -44,8 +44,16 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
       ...exposedSecrets(payload, store, system.openSecret),
       ...unreadableSecretsAdvice(payload, system),
       ...roomAdvice(payload),
+      ...refusedAdvice(parts),
     );
   return [...advice, ...emptyValuesAdvice(parts, payload), ...singleHubAdvice(parts, payload)];
+}
+
+// g[impl enrolment.refused]
+/** No problem, because a stranger could then raise an alarm that no operator can end. */
+function refusedAdvice({ refusedMachines }: ControlSources): readonly Advice[] {
+  const machines = refusedMachines?.() ?? [];
+  return machines.length === 0 ? [] : [problemOf('machines-refused', machines)];
 }
 
 /** Reading the versions takes time, and their number is the same until the next payload. */

@@ -16,6 +16,7 @@ import {
 } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
+import { signersProblems } from '../control/grove-signers.ts';
 import { currentPayload } from '../control/grove-view.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
@@ -54,7 +55,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   const connected = Object.values(links).some(({ greetedAt }) => greetedAt !== null);
   if (!connected && standing.members.length > 1 && snapshot.matches('member')) problems.push(noLinks(parts));
   problems.push(...peersBehind(parts));
-  problems.push(...removalProblems(parts));
+  problems.push(...removalProblems(parts), ...signersProblems(parts));
   const publisher = snapshot.children.publisher?.getSnapshot();
   if (publisher !== undefined && 'value' in publisher && publisher.value === 'holding')
     problems.push(problemOf('holding'));

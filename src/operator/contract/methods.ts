@@ -39,6 +39,7 @@ import type {
   Undone,
   ValueStatus,
 } from '../settings/types.ts';
+import type { GroveSigners } from '../signers-control.ts';
 import type { TrialStatus } from '../trial-control.ts';
 import { type Entry, type PageOf, result, type Sendable } from './entry.ts';
 import {
@@ -90,6 +91,7 @@ import type {
   ListedVersion,
   Mapped,
   Membership,
+  RefusedMachine,
   Reloaded,
   Renamed,
   Revoked,
@@ -290,6 +292,8 @@ export const contract = {
       }),
     result: result<Fleet>(),
   },
+  /** On the leader: the signing keys that each member trusts, and the newest list. */
+  '/grove/signers': { role: 'read', paged: 'members', params: none, result: result<GroveSigners>() },
   /** The fingerprints of revoked members, and their labels in lower case. */
   '/grove/members/revoked': {
     role: 'read',
@@ -361,6 +365,13 @@ export const contract = {
   },
   /** The tokens, and the machines that came with each. */
   '/grove/token/list': { role: 'read', paged: true, params: none, result: result<readonly ListedToken[]>() },
+  /** On the leader: the machines that asked to enrol in the last day, and are no members. */
+  '/grove/token/refused': {
+    role: 'read',
+    paged: true,
+    params: none,
+    result: result<readonly RefusedMachine[]>(),
+  },
   /** Ends a token. Its machines stay members. */
   '/grove/token/withdraw': {
     role: 'admin',

@@ -229,6 +229,21 @@ export type ListedToken = {
   }[];
 };
 
+export type RefusedMachine = {
+  readonly fingerprint: string;
+  /** `gate-shut`: no token was valid, so the machine could show none. `unknown-token`: this leader has no such token. */
+  readonly cause: 'withdrawn' | 'expired' | 'used-up' | 'revoked' | 'unknown-token' | 'gate-shut';
+  /** The id of the token that it showed. Null: it has proved nothing but its key, and may be anybody's. */
+  readonly token: string | null;
+  /** The groups that this token would have put it into. */
+  readonly groups: readonly string[];
+  /** What the machine calls itself; null with `gate-shut`. */
+  readonly host: string | null;
+  /** Its address, or `through` and the label of the member that it asked. */
+  readonly from: string | null;
+  readonly asked_at: string;
+};
+
 export interface TokenCreated extends ListedToken {
   /** Only this answer has it: the node stores a hash. */
   readonly token: string;

@@ -31,7 +31,7 @@ export interface Enrolled {
 }
 
 export type EnrolmentFailure =
-  /** The leader's answer: asking again changes nothing. */
+  /** The leader's answer, which only an operator can change. */
   | { readonly kind: 'refused'; readonly message: string }
   /** The trust gate refused this machine: the leader has no valid token. */
   | { readonly kind: 'shut'; readonly message: string }
@@ -58,7 +58,7 @@ const gateIsShut = {
   reason: {
     kind: 'shut',
     message:
-      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl grove token create` on the leader, and join with the new token',
+      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl grove token create` on the leader, and join with the new token, or invite this machine there: `seedling-ctl grove token refused` lists it',
   },
 } as const;
 
@@ -68,32 +68,61 @@ export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled,
   const { invite } = options.token;
   const failures: OperatorError[] = [];
   for (const { address, fingerprint } of invitersOf(invite)) {
-    const isLeader = fingerprint === invite.leader_fp;
-    try {
-      const answer = await (isLeader ? askAt(address, options) : askThrough(address, fingerprint, options));
-      if (answer === null) continue;
-      if (answer.ok) return { ok: true, value: enrolledBy(answer.value, { address, fingerprint }, invite) };
-      const { code, message } = answer.reason;
-      return { ok: false, reason: { kind: code === 'unauthorized' ? 'refused' : 'later', message } };
-    } catch (error) {
-      if (!(error instanceof OperatorError)) throw error;
-      const isNotOffered = error instanceof NotOfferedError;
-      if (!isLeader) {
-        // A member's word is never final: only the leader ends the asking.
-        failures.push(
-          isNotOffered || error.failure === 'unauthorized' ? notPassedOn(address, noOffer) : error,
-        );
-        continue;
-      }
-      if (error.failure === 'unauthorized') return gateIsShut;
-      if (isNotOffered && (await isLeaderAt(address, options))) return gateIsShut;
-      failures.push(error);
-    }
+    const outcome = await (fingerprint === invite.leader_fp ? askLeader : askMember)(address, options);
+    if (outcome instanceof OperatorError) failures.push(outcome);
+    else if (outcome !== null) return outcome;
   }
-  const why = failures.map(({ message }) => message).join('; ');
-  const isUnreachable = failures.every(({ failure }) => failure === 'unreachable');
-  return { ok: false, reason: { kind: 'later', message: isUnreachable ? `${why}. ${natWaysOut}` : why } };
+  const why = `${failures.map(({ message }) => message).join('; ')}. ${leaderMayHaveChanged}`;
+  const isSilent = failures.every(({ failure }) => failure === 'unreachable');
+  return { ok: false, reason: { kind: 'later', message: isSilent ? `${why}. ${natWaysOut}` : why } };
 }
+
+/** The leader's answer, or why an address gave none. Null: this machine cannot seal a request. */
+type Asked = Verdict<Enrolled, EnrolmentFailure> | OperatorError | null;
+
+async function askLeader(address: string, options: AskOptions): Promise<Asked> {
+  try {
+    return outcomeOf(await askAt(address, options), address, options);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    if (error.failure === 'unauthorized') return gateIsShut;
+    const isNotOffered = error instanceof NotOfferedError;
+    if (isNotOffered && (await isLeaderAt(address, options))) return gateIsShut;
+    if (!isNotOffered && error.failure !== 'wrong_fingerprint') return error;
+    // A hub may have taken the address of a leader that has moved.
+    const passed = await askMember(address, options);
+    return passed === null || passed instanceof OperatorError
+      ? new OperatorError('wrong_fingerprint', `another node than the token's leader answers at ${address}`)
+      : passed;
+  }
+}
+
+/** A member's word is never final: only the leader can refuse. */
+async function askMember(address: string, options: AskOptions): Promise<Asked> {
+  try {
+    const answered = await askThrough(address, options);
+    return answered && outcomeOf(answered, address, options);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    const isShut = error instanceof NotOfferedError || error.failure === 'unauthorized';
+    return isShut ? notPassedOn(address, noOffer) : error;
+  }
+}
+
+interface Answered {
+  readonly answer: Verdict<Json, Refusal>;
+  /** Of the node that was asked, as its handshake proved it. */
+  readonly fingerprint: string;
+}
+
+function outcomeOf({ answer, fingerprint }: Answered, address: string, { token }: AskOptions): Asked {
+  if (answer.ok) return { ok: true, value: enrolledBy(answer.value, { address, fingerprint }, token.invite) };
+  const { code, message } = answer.reason;
+  return { ok: false, reason: { kind: code === 'unauthorized' ? 'refused' : 'later', message } };
+}
+
+const leaderMayHaveChanged =
+  'A token ends when another member takes over: if that has happened, run `seedling-ctl grove token create` on the new leader';
 
 const noOffer =
   'the leader has no valid token (see `seedling-ctl grove token list` there), is not linked with that member, or one of the two runs an earlier program';
@@ -114,28 +143,27 @@ async function isLeaderAt(address: string, { endpoint, token }: AskOptions): Pro
 }
 
 /** Throws `OperatorError` when there is no answer. The secret is sent only after the leader proved its key. */
-async function askAt(address: string, options: AskOptions): Promise<Verdict<Json, Refusal>> {
+async function askAt(address: string, options: AskOptions): Promise<Answered> {
   const { endpoint, token } = options;
   const fingerprint = token.invite.leader_fp;
   const client = await connectOver({ endpoint, address, fingerprint, alpn: enrolmentAlpn });
   try {
-    return await client.request(enrolMethod, paramsOf(options));
+    return { answer: await client.request(enrolMethod, paramsOf(options)), fingerprint };
   } finally {
     client.close();
   }
 }
 
-// g[impl enrolment.sealed]
-/** The leader's signed answer; null when this machine cannot seal a request. Throws `OperatorError` for anything else. */
-async function askThrough(
-  address: string,
-  fingerprint: string,
-  options: AskOptions,
-): Promise<Verdict<Json, Refusal> | null> {
+// g[impl enrolment.sealed] g[impl enrolment.any-hub]
+/**
+ * The leader's signed answer; null when this machine cannot seal a request. Throws `OperatorError` for anything else. Any key may
+ * answer at the address, because the hub that the token names may have been replaced, and no hub can read or forge anything.
+ */
+async function askThrough(address: string, options: AskOptions): Promise<Answered | null> {
   const { endpoint, token, signer } = options;
   const { leader_key: leaderKey } = token.invite;
   if (signer === undefined || leaderKey === null) return null;
-  const client = await connectOver({ endpoint, address, fingerprint, alpn: passingAlpn });
+  const client = await connectOver({ endpoint, address, fingerprint: null, alpn: passingAlpn });
   try {
     const sealed = sealEnrolment(JSON.stringify(paramsOf(options)), signer, leaderKey, randomBytes(32));
     const passed = await client.request(enrolMethod, { sealed });
@@ -143,7 +171,7 @@ async function askThrough(
     const signed = signedSchema.safeParse(passed.value);
     if (!signed.success || !isAnswerTo(signed.data, sealed, leaderKey, signer))
       throw new OperatorError('bad_answer', `${address} returned an answer that the leader did not sign`);
-    return parseAnswer(utf8Bytes(signed.data.answer));
+    return { answer: parseAnswer(utf8Bytes(signed.data.answer)), fingerprint: client.fingerprint };
   } finally {
     client.close();
   }

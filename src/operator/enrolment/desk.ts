@@ -11,9 +11,10 @@ import {
   formatTimestamp,
   hashOfSecret,
   type Invite,
+  shortFingerprint,
 } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
-import type { ListedToken } from '../contract/results.ts';
+import type { ListedToken, RefusedMachine } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { canBeDialled } from '../invite-builder.ts';
@@ -28,11 +29,14 @@ import {
   type TokenUse,
 } from './judge-token.ts';
 import { enrolmentLimits } from './limits.ts';
+import { RefusedMachines } from './refused-machines.ts';
 import { TokenEnds } from './token-ends.ts';
 import { fitGroups, type TokenGroups } from './token-groups.ts';
 
 /** What the desk reads of its node: a part of `NodeControl`. */
 export interface DeskControl {
+  /** Needed for the list of refused machines only. */
+  readonly ownFingerprint?: string;
   status():
     | { readonly is_member: false; readonly own_fp: string }
     | {
@@ -47,7 +51,7 @@ export interface DeskControl {
     readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
     Refusal
   >;
-  /** Needed for tokens with groups only. */
+  /** Needed for that list, and for tokens with groups. */
   version?(): Verdict<Payload, Refusal>;
 }
 
@@ -85,12 +89,16 @@ export interface Admission {
 
 type AdmissionVerdict = Verdict<Admission, Refusal>;
 
+type TokenVerdict = { readonly token: StoredToken } | { readonly reason: Refusal };
+
 export interface Machine {
   /** Proved by the handshake. */
   readonly fingerprint: string;
   readonly host: string;
   /** Random, and the same in each request of one machine. Absent: an earlier program asks. */
   readonly machineId?: string | undefined;
+  /** As `RefusedMachine.from`. */
+  readonly from?: string | undefined;
 }
 
 interface Applicant extends Machine {
@@ -102,11 +110,13 @@ export class EnrolmentDesk {
   /** Applicants by the hash of their token, until they are published. */
   readonly #waiting = new Map<string, Applicant[]>();
   readonly #ends: TokenEnds;
+  readonly #refused: RefusedMachines;
 
   constructor(options: EnrolmentDeskOptions) {
     const { store, timers, now, elapsedMs = now, failed = rethrow } = options;
     this.#options = options;
     this.#ends = new TokenEnds({ store, timers, now, elapsedMs, failed });
+    this.#refused = new RefusedMachines({ now, elapsedMs });
   }
 
   close(): void {
@@ -122,6 +132,26 @@ export class EnrolmentDesk {
       standing.some((token) => opensGate(this.#useOf(token), nowMs)) ||
       this.#labelOf(fingerprint) !== undefined
     );
+  }
+
+  /** Notes a key that the trust gate of this node, or of a member, did not admit. */
+  knocked(fingerprint: string, from: string | null): void {
+    const cause = this.#options.wasRevoked(fingerprint) ? 'revoked' : 'gate-shut';
+    this.#refused.note({ fingerprint, cause, token: null, groups: [], host: null, from });
+  }
+
+  /** Where a machine is that asked this member, for `RefusedMachine.from`. */
+  through(member: string): string {
+    return `through ${this.#labelOf(member) ?? shortFingerprint(member)}`;
+  }
+
+  /** Empty on a node that does not lead. */
+  refused(): readonly RefusedMachine[] {
+    const asked = this.#refused.list();
+    const held = asked.length === 0 ? undefined : this.#options.control.version?.();
+    if (held?.ok !== true || held.value.leader_fp !== this.#options.control.ownFingerprint) return [];
+    const members = new Set(held.value.members.map(({ fp }) => fp));
+    return asked.filter(({ fingerprint }) => !members.has(fingerprint));
   }
 
   /** Whether the store holds any token, also one that ended. Without tokens the node does not offer the protocol. */
@@ -235,44 +265,58 @@ export class EnrolmentDesk {
     return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));
   }
 
-  /** Makes the machine with this proved key a member if the secret is that of a valid token. Throws when the store fails. */
+  /**
+   * Makes the machine with this proved key a member if the secret is that of a valid token. A member gets its invite with any
+   * secret. Throws when the store fails.
+   */
   enrol(secret: string, machine: Machine, answer: Applicant['answer']): void {
     const { store, now } = this.#options;
-    const { fingerprint, host, machineId } = machine;
-    const label = this.#labelOf(fingerprint);
-    const judged = this.#judge(hashOfSecret(secret), machine, label);
-    if (!judged.ok) {
-      answer(judged);
-      return;
-    }
-    const token = judged.value;
-    if (machineId !== undefined) store.keepMachine(token.groveId, fingerprint, machineId);
+    const { fingerprint, host } = machine;
+    const judged = this.#judge(hashOfSecret(secret), machine);
+    if ('reason' in judged) answer({ ok: false, reason: judged.reason });
     // g[impl enrolment.again]
-    if (label !== undefined) {
-      answer(this.#admission(label));
-      return;
+    else if ('label' in judged) answer(this.#admission(judged.label));
+    else {
+      // g[impl enrolment.once]
+      store.reserve(judged.token.hash, { fingerprint, host, at: formatTimestamp(now()) });
+      this.#gather(judged.token, { fingerprint, host, answer });
     }
-    // g[impl enrolment.once]
-    store.reserve(token.hash, { fingerprint, host, at: formatTimestamp(now()) });
-    this.#gather(token, { fingerprint, host, answer });
   }
 
-  /** The token with which this machine may come. `label`: a member has its key already. */
-  #judge(hash: string, machine: Machine, label: string | undefined): Verdict<StoredToken, Refusal> {
-    const { now, wasRevoked } = this.#options;
-    const refused = (reason: Refusal) => ({ ok: false as const, reason });
-    const token = this.#ends.tokens().find((known) => known.hash === hash);
-    if (token === undefined) return refused(refuseToken('the leader knows no such enrolment token'));
+  /** `label`: a member has the machine's key already. Keeps the id of a machine that may come. */
+  #judge(hash: string, machine: Machine): TokenVerdict | { readonly label: string } {
+    const { fingerprint, machineId } = machine;
     const leading = this.#leading();
     if (!leading.ok) return leading;
-    if (token.groveId !== leading.value)
-      return refused(refuseToken('the enrolment token is for a grove that this node left'));
-    if (label === undefined) {
-      if (wasRevoked(machine.fingerprint)) return refused(refuseRevoked);
-      const refusal = refusalOfToken(this.#useOf(token), machine.fingerprint, now());
-      if (refusal !== null) return refused(refusal);
+    const label = this.#labelOf(fingerprint);
+    const judged = label === undefined ? this.#judgeToken(hash, leading.value, machine) : { label };
+    if ('reason' in judged) return judged;
+    if (this.#isCopy(leading.value, machine)) return { reason: refuseCopy(label) };
+    if (machineId !== undefined) this.#options.store.keepMachine(leading.value, fingerprint, machineId);
+    return judged;
+  }
+
+  /** The token with which a machine that is no member may come. Notes a refusal. */
+  #judgeToken(hash: string, groveId: string, { fingerprint, host, from }: Machine): TokenVerdict {
+    const { now, wasRevoked } = this.#options;
+    const known = this.#ends.tokens().find((one) => one.hash === hash);
+    const token = known?.groveId === groveId ? known : undefined;
+    const refused = (cause: RefusedMachine['cause'], reason: Refusal) => {
+      const shown = { token: token ? enrolmentTokenId(hash) : null, groups: token?.groups ?? [] };
+      this.#refused.note({ fingerprint, cause, ...shown, host, from: from ?? null });
+      return { reason };
+    };
+    if (wasRevoked(fingerprint)) return refused('revoked', refuseRevoked);
+    if (token === undefined) {
+      const why = known
+        ? 'the enrolment token is for a grove that this node left'
+        : 'the leader knows no such enrolment token';
+      return refused('unknown-token', refuseToken(why));
     }
-    return this.#isCopy(token.groveId, machine) ? refused(refuseCopy(label)) : { ok: true, value: token };
+    const use = this.#useOf(token);
+    const [reason, state] = [refusalOfToken(use, fingerprint, now()), stateOfToken(use, now())];
+    if (reason === null) return { token };
+    return refused(reason === refuseRevoked || state === 'valid' ? 'revoked' : state, reason);
   }
 
   // g[impl enrolment.together]

@@ -54,9 +54,10 @@ export function refusalOfToken(use: TokenUse, fingerprint: string, now: number):
   return refuseToken(`the enrolment token ${reasons[state]}`);
 }
 
-const advice = 'run `seedling-ctl grove token create` on the leader for another one';
+const advice =
+  'run `seedling-ctl grove token create` on the leader for another one, or invite this machine there: `seedling-ctl grove token refused` lists it';
 
-/** `unauthorized` tells the machine that it need not ask again. */
+/** `unauthorized` tells the machine that only an operator can change the answer. */
 export function refuseToken(why: string): Refusal {
   return { code: 'unauthorized', message: `${why}; ${advice}` };
 }

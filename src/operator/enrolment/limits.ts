@@ -22,6 +22,13 @@ export const enrolmentLimits = {
   passedPerMinuteMax: 240,
   /** A member waits this long for the leader's answer: longer than a leader waits after its start, shorter than a connection lasts. */
   passedAnswerMsMax: 45_000,
+  /** Refused machines that the leader lists: those that showed one of its tokens, and all others. */
+  refusedWithTokenMax: 256,
+  refusedStrangersMax: 32,
+  /** A refused machine is listed for this long after its last request. */
+  refusedShownMs: 86_400_000,
+  /** Machines that a member names to the leader in a minute, because they found its gate shut. */
+  knocksPerMinuteMax: 16,
   /** Members that a token names beside the leader. */
   tokenMembersMax: 3,
 } as const;

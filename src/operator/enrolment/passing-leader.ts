@@ -10,6 +10,7 @@ import {
   signAnswer,
   utf8Bytes,
 } from '../../protocol/index.ts';
+import { Allowance } from './allowance.ts';
 import type { EnrolmentDesk } from './desk.ts';
 import { enrolmentLimits } from './limits.ts';
 import { answerText, askDesk, enrolMethod, type Outcome } from './requests.ts';
@@ -42,7 +43,8 @@ const refusalCharactersMax = 600;
 // g[impl enrolment.passed-on]
 export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
   const { lines, signer, desk, reportFault } = options;
-  const allowance = new Allowance(options.elapsedMs);
+  const allowance = new Allowance(options.elapsedMs, enrolmentLimits.passedPerMinuteMax);
+  const knocks = new Allowance(options.elapsedMs, enrolmentLimits.knocksPerMinuteMax);
   /** How long the tokens were valid when the members were last told. */
   let offeredMs = 0;
   let hasTokens = desk.hasTokens;
@@ -71,7 +73,8 @@ export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
     const opened = isAllowed ? openEnrolment(sealed, signer) : null;
     if (opened === null) return peer.send({ type: 'enrolment', step: 'declined', id });
     const params = parseStrictJson(utf8Bytes(opened.request));
-    const outcome = await askDesk(desk, params.ok ? params.value : null, opened.fingerprint, shortInvite);
+    const machine = { fingerprint: opened.fingerprint, from: desk.through(peer.fingerprint) };
+    const outcome = await askDesk(desk, params.ok ? params.value : null, machine, shortInvite);
     const signed = signAnswer(answerText(shortRefusal(outcome)), sealed, signer);
     peer.send({ type: 'enrolment', step: 'answer', id, ...signed });
     if (outcome.ok) withdrawSpentOffer();
@@ -90,6 +93,8 @@ export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
     },
     heard: (peer, message) => {
       if (message.step === 'request') afterStep(() => answer(peer, message.id, message.sealed));
+      if (message.step === 'knock' && isOwnMember(peer) && knocks.take(peer.fingerprint))
+        afterStep(() => desk.knocked(message.fingerprint, desk.through(peer.fingerprint)));
     },
     gone: () => {},
   });
@@ -98,29 +103,6 @@ export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
     stop();
   };
   return { offer, withdrawSpentOffer, close };
-}
-
-// g[impl enrolment.passed-bounds]
-/** Counts the requests of each member in the present minute. A new link gives a member no new allowance. */
-class Allowance {
-  readonly #elapsedMs: () => number;
-  readonly #taken = new Map<string, number>();
-  #sinceMs: number;
-
-  constructor(elapsedMs: () => number) {
-    this.#elapsedMs = elapsedMs;
-    this.#sinceMs = elapsedMs();
-  }
-
-  take(fingerprint: string): boolean {
-    if (this.#elapsedMs() - this.#sinceMs >= 60_000) {
-      this.#sinceMs = this.#elapsedMs();
-      this.#taken.clear();
-    }
-    const taken = (this.#taken.get(fingerprint) ?? 0) + 1;
-    this.#taken.set(fingerprint, taken);
-    return taken <= enrolmentLimits.passedPerMinuteMax;
-  }
 }
 
 function shortInvite({ inviters, names = [], ...grove }: Invite): Invite {

@@ -10,6 +10,7 @@ import {
 import type { Endpoint, Registration } from '../../transport/types.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
+import { Allowance } from './allowance.ts';
 import { enrolmentLimits } from './limits.ts';
 import type { Passing } from './passing-leader.ts';
 import { malformed, type Outcome, paramsOf, serveStranger, strangerLimits } from './requests.ts';
@@ -33,17 +34,21 @@ export function passEnrolmentsOn(options: MemberOptions): { close(): void } {
   const offers = new Map<EnrolmentPeer, number>();
   /** Requests that wait for the leader, by id. */
   const waiting = new Map<number, { readonly leader: EnrolmentPeer; settle(outcome: Outcome): void }>();
+  const knocks = new Allowance(elapsedMs, enrolmentLimits.knocksPerMinuteMax);
   let requests = 0;
   let registration: Registration | null = null;
 
   const leadersOffer = () =>
     [...offers].findLast(([{ fingerprint }]) => fingerprint === lines.grove()?.leaderFingerprint);
 
-  /** A member passes without a valid token, because the answer to its first request may have been lost. */
-  function admits(fingerprint: string): boolean {
-    const [, endMs] = leadersOffer() ?? [];
-    if (endMs === undefined) return false;
-    return elapsedMs() < endMs || isListed(lines.grove()?.members ?? [], fingerprint);
+  /** A member passes without a valid token: an operator has invited it, or the answer to its first request was lost. */
+  function trust(fingerprint: string): typeof shut | null {
+    const [leader, endMs = 0] = leadersOffer() ?? [];
+    if (leader === undefined) return shut;
+    if (elapsedMs() < endMs || isListed(lines.grove()?.members ?? [], fingerprint)) return null;
+    // g[impl enrolment.refused]
+    if (knocks.take(leader.fingerprint)) leader.send({ type: 'enrolment', step: 'knock', fingerprint });
+    return shut;
   }
 
   async function answer(bytes: Uint8Array): Promise<Outcome> {
@@ -78,12 +83,13 @@ export function passEnrolmentsOn(options: MemberOptions): { close(): void } {
         offers.set(peer, elapsedMs() + message.valid_ms);
         registration ??= endpoint.register({
           alpn: passingAlpn,
-          trust: (fingerprint) => (admits(fingerprint) ? null : shut),
+          trust,
           accept: (connection) => serveStranger({ timers, reportFault, answer }, connection),
           ...strangerLimits,
         });
         return;
       }
+      if (message.step === 'knock') return;
       const request = waiting.get(message.id);
       if (request?.leader !== peer) return;
       if (message.step === 'declined') request.settle(notYet('the leader did not take the request'));

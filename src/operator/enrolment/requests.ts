@@ -15,7 +15,7 @@ import type { Connection, Stream } from '../../transport/types.ts';
 import { openBody } from '../body.ts';
 import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
-import type { Admission, EnrolmentDesk } from './desk.ts';
+import type { Admission, EnrolmentDesk, Machine } from './desk.ts';
 import { enrolmentLimits } from './limits.ts';
 
 export const enrolMethod = '/enrol';
@@ -103,7 +103,7 @@ export function paramsOf(bytes: Uint8Array): Json | null {
 export async function askDesk(
   desk: EnrolmentDesk,
   params: Json,
-  fingerprint: string,
+  { fingerprint, from }: Pick<Machine, 'fingerprint' | 'from'>,
   shorten: (invite: Invite) => Invite = (invite) => invite,
 ): Promise<Outcome> {
   const request = paramsSchema.safeParse(params);
@@ -111,7 +111,7 @@ export async function askDesk(
   const { secret, host, machine } = request.data;
   const name = printable(host, enrolmentLimits.hostCharactersMax) || shortFingerprint(fingerprint);
   const admitted = await new Promise<Verdict<Admission, Refusal>>((answer) =>
-    desk.enrol(secret, { fingerprint, host: name, machineId: machine }, answer),
+    desk.enrol(secret, { fingerprint, host: name, machineId: machine, from }, answer),
   );
   if (!admitted.ok) return admitted;
   const { label, invite } = admitted.value;

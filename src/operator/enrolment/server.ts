@@ -39,7 +39,10 @@ export function serveEnrolment(options: EnrolmentServerOptions): EnrolmentServer
     passing === undefined ? null : passEnrolmentsOn({ ...passing, endpoint, timers, reportFault });
   const accept = (connection: Connection) => {
     const answer = async (bytes: Uint8Array) => {
-      const outcome = await askDesk(desk, paramsOf(bytes), connection.fingerprint);
+      const outcome = await askDesk(desk, paramsOf(bytes), {
+        fingerprint: connection.fingerprint,
+        from: connection.address,
+      });
       if (outcome.ok) asLeader?.withdrawSpentOffer();
       return outcome;
     };
@@ -50,7 +53,11 @@ export function serveEnrolment(options: EnrolmentServerOptions): EnrolmentServer
     open: () => {
       registration ??= endpoint.register({
         alpn: enrolmentAlpn,
-        trust: (fingerprint) => (desk.admits(fingerprint) ? null : shut),
+        trust: (fingerprint, address) => {
+          if (desk.admits(fingerprint)) return null;
+          desk.knocked(fingerprint, address ?? null);
+          return shut;
+        },
         accept,
         ...strangerLimits,
       });

@@ -19,6 +19,10 @@ export const fleetMethods = [
     if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
     return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
   }),
+  implement('/grove/signers', (call) => {
+    const signers = call.control.signers();
+    return signers.ok ? signers : { ok: false, reason: namingTheLeader(call, signers.reason) };
+  }),
   // i[impl fleet.member]
   implement('/grove/members/show', async (call, { member }) => {
     const { control } = call;

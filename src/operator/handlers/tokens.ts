@@ -18,6 +18,7 @@ import { tokenNotes } from '../secret-readers.ts';
 import { misspeltGroupNotes } from '../settings/groups.ts';
 import { Names } from '../settings/names.ts';
 import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
+import { olderListNotes } from '../signer-notes.ts';
 
 export const tokenMethods = [
   // i[impl token.create]
@@ -28,8 +29,8 @@ export const tokenMethods = [
       { uses, expires_secs, label_prefix = null, groups: named = [], signers = [], force = false },
     ) => {
       const {
-        keys,
         problems: [problem],
+        ...list
       } = parseAppSigners(signers.join('\n'));
       if (problem !== undefined) return refuseField('signers', problem);
       const { desk, server } = call.enrolment;
@@ -39,7 +40,7 @@ export const tokenMethods = [
       const notes = [
         ...checked.value.notes,
         ...tokenNotes(call.control, groups),
-        ...(keys.length === 0 ? signerNotes(call) : []),
+        ...(list.keys.length === 0 ? signerNotes(call) : olderListNotes(call.control, list)),
       ];
       await call.control.hubsNamedAddresses();
       const created = desk.create({
@@ -53,13 +54,15 @@ export const tokenMethods = [
       const { id, expires_at } = created.value;
       const summary = `enrolment token ${id} for ${uses}, until ${expires_at}${groups.length === 0 ? '' : `, into ${groups.join(', ')}`}`;
       call.control.record({ method: '/grove/token/create', summary, actor: call.actor });
-      const line = joinLine(created.value.token, keys);
+      const line = joinLine(created.value.token, list);
       return { ok: true, value: { ...created.value, line, ...(notes.length > 0 && { notes }) } };
     },
   ),
 
   // i[impl token.list]
   implement('/grove/token/list', (call) => ({ ok: true, value: call.enrolment.desk.list() })),
+
+  implement('/grove/token/refused', (call) => ({ ok: true, value: call.enrolment.desk.refused() })),
 
   // i[impl token.withdraw]
   implement('/grove/token/withdraw', (call, params) => {

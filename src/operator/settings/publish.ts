@@ -19,6 +19,7 @@ import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
+import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
@@ -186,6 +187,7 @@ function describe(
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
     ...(readers.notes ?? []),
+    ...publishedListNotes(control, wanted),
     ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
   ];
   const concerns = control.changes.concerns(before, after, changes);

@@ -6,6 +6,7 @@
 import { utf8Length } from '../encoding/bytes.ts';
 import { isFingerprint, isName } from '../payload/names.ts';
 import { isObject } from '../payload/payload.ts';
+import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
 
@@ -59,6 +60,7 @@ export interface OwnDetails {
   readonly program: string;
   /** Root lists a signer of apps on this machine. */
   readonly hasSigners?: boolean;
+  readonly signers?: ReportedSigners | null | undefined;
   /** The boot number of the process. */
   readonly boot: string;
   readonly witness?: Witness | undefined;
@@ -89,6 +91,8 @@ export interface ReportDetails {
   readonly features: readonly string[] | null;
   readonly boot: string | null;
   readonly witness?: Witness;
+  /** Absent when the author trusts no key, or does not say which. */
+  readonly signers?: ReportedSigners;
   readonly conflicts: readonly string[];
   readonly troubles: readonly AppTrouble[];
   /** The digests of the followed names, one after the other. */
@@ -162,6 +166,10 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
       room -= bytesOf({ trial });
     }
   }
+  if (own.signers != null && bytesOf({ signers: own.signers }) <= room) {
+    fields.signers = own.signers;
+    room -= bytesOf({ signers: own.signers });
+  }
   const addList = (field: string, list: readonly (string | AppTrouble)[]) => {
     const fitting = [...list];
     while (fitting.length > 0 && bytesOf({ [field]: fitting }) > room) fitting.pop();
@@ -201,6 +209,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const waiting = fields['waiting_follows'];
+  const signers = readReportedSigners(fields.signers);
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
   const { failing_follows: failing, checked, required } = fields;
   return {
@@ -208,6 +217,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
     ...readWitness(fields.witness),
+    ...(signers !== null && { signers }),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',

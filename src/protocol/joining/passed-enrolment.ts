@@ -15,6 +15,7 @@ import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
 import { parseStrictJson } from '../encoding/strict-json.ts';
+import { isFingerprint } from '../payload/names.ts';
 import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
 
@@ -26,6 +27,8 @@ export type EnrolmentMessage = { readonly type: 'enrolment' } & (
   | { readonly step: 'offer'; readonly valid_ms: number }
   | { readonly step: 'request'; readonly id: number; readonly sealed: string }
   | ({ readonly step: 'answer'; readonly id: number } & SignedAnswer)
+  /** A key that the member's trust gate did not admit, because no token is valid. */
+  | { readonly step: 'knock'; readonly fingerprint: string }
   /** The leader did not take the request: it is over the member's bound, or cannot be opened. */
   | { readonly step: 'declined'; readonly id: number }
 );
@@ -87,10 +90,12 @@ export function isAnswerTo(
 // g[impl enrolment.lines]
 /** Null when a field is not as it must be; `unknown` for a step of a later program. */
 export function readEnrolment(value: { readonly [key: string]: Json }): EnrolmentMessage | 'unknown' | null {
-  const { step, id, valid_ms, sealed, answer, signature } = value;
+  const { step, id, valid_ms, sealed, answer, signature, fingerprint } = value;
   const type = 'enrolment';
   if (step === 'offer')
     return typeof valid_ms === 'number' && valid_ms >= 0 ? { type, step, valid_ms } : null;
+  if (step === 'knock')
+    return typeof fingerprint === 'string' && isFingerprint(fingerprint) ? { type, step, fingerprint } : null;
   if (step !== 'request' && step !== 'answer' && step !== 'declined') return 'unknown';
   if (typeof id !== 'number' || id < 0) return null;
   if (step === 'declined') return { type, step, id };

@@ -54,8 +54,8 @@ export function arrivingApps(before: Payload, after: Payload, fingerprint: strin
 }
 
 /**
- * Whether a member will follow a param once it runs these apps. No report can say so before the apps arrive, and a node
- * never parses a definition from a payload. So a name counts when it stands after a colon, as it does under `follow`.
+ * Whether a member will follow a param once it runs these apps. No report can say so before the apps arrive, and these
+ * rules parse no definition. So a name counts when it stands after a colon, as it does under `follow`.
  */
 export function willFollow(
   apps: Iterable<readonly [param: string, definition: string]>,

@@ -351,6 +351,18 @@ export const problemTable = {
     'its signed definition was refused',
     () => say`mend the cause that the machine's status names, or publish another definition`,
   ),
+  'signers-differ': {
+    gravity: 'warning',
+    title: 'Members trust other signing keys than the newest list has',
+    words: (
+      { differing, silent }: { differing: readonly string[]; silent: readonly string[] },
+      newest: string,
+    ) => {
+      const others = differing.length === 0 ? '' : ` Other keys are trusted on ${listed(differing)}.`;
+      const unknown = silent.length === 0 ? '' : ` The keys of ${listed(silent)} are not reported.`;
+      return say`a retired signing key may still be trusted. The newest is ${newest}.${others}${unknown} Publish the newest list for these members too; ${step('apps signers')} shows the keys of each`;
+    },
+  },
   'param-unfit': {
     gravity: 'warning',
     title: 'A param does not fit its kind',
@@ -565,6 +577,18 @@ export const problemTable = {
     title: 'The grove has no recovery key',
     words: () =>
       say`if this machine is lost, nobody can publish: ${run(ctlStep('grove recovery-key create', 'FILE'))}, and keep the file off the machines`,
+  },
+  'machines-refused': {
+    gravity: 'advice',
+    title: 'Machines asked to join, and were refused',
+    words: (machines: readonly { fingerprint: string; host: string | null; token: string | null }[]) => {
+      const names = machines.map(({ fingerprint, host, token }) =>
+        token === null
+          ? `${fingerprint.slice(0, 12)} (showed no token of this leader)`
+          : `${fingerprint.slice(0, 12)} (${host}, token ${token})`,
+      );
+      return say`these machines asked to join and were refused: ${listed(names)}. ${step('grove token refused')} says why, and prints the command that admits each`;
+    },
   },
   'handed-over': {
     gravity: 'advice',

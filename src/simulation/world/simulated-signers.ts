@@ -45,6 +45,7 @@ export class SimulatedSigners {
   verifier(clock: Clock, lastGood: () => string | undefined): DefinitionVerifier {
     return {
       hasSigners: () => (this.keys ?? []).length > 0,
+      signers: () => null,
       offer: ({ value }, done) => {
         const isTrusted = value === lastGood() || this.keys?.includes(keyOf(value));
         const reason = {

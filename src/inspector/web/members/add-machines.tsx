@@ -2,7 +2,13 @@
 import type { ResultOf } from '../../contract.ts';
 import '../styles/members.css';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { joinLine, membersMax, parseAppSigners, type SignerKey } from '../../../protocol/index.ts';
+import {
+  joinLine,
+  membersMax,
+  parseAppSigners,
+  type SignerList,
+  signerLines,
+} from '../../../protocol/index.ts';
 import { plainLabel } from '../../../text/index.ts';
 import { status } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -17,7 +23,7 @@ import { momentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
 
-type Created = ResultOf<'/grove/token/create'> & { readonly signers: readonly SignerKey[] };
+type Created = ResultOf<'/grove/token/create'> & { readonly signers: SignerList };
 
 const lifetimes: { readonly [text: string]: number } = {
   '2 hours': 2 * 3_600,
@@ -44,11 +50,11 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
   const [group, setGroup] = useState('');
   const [signersText, setSignersText] = useState('');
   const {
-    keys: signers,
     problems: [problem],
+    ...signers
   } = parseAppSigners(signersText);
   const params = () => ({
-    ...(signers.length === 0 ? {} : { signers: signers.map(({ key }) => key) }),
+    ...(signers.keys.length === 0 ? {} : { signers: signerLines(signers) }),
     uses: Number(uses),
     expires_secs: lifetimes[lifetime] ?? 0,
     ...(prefix.trim() === '' ? {} : { label_prefix: prefix.trimStart() }),
@@ -117,7 +123,7 @@ const lines = {
 
 function Paste({ created }: { readonly created: Created }) {
   const [way, setWay] = useState<keyof typeof lines>(
-    created.signers.length === 0 ? 'Started by hand' : 'Installed as a package',
+    created.signers.keys.length === 0 ? 'Started by hand' : 'Installed as a package',
   );
   const line = lines[way](created);
   const copy = useRef<HTMLButtonElement>(null);
@@ -149,6 +155,11 @@ function Paste({ created }: { readonly created: Created }) {
           only now.
         </p>
       </div>
+      {created.notes?.map((note) => (
+        <p key={note} class="warning">
+          {sentence(note)}
+        </p>
+      ))}
       {unreachable !== undefined && <p class="warning">{sentence(unreachable.message)}</p>}
       <Loaded of={tokensQuery} what="the arrivals">
         {(tokens) => {

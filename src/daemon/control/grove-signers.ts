@@ -1,0 +1,140 @@
+/**
+ * On the leader: compares the signing keys that each member reports with the newest list. A list that was published for one group
+ * leaves the other members up to date, and with the retired key, so their standing cannot show this.
+ */
+import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
+import { type GroveSigners, type MemberSigners, type Problem, refuse } from '../../operator/index.ts';
+import {
+  appValues,
+  assignedApps,
+  detailsOf,
+  problemOf,
+  type ReportDetails,
+  type ReportedSigners,
+  readSignedApp,
+  reportedSigners,
+  shownSigners,
+  signedListProblem,
+  signersText,
+} from '../../protocol/index.ts';
+import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import { naturalOrder } from '../../text/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload, knownReports } from './grove-view.ts';
+
+interface KnownList {
+  readonly list: ReportedSigners;
+  readonly source: string;
+  /** The signed definition that writes the list. Absent for a list that is only reported. */
+  readonly value?: string;
+}
+
+interface Reporting {
+  readonly fingerprint: string;
+  readonly label: string;
+  /** Null without a report. */
+  readonly details: ReportDetails | null;
+}
+
+const states: readonly MemberSigners['state'][] = ['differs', 'unknown', 'current', 'unordered', 'none'];
+const noKeys = reportedSigners({ serial: 0, keys: [] });
+
+// i[impl signers.compared]
+export function groveSigners(parts: ControlSources): Verdict<GroveSigners, Refusal> {
+  const payload = currentPayload(parts);
+  if (payload === null) return refuse('not_found', 'this node is in no grove: run `init` or `join` first');
+  const { leader_fp } = payload;
+  if (leader_fp !== parts.ownFingerprint)
+    return refuse('requirements_invalid', 'not the leader', { leader_fp });
+  const reporting = reportingMembers(parts, payload);
+  const newest = newestList(payload, reporting);
+  const members = reporting
+    .map(({ details, ...member }) => {
+      const list = listOf(details);
+      return { ...member, state: stateOf(list, newest), signers: list && shownSigners(list) };
+    })
+    .sort(
+      (left, right) =>
+        states.indexOf(left.state) - states.indexOf(right.state) || naturalOrder(left.label, right.label),
+    );
+  const shown = newest && { ...shownSigners(newest.list), digest: newest.list.digest, source: newest.source };
+  return { ok: true, value: { newest: shown, members } };
+}
+
+// i[impl signers.compared]
+/** A member that does not report its keys counts unless the newest list is assigned to it, because then its standing tells. */
+export function signersProblems(parts: ControlSources): readonly Problem[] {
+  const payload = currentPayload(parts);
+  if (payload?.leader_fp !== parts.ownFingerprint) return [];
+  const reporting = reportingMembers(parts, payload);
+  const newest = newestList(payload, reporting);
+  if (newest === null) return [];
+  const labelsOf = (isMeant: (member: Reporting) => boolean) =>
+    reporting
+      .filter(isMeant)
+      .map(({ label }) => label)
+      .sort(naturalOrder);
+  const differing = labelsOf(({ details }) => stateOf(listOf(details), newest) === 'differs');
+  const silent = labelsOf(
+    ({ fingerprint, details }) =>
+      details !== null &&
+      listOf(details) === null &&
+      ![...assignedApps(payload, fingerprint).values()].some((value) => value === newest.value),
+  );
+  if (differing.length + silent.length === 0) return [];
+  const list = `${signersText(shownSigners(newest.list))}, ${newest.source}`;
+  return [problemOf('signers-differ', { differing, silent }, list)];
+}
+
+/** The keys that a member trusts; null when it does not say. */
+function listOf(details: ReportDetails | null): ReportedSigners | null {
+  if (details === null) return null;
+  return details.signers ?? (details.features?.includes('signed-apps') === true ? null : noKeys);
+}
+
+function stateOf(list: ReportedSigners | null, newest: KnownList | null): MemberSigners['state'] {
+  if (list === null) return 'unknown';
+  if (list.count === 0) return 'none';
+  if (newest === null) return 'unordered';
+  return list.digest === newest.list.digest ? 'current' : 'differs';
+}
+
+function reportingMembers(parts: ControlSources, { members }: Payload): readonly Reporting[] {
+  const { known } = knownReports(parts);
+  return members.map(({ fp: fingerprint, label }) => {
+    const report = known.get(fingerprint)?.report;
+    return { fingerprint, label, details: report === undefined ? null : detailsOf(report) };
+  });
+}
+
+/** Of lists with one serial number, a published one counts, or else the one with the fewest keys. */
+function newestList(payload: Payload, reporting: readonly Reporting[]): KnownList | null {
+  const reported = reporting
+    .flatMap(({ label, details }) =>
+      details?.signers?.serial ? [{ list: details.signers, source: `reported by ${label}` }] : [],
+    )
+    .sort((left, right) => left.list.count - right.list.count);
+  return [...publishedLists(payload), ...reported].reduce<KnownList | null>(
+    (newest, known) => (known.list.serial > (newest?.list.serial ?? 0) ? known : newest),
+    null,
+  );
+}
+
+/** By payload, which never changes: `status` is asked far more often than a payload is published. */
+const published = new WeakMap<Payload, readonly KnownList[]>();
+
+/** The signatures are not verified here, so these lists serve only to warn. */
+function publishedLists(payload: Payload): readonly KnownList[] {
+  const lists =
+    published.get(payload) ??
+    appValues(payload).flatMap(({ name, value }): KnownList[] => {
+      const read = mayWriteList(value, process.env) ? readSignedApp(value) : null;
+      if (read?.ok !== true) return [];
+      const parsed = parseDefinitionFile(read.value.text);
+      const list = parsed.ok ? listWrittenBy(parsed.definition, process.env) : null;
+      if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
+      return [{ list: reportedSigners(list), source: `published as ${name}`, value }];
+    });
+  published.set(payload, lists);
+  return lists;
+}

@@ -1,0 +1,48 @@
+/**
+ * The machines that asked the leader to enrol and were refused, so that an operator can invite one that nobody can log in to.
+ *
+ * Anybody who reaches the port can ask with ever new keys. So machines that showed a token of this leader have a list of their own,
+ * from which no stranger can push them out. Nothing is stored: a refused machine asks again within minutes.
+ */
+import { formatTimestamp } from '../../protocol/index.ts';
+import type { RefusedMachine } from '../contract/results.ts';
+import { enrolmentLimits } from './limits.ts';
+
+type Asking = Omit<RefusedMachine, 'asked_at'>;
+
+// g[impl enrolment.refused]
+export class RefusedMachines {
+  readonly #clock: { now(): number; elapsedMs(): number };
+  /** Each by fingerprint, in the order of the last request. The times are by `elapsedMs`. */
+  readonly #withToken = new Map<string, { readonly machine: Asking; readonly atMs: number }>();
+  readonly #strangers = new Map<string, { readonly machine: Asking; readonly atMs: number }>();
+
+  constructor(clock: { now(): number; elapsedMs(): number }) {
+    this.#clock = clock;
+  }
+
+  note(asking: Asking): void {
+    const { fingerprint } = asking;
+    // A gate that has shut since says less than the token that the machine showed before.
+    const shown = asking.cause === 'gate-shut' ? this.#withToken.get(fingerprint)?.machine : undefined;
+    const machine = shown ?? asking;
+    const [list, most] =
+      machine.token === null
+        ? [this.#strangers, enrolmentLimits.refusedStrangersMax]
+        : [this.#withToken, enrolmentLimits.refusedWithTokenMax];
+    this.#withToken.delete(fingerprint);
+    this.#strangers.delete(fingerprint);
+    list.set(fingerprint, { machine, atMs: this.#clock.elapsedMs() });
+    const [oldest] = list.keys();
+    if (list.size > most && oldest !== undefined) list.delete(oldest);
+  }
+
+  /** Those with a token first, and of each kind the latest first. */
+  list(): readonly RefusedMachine[] {
+    const [nowMs, elapsedMs] = [this.#clock.now(), this.#clock.elapsedMs()];
+    return [...this.#strangers.values(), ...this.#withToken.values()]
+      .filter(({ atMs }) => elapsedMs - atMs < enrolmentLimits.refusedShownMs)
+      .map(({ machine, atMs }) => ({ ...machine, asked_at: formatTimestamp(nowMs - (elapsedMs - atMs)) }))
+      .reverse();
+  }
+}

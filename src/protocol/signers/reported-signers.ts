@@ -1,0 +1,63 @@
+/** A list of signers as a report has it, and how two lists are compared. A report is short, so it names only the first keys. */
+import { sha256Hex } from '../crypto/hash.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { isObject } from '../payload/payload.ts';
+import type { Json } from '../types.ts';
+import type { SignerList } from './signer-list.ts';
+
+/** A type and no interface, so that it counts as JSON. */
+export type ReportedSigners = {
+  readonly count: number;
+  /** Of all keys, whatever their order and names. */
+  readonly digest: string;
+  /** The beginnings of the first fingerprints, without `SHA256:`. */
+  readonly keys: readonly string[];
+  readonly serial: number;
+};
+
+const keysMax = 6;
+const prefix = 'SHA256:';
+const characters = 12;
+
+// g[impl signers.reported]
+export function reportedSigners({ serial, keys }: SignerList): ReportedSigners {
+  const fingerprints = keys.map(({ fingerprint }) => fingerprint);
+  return {
+    count: keys.length,
+    digest: sha256Hex(utf8Bytes(fingerprints.toSorted().join(' '))).slice(0, characters),
+    keys: fingerprints.slice(0, keysMax).map((key) => key.slice(prefix.length, prefix.length + characters)),
+    serial,
+  };
+}
+
+/** Null for a field of the wrong form. */
+export function readReportedSigners(value: Json | undefined): ReportedSigners | null {
+  if (value === undefined || !isObject(value)) return null;
+  const { count, digest, keys, serial } = value;
+  const isShort = (text: Json | undefined): text is string =>
+    typeof text === 'string' && text.length === characters && /^[A-Za-z0-9+/]+$/.test(text);
+  const isCount = (number: Json | undefined): number is number => typeof number === 'number' && number >= 0;
+  return isCount(count) && isCount(serial) && isShort(digest) && Array.isArray(keys) && keys.every(isShort)
+    ? { count, digest, keys: keys.slice(0, keysMax), serial }
+    : null;
+}
+
+/** A list as answers show it. */
+export type ShownSigners = {
+  /** 0 for a list without a serial number. */
+  readonly serial: number;
+  /** The beginnings of the fingerprints of the first six keys, as `ssh-keygen -l` prints them. */
+  readonly keys: readonly string[];
+  readonly keys_count: number;
+};
+
+export function shownSigners({ serial, keys, count }: ReportedSigners): ShownSigners {
+  return { serial, keys: keys.map((key) => prefix + key), keys_count: count };
+}
+
+/** "list 2: SHA256:…, SHA256:…". */
+export function signersText({ serial, keys, keys_count }: ShownSigners): string {
+  if (keys_count === 0) return 'no key';
+  const more = keys_count > keys.length ? ` and ${keys_count - keys.length} more` : '';
+  return `${serial === 0 ? 'no serial number' : `list ${serial}`}: ${keys.join(', ')}${more}`;
+}

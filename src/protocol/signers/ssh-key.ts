@@ -1,0 +1,51 @@
+/** Public keys as OpenSSH writes them. */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+
+/** How many strings a public key of each type consists of. The count shows a key that was cut short. */
+const stringsOfKeyType = new Map([
+  ['ssh-ed25519', 2],
+  ['ssh-rsa', 3],
+  ['ecdsa-sha2-nistp256', 3],
+  ['ecdsa-sha2-nistp384', 3],
+  ['ecdsa-sha2-nistp521', 3],
+  ['sk-ssh-ed25519@openssh.com', 3],
+  ['sk-ecdsa-sha2-nistp256@openssh.com', 4],
+]);
+
+export function isSshKeyType(word: string): boolean {
+  return stringsOfKeyType.has(word);
+}
+
+/** Null for a key that is damaged, cut short, or of another type than it says. */
+export function fingerprintOfSshKey(type: string, base64: string): string | null {
+  const bytes = decodeBase64(base64) ?? new Uint8Array();
+  const count = stringsOfKeyType.get(type) ?? 0;
+  const strings = sshStrings(bytes, count);
+  const isWhole =
+    strings.length === count && strings.reduce((sum, { length }) => sum + 4 + length, 0) === bytes.length;
+  return isWhole && new TextDecoder().decode(strings[0]) === type ? sshFingerprint(bytes) : null;
+}
+
+/** As `ssh-keygen -l` prints it. */
+export function sshFingerprint(key: Uint8Array): string {
+  return `SHA256:${encodeBase64url(sha256(key)).replaceAll('-', '+').replaceAll('_', '/')}`;
+}
+
+export function decodeBase64(text: string): Uint8Array | null {
+  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return null;
+  return decodeBase64url(text.replaceAll('=', '').replaceAll('+', '-').replaceAll('/', '_'));
+}
+
+/** Up to `count` strings of SSH's encoding (RFC 4251, section 5): four bytes of length, then the content. */
+export function sshStrings(bytes: Uint8Array, count: number): Uint8Array[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const strings: Uint8Array[] = [];
+  for (let at = 0; strings.length < count && at + 4 <= bytes.length; ) {
+    const end = at + 4 + view.getUint32(at);
+    if (end > bytes.length) break;
+    strings.push(bytes.subarray(at + 4, end));
+    at = end;
+  }
+  return strings;
+}

@@ -1,0 +1,108 @@
+/** A signing key is replaced in a grove of real nodes, with real keys. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { startNode } from '../../src/daemon/node.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { ctl } from '../cli/ctl.ts';
+import { ownUser } from '../helper/helper-fixture.ts';
+import { withDatabase } from '../support/migrated-database.ts';
+
+let work: string;
+let safe: SigningKey;
+let stolen: SigningKey;
+let fresh: SigningKey;
+const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 40_000, interval: 50 });
+const listOf = (serial: number, first: SigningKey, second: SigningKey) =>
+  `# serial ${serial}\nsafe ${first.publicKey}\ndaily ${second.publicKey}\n`;
+
+beforeEach(() => {
+  work = temporaryDirectory();
+  [safe, stolen, fresh] = [makeSigningKey(work, 'safe'), makeSigningKey(work, 'old'), makeSigningKey(work)];
+  return () => void vi.unstubAllEnvs();
+});
+
+function save(name: string, text: string): string {
+  writeFileSync(join(work, name), text, { mode: 0o644 });
+  return join(work, name);
+}
+
+/** A node without a helper reads the variable again for each text, so only the node that starts last can run apps. */
+async function start(list: string) {
+  const path = join(temporaryDirectory(), 'app-signers');
+  vi.stubEnv('SEEDLING_APP_SIGNERS', path);
+  const dataDir = withDatabase(temporaryDirectory());
+  const run = (...words: string[]) =>
+    ctl(['--data-dir', dataDir, ...words], { env: { SEEDLING_APP_SIGNERS: path } });
+  const trust = (text: string) => run('apps', 'trust', save('given', text));
+  await trust(list);
+  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'], quic: false });
+  onTestFinished(() => node.close());
+  const json = async (...words: string[]) => JSON.parse((await run('--json', ...words)).stdout);
+  const problems = () =>
+    node.control
+      .status()
+      .problems.map(({ message }) => message)
+      .join('\n');
+  return { ...node, path, run, json, trust, problems, list: () => readFileSync(path, 'utf8') };
+}
+
+function definitionOf(target: string, list: string): string {
+  const render = [{ target, mode: '0644', template: list }];
+  return `${JSON.stringify({ app: 'signers', user: ownUser, render, confirm: false })}\n`;
+}
+
+const base64 = ({ publicKey }: SigningKey) => publicKey.split(' ')[1] ?? '';
+
+// g[verify signers.own-key] g[verify signers.order]
+it('a list without its signer is refused at each step, and a machine that was set up with list 2 refuses list 1', async () => {
+  const node = await start(listOf(2, safe, fresh));
+  await node.run('init');
+  const publish = (list: string, ...flags: string[]) => {
+    const file = save('list.yaml.signed', safe.sign(definitionOf(node.path, list)));
+    return node.run('set', 'app-signers', '--kind', 'app', '--file', file, ...flags);
+  };
+  const wrong = definitionOf(node.path, listOf(3, fresh, stolen));
+  const lacksSigner = { exitCode: 1, stderr: expect.stringMatching(/lacks\s+the\s+key\s+that\s+signs/) };
+  expect(await node.run('apps', 'sign', save('wrong.yaml', wrong), '--key', safe.file)).toMatchObject(
+    lacksSigner,
+  );
+  expect(await publish(listOf(3, fresh, stolen))).toMatchObject(lacksSigner);
+  // As a leader that checks nothing.
+  const set = [{ name: 'app-signers', kind: 'app' as const, value: safe.sign(wrong) }];
+  await node.control.execute(
+    { type: 'change', change: { kind: 'settings', set } },
+    { kind: 'ctl', id: 'test', display: 'test' },
+  );
+  await soon(() => expect(node.problems()).toContain('lacks the key that signs it'));
+
+  expect((await publish(listOf(1, safe, stolen))).stderr).toMatch(/older\s+list/);
+  await soon(() => expect(node.problems()).toContain('lower serial number (1)'));
+  await publish(listOf(3, safe, fresh));
+  await soon(() => expect(node.list()).toContain('# serial 3'));
+  expect(node.list()).not.toContain(base64(stolen));
+});
+
+// i[verify signers.compared] i[verify signers.older-list] i[verify signing.trust] i[verify signing.line]
+it('the leader names a member that still trusts the retired key, and its line for new machines replaces that list', async () => {
+  const [site, office] = [await start(listOf(1, safe, stolen)), await start(listOf(2, safe, fresh))];
+  await office.run('init', '--label', 'office');
+  await site.run('join', (await office.json('invite', site.fingerprint, 'site')).invite);
+  await soon(() => expect(office.problems()).toMatch(/newest is list 2.*Other keys are trusted on site\./));
+  expect((await office.run('apps', 'signers')).stdout).toMatch(
+    /site +differs +list 1: .*\noffice +current +list 2/,
+  );
+  expect(await office.json('members', 'site')).toMatchObject({ signers: { serial: 1, keys_count: 2 } });
+
+  const token = (list: string) => office.json('token', 'create', '--signer', save('git', list));
+  expect((await token(listOf(1, safe, stolen))).notes).toEqual([expect.stringContaining('retired key')]);
+  expect((await token(stolen.publicKey)).notes).toEqual([expect.stringContaining('retired key')]);
+  const { notes, line } = await token(listOf(2, safe, fresh));
+  expect(notes).toBeUndefined();
+  await site.run('apps', 'trust', ...[...line.matchAll(/"(.*?)"/g)].map(([, word]) => word));
+  expect(site.list()).toBe(office.list());
+  await soon(() => expect(office.problems()).not.toContain('newest is'));
+  expect(await site.trust(listOf(1, safe, stolen))).toMatchObject({ exitCode: 1 });
+  expect(site.list()).toBe(office.list());
+});
