@@ -10,6 +10,7 @@ import {
   type LeftBehind,
   type MissingSecret,
   payloadView,
+  refusalOf,
   type StartingPoint,
   withoutListing,
   withoutUnknownParts,
@@ -82,10 +83,7 @@ function planGrove(
   | Extract<SettledRequest, { ok: false }> {
   const snapshot = system.supervisor.getSnapshot();
   const { standing, input } = snapshot.context;
-  if (standing === null) {
-    const message = 'this node is in no grove: run `grove init` or `grove join` first';
-    return { ok: false, reason: { code: 'not_found', message } };
-  }
+  if (standing === null) return refusalOf('no-grove');
   if (snapshot.matches({ member: 'leading' })) {
     const message = 'this node leads its grove, which goes on: there is no need for another one';
     return { ok: false, reason: { code: 'requirements_invalid', message } };

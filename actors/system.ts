@@ -16,6 +16,7 @@ import {
   completed,
   formatTimestamp,
   isLater,
+  type Objections,
   parseTimestamp,
   refusedPayloadMs,
 } from '../src/protocol/index.ts';
@@ -45,6 +46,7 @@ import { type Notices, noticesOf } from './notice-board.ts';
 import { createEventLog, type EventLog } from './operators/event-log.ts';
 import { createRequestDesk, type SettledRequest } from './operators/request-desk.ts';
 import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
+import { guardDraft } from './payloads/guard-draft.ts';
 import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
@@ -120,6 +122,8 @@ export interface GroveSystem {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
+  /** What the publisher would object to `change`, whose preview is `after`. */
+  objections?(change: Change, after: Payload | null): Objections;
   /** The values that `after` puts in force, and that have failed on trial. */
   failedValues?(before: Payload, after: Payload): ReturnType<typeof failedValuesIn>;
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
@@ -261,6 +265,13 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     unreadableSecrets: (payload) => unreadableSecrets(ports, payload),
     openSecret: (payload, secret) => secretText(ports, payload, secret),
     preview: (change, secretValues) => previewChange(resources, held(), change, secretValues),
+    objections: (change, after) => {
+      const { standing, revocationVoices } = supervisor.getSnapshot().context;
+      const payload = held();
+      const current = standing && payload && { version: standing.version, payload };
+      const request = { change, ...(revocationVoices.length > 0 && { isToldRemoved: true as const }) };
+      return guardDraft(resources, request, current, after).objections;
+    },
     failedValues: (before, after) => failedValuesIn(ports, before, after),
     carryGrove: (from, leader, lost) => carryGrove(resources, from, leader, lost),
     resumeGrove: (actor) => {

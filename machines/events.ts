@@ -183,7 +183,10 @@ export type Publish = {
   readonly requestId: string;
   readonly change: Change;
   readonly expectSeq: number | null;
+  /** Lifts every guard. */
   readonly force: boolean;
+  /** The codes of the guards that the operator lifts. */
+  readonly accept?: readonly string[];
   readonly actor: RequestActor;
 };
 /** Found a grove with ourselves as leader and only member. */

@@ -10,7 +10,14 @@
  * sent; and a refused change uses no number and no signature.
  */
 import { assign, enqueueActions, sendTo, setup } from 'xstate';
-import { isLater, isListed, type Offer, publishHearingsMin, publishQueueMax } from '../src/protocol/index.ts';
+import {
+  accepts,
+  isLater,
+  isListed,
+  type Offer,
+  publishHearingsMin,
+  publishQueueMax,
+} from '../src/protocol/index.ts';
 import type { Change, Refusal, RequestActor, Retry, Version } from '../src/protocol/types.ts';
 import { toSupervisor } from './actor-of-node.ts';
 import { publisherDelays } from './delays.ts';
@@ -32,8 +39,9 @@ export interface PublishRequest {
   readonly change: Change | ({ readonly kind: 'found' } & Pick<Found, 'label' | 'like'>);
   readonly expectSeq: number | null;
   readonly force: boolean;
+  readonly accept?: readonly string[];
   readonly actor: RequestActor;
-  /** Set if the change begins a term of this node. Then `term`, not `force`, decides whether the change waits for members. */
+  /** Set if the change begins a term of this node. Then `term`, not the guard `holding`, decides whether the change waits for members. */
   readonly term?: 'at-once' | 'after-listening';
   /** A member has told this leader that a later leader removed it. */
   readonly isToldRemoved?: true;
@@ -100,7 +108,9 @@ export const publisherMachine = setup({
     },
     isBehind: ({ context }) => isBehind(context),
     isForced: ({ context }) =>
-      context.queue.some(({ force, term }) => (term === undefined ? force : term === 'at-once')),
+      context.queue.some((request) =>
+        request.term === undefined ? accepts(request, 'holding') : request.term === 'at-once',
+      ),
     beginsTerm: ({ context }) => context.request?.term !== undefined,
     isFull: ({ context }) => context.queue.length >= publishQueueMax,
     hasRequest: ({ context }) => context.queue.length > 0,

@@ -29,7 +29,7 @@ import {
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, NewOperation } from '../../src/ports/index.ts';
-import { formatTimestamp, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
+import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -411,10 +411,7 @@ function changeOf(
       const { apps } = ports.store;
       const reason = assignedRefusal(apps, app);
       if (reason !== null) return { ok: false, reason };
-      if (apps.groveId() === null) {
-        const message = 'this node is in no grove: run `grove init` or `grove join` first';
-        return { ok: false, reason: { code: 'not_found', message } };
-      }
+      if (apps.groveId() === null) return refusalOf('no-grove');
       if (apps.mappingsCount() >= mappingsMax) {
         const message = `this node has ${mappingsMax} mappings: run \`grove unmap\` for one first`;
         const details = { mappings_max: mappingsMax };

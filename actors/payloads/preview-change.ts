@@ -1,5 +1,5 @@
 /** Drafts a change as the publisher would, without signing or storing it. */
-import { draftPayload } from '../../src/protocol/index.ts';
+import { draftPayload, refusalOf } from '../../src/protocol/index.ts';
 import type { Change, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { leaderSealer } from './secret-sealer.ts';
@@ -13,10 +13,8 @@ export function previewChange(
   secretValues: readonly string[],
 ): Verdict<Payload | null, Refusal> {
   const { signer, clock } = ports;
-  if (current !== null && current.leader_fp !== signer.fingerprint && secretValues.length > 0) {
-    const details = { leader_fp: current.leader_fp };
-    return { ok: false, reason: { code: 'requirements_invalid', message: 'not the leader', details } };
-  }
+  if (current !== null && current.leader_fp !== signer.fingerprint && secretValues.length > 0)
+    return refusalOf('not-leader', current.leader_fp);
   const sealer = leaderSealer(ports, current, reportedKey);
   const draft = draftPayload(current, change, {
     now: clock.now(),

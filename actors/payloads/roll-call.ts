@@ -5,18 +5,17 @@
  */
 import type { GroveStore, RollCall } from '../../src/ports/index.ts';
 import {
+  guarded,
   isForAll,
   isSealed,
   type KnownReport,
   leaderAndStandbys,
   meantReaders,
   newSecrets,
-  refuseWithSteps,
-  say,
   someOf,
-  step,
 } from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal } from '../../src/protocol/types.ts';
+import type { Refused } from '../../src/protocol/payload/refusal.ts';
+import type { Member, Payload } from '../../src/protocol/types.ts';
 
 /**
  * The time from a member's report to its claim about a replaced payload, by the waits in `replaced-actor.ts`. After a restore the terms do
@@ -79,7 +78,7 @@ export function judgeByRollCall(
   before: Payload,
   drafted: Payload,
   sources: RollCallSources,
-): 'over' | 'goes-on' | Refusal {
+): 'over' | 'goes-on' | Refused {
   const { silent, answering } = unheardMembers(rollCall, before, sources);
   const unheard = [...silent, ...answering];
   if (unheard.length === 0) return 'over';
@@ -92,9 +91,10 @@ export function judgeByRollCall(
   const mayTell = ({ fp }: Member) => readers.some((reader) => reader !== fp && reader in rollCall.counts);
   const awaited = secrets.some((secret) => isForAll(drafted, secret)) ? unheard : unheard.filter(mayTell);
   if (awaited.length === 0) return 'goes-on';
-  return refuseWithSteps(
-    'operation_in_progress',
-    say`new secrets wait for ${someOf(awaited.map(({ label }) => label))}: a member that was not heard since the ${rollCall.after} may know of a removal that this leader lacks. Try again later, or use --force once ${step('grove members')} and \`grove group list\` show nobody that was removed`,
-    { unheard: awaited.map(({ fp }) => fp), needs_force: true },
-  ).reason;
+  const labels = someOf(awaited.map(({ label }) => label));
+  return guarded(
+    'unheard-members',
+    { labels, after: rollCall.after },
+    { unheard: awaited.map(({ fp }) => fp) },
+  );
 }

@@ -3,7 +3,9 @@
  * changed params wakes the apps with waiting mappings. Slow apps do not delay others. It also has the signed
  * definitions that the grove assigns verified, and offers refused ones again.
  */
+
 import { setup } from 'xstate';
+import { refusalOf } from '../../src/protocol/index.ts';
 import { orphansOf, toSupervisor } from '../actor-of-node.ts';
 import { appDelays, retryDelay } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
@@ -225,12 +227,7 @@ function settledAsUnknown({
   readonly app: string;
   readonly requestId: string;
 }): ActuatorToSupervisor {
-  const message = `there is no app ${app} on this node: see \`apps list\``;
-  return {
-    type: 'app.settled',
-    requestId,
-    verdict: { ok: false, reason: { code: 'not_found', message, details: { app } } },
-  };
+  return { type: 'app.settled', requestId, verdict: refusalOf('no-app', app) };
 }
 
 function settledAsLost(requestId: string, app: string): ActuatorToSupervisor {

@@ -1,6 +1,6 @@
 /** The supervisor and its operators: founding, leaving, requests about apps, and every request that a state refuses. */
 
-import { appOfParam, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
+import { appOfParam, guarded, refusalOf, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AppHappened, AppRequest, AppSettled } from '../apps/app-events.ts';
 import type {
@@ -155,31 +155,22 @@ export const unfitting = [
 ] as const;
 
 const refusals = {
-  outside: (): Refusal => ({
-    code: 'not_found',
-    message: 'this node is in no grove: run `grove init` or `grove join` first',
-  }),
+  outside: (): Refusal => refusalOf('no-grove').reason,
   member: ({ standing }: SupervisorContext): Refusal =>
     refuseWithSteps(
       'already_installed',
       say`this node is in a grove already: ${run(step('grove leave'))} first, or join with \`--instead\``,
       { grove_id: standing?.groveId ?? '' },
     ).reason,
-  follower: ({ standing }: SupervisorContext): Refusal => ({
-    code: 'requirements_invalid',
-    message: 'not the leader: only the leader can change the grove',
-    details: { leader_fp: standing?.leaderFingerprint ?? '' },
-  }),
+  follower: ({ standing }: SupervisorContext): Refusal =>
+    refusalOf('not-leader', standing?.leaderFingerprint ?? '').reason,
   // Has no `leader_fp`, because a revoked node's operator cannot make the change on the leader either.
   revoked: (): Refusal =>
     refuseWithSteps(
       'requirements_invalid',
       say`this node was revoked: ${run(step('grove leave'))}, then join with a new invite`,
     ).reason,
-  leader: (): Refusal => ({
-    code: 'requirements_invalid',
-    message: 'this node leads its grove: without it nothing can be published. Use --force if that is meant',
-  }),
+  leader: (): Refusal => guarded('leader-leaves', undefined).reason,
   busy: (): Refusal => ({
     code: 'operation_in_progress',
     message: 'the node is just founding, joining or leaving a grove: try again when that has ended',
@@ -193,11 +184,9 @@ const refusals = {
     code: 'operation_in_progress',
     message: 'another version is just being accepted: try again when that has ended',
   }),
-  failed: ({ failure }: SupervisorContext): Refusal => ({
-    code: 'internal',
-    message: `the node cannot go on and must be restarted: ${failure ?? 'too many of its parts failed'}`,
-  }),
-  stopping: (): Refusal => ({ code: 'operation_in_progress', message: 'the node is stopping' }),
+  failed: ({ failure }: SupervisorContext): Refusal =>
+    refusalOf('failed', failure ?? 'too many of its parts failed').reason,
+  stopping: (): Refusal => refusalOf('stopping').reason,
 };
 
 export function passAppRequest({ appRequests }: SupervisorContext, event: AppRequest): SupervisorStep {
@@ -222,11 +211,8 @@ export function reportApp(_context: SupervisorContext, { events }: AppHappened):
 }
 
 export function refuseApp({ failure }: SupervisorContext, { requestId }: AppRequest): SupervisorStep {
-  const reason: Refusal =
-    failure === null
-      ? { code: 'operation_in_progress', message: 'the node is stopping' }
-      : { code: 'internal', message: `the node cannot go on and must be restarted: ${failure}` };
-  return { changes: {}, effects: [settle(requestId, { ok: false, reason })] };
+  const refused = failure === null ? refusalOf('stopping') : refusalOf('failed', failure);
+  return { changes: {}, effects: [settle(requestId, refused)] };
 }
 
 // g[impl actuation.last]

@@ -1,5 +1,5 @@
 /** How a command ends: the exit codes, and the one error that carries one. */
-import type { Json } from '../protocol/types.ts';
+import type { Json, Refusal } from '../protocol/types.ts';
 
 export const exitCodes = {
   done: 0,
@@ -39,4 +39,9 @@ export class CtlError extends Error {
 
 export function usageError(message: string, options?: ErrorOptions): CtlError {
   return new CtlError(exitCodes.usage, 'usage', message, options);
+}
+
+/** For a refusal that the command line finds before the node could. */
+export function refusedError({ reason: { code, message, details } }: { readonly reason: Refusal }): CtlError {
+  return new CtlError(exitCodes.refused, code, message, { details });
 }

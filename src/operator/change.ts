@@ -1,10 +1,11 @@
 /** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
 
-import { shortFingerprint } from '../protocol/index.ts';
+import { type Accepting, type Objections, shortFingerprint, standing } from '../protocol/index.ts';
 import type { Change, Json, Refusal, Verdict } from '../protocol/types.ts';
 import type { ResultOf } from './contract/methods.ts';
 import type { Changed, Dismissed, Joined, MembersChanged } from './contract/results.ts';
 import type { GroveCommand } from './control.ts';
+import type { Refused } from './errors.ts';
 import type { MethodCall } from './method.ts';
 import { watchReaders } from './secret-readers.ts';
 
@@ -29,25 +30,29 @@ export const joined = [...membership, 'members_back'] satisfies (keyof Joined)[]
 export const counted = ['seq', 'members_count'] satisfies (keyof MembersChanged)[];
 export const numbered = ['seq'] satisfies (keyof Changed)[];
 
-export type ChangeOptions = {
+export type ChangeOptions = Accepting & {
   readonly expect_seq?: number | undefined;
-  readonly force?: boolean | undefined;
   readonly request_id?: string | undefined;
   readonly message?: string | undefined;
 };
 
-/** `secretValues`: in the order of the change's `secrets`. */
+/** `secretValues`: in the order of the change's `secrets`. `objections`: those of the caller's own checks. */
 export async function change<Field extends string>(
   call: Caller,
   wanted: Change,
-  { expect_seq, force, request_id, message = '' }: ChangeOptions,
+  options: ChangeOptions,
   answered: readonly Field[],
   secretValues: readonly string[] = [],
+  objections: Objections = [],
 ): Promise<Verdict<SettledFields<Field> & Omit<Changed, 'seq'>, Refusal>> {
+  const refusal = refuseGuarded(call, wanted, options, objections, secretValues);
+  if (refusal !== null) return refusal;
+  const { expect_seq, accept, force, request_id, message = '' } = options;
   const command: GroveCommand = {
     type: 'change',
     change: message === '' ? wanted : { ...wanted, message },
     ...(expect_seq === undefined ? {} : { expectSeq: expect_seq }),
+    ...(accept === undefined ? {} : { accept }),
     ...(force === true ? { force } : {}),
     ...(request_id === undefined ? {} : { requestId: request_id }),
     ...(secretValues.length === 0 ? {} : { secretValues }),
@@ -56,6 +61,20 @@ export async function change<Field extends string>(
   const outcome = await execute(call, command, answered);
   if (!outcome.ok) return { ok: false, reason: namingTheLeader(call, outcome.reason) };
   return { ok: true, value: { ...outcome.value, ...secretAdvice() } };
+}
+
+// i[impl guards.listed]
+/** A change that one of `objections` stops never reaches the publisher, so its refusal also lists what the publisher would object. */
+export function refuseGuarded(
+  { control }: Caller,
+  wanted: Change,
+  accepting: Accepting,
+  objections: Objections,
+  secretValues: readonly string[] = [],
+): Refused | null {
+  if (standing(accepting, objections) === null) return null;
+  const after = control.preview(wanted, secretValues);
+  return standing(accepting, [...objections, ...control.objections(wanted, after.ok ? after.value : null)]);
 }
 
 /** Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not. */

@@ -1,13 +1,13 @@
 /** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
 
 import type { LinkClosed } from '../ports/transport.ts';
-import { arrivalMsMax, closeCodes, isObject } from '../protocol/index.ts';
+import { arrivalMsMax, closeCodes, isObject, refusalOf } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { openBody } from './body.ts';
 import type { AnswerOf } from './contract/methods.ts';
-import { isErrorCode, refuse } from './errors.ts';
+import { isErrorCode } from './errors.ts';
 import { operatorLimits } from './limits.ts';
 import { LineReader } from './line-reader.ts';
 import { LineStream } from './line-stream.ts';
@@ -150,10 +150,7 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     request,
     subscribe: async (since, onEvent, { follow } = {}) => {
       if (reader !== null && !reader.over) {
-        return refuse(
-          'requirements_invalid',
-          'this connection follows the events already: open another connection',
-        );
+        return refusalOf('follows-events');
       }
       const lines = new LineReader(onEvent);
       reader = lines;

@@ -3,7 +3,7 @@
  * server and `settingsOf` complete it here, and the methods need every member. Such a control reads no reports of members, its
  * trials have one wave, and it remembers no failures.
  */
-import { changedPlaces, completed } from '../protocol/index.ts';
+import { changedPlaces, completed, refusalOf } from '../protocol/index.ts';
 import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
 import type { NodeControl } from './control.ts';
@@ -22,11 +22,12 @@ export function completeControl(control: NodeControl): CompleteControl {
   const standIns: Pick<Required<NodeControl>, Exclude<Later, 'changes'>> = {
     hubsNamedAddresses: async () => {},
     fleet: {
-      apps: async () => refuse('not_found', 'this node has no reports of members'),
+      apps: async () => refusalOf('no-reports'),
       member: async () => null,
     },
     recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
-    signers: () => refuse('not_found', 'this node has no reports of members'),
+    signers: () => refusalOf('no-reports'),
+    objections: () => [],
     trialOutputs: () => [],
     firstWave: (before, after, wanted) => {
       const chosen = typeof wanted === 'number' ? control.chooseTrialMembers(before, after, wanted) : null;

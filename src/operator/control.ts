@@ -6,6 +6,7 @@
 import type { AuditEntry, EventDelivery } from '../ports/store.ts';
 import type { MemberState } from '../protocol/gossip/member-standing.ts';
 import type { AppTrouble } from '../protocol/gossip/report-details.ts';
+import type { Objections } from '../protocol/index.ts';
 import type { Invite } from '../protocol/joining/invite.ts';
 import type { Room } from '../protocol/payload/payload-room.ts';
 import type { AdviceCode, Described, ProblemCode } from '../protocol/problems/problem.ts';
@@ -37,7 +38,9 @@ export type GroveCommand =
       readonly change: Change;
       /** Refused with `current_seq` when another change came first. */
       readonly expectSeq?: number;
-      /** Publish at once, without waiting after a start for members to report what they hold. */
+      /** The codes of the guards to lift. */
+      readonly accept?: readonly string[];
+      /** Lifts every guard. */
       readonly force?: boolean;
       /** What the client calls this request, so that it can withdraw it. */
       readonly requestId?: string;
@@ -64,7 +67,7 @@ export type GroveCommand =
       /** The version to go on from, by number or hash. */
       readonly from?: number | string | undefined;
       readonly keepsLeader?: boolean | undefined;
-      /** Although the leader is heard. */
+      readonly accept?: readonly string[] | undefined;
       readonly force?: boolean | undefined;
     }
   /** Ends the problem about the undone version whose hash begins so. */
@@ -77,7 +80,7 @@ export type GroveCommand =
       /** The member is dialled there every 10 s for an hour. */
       readonly repeats?: boolean;
     }
-  | { readonly type: 'leave'; readonly force?: boolean }
+  | { readonly type: 'leave'; readonly accept?: readonly string[] | undefined; readonly force?: boolean }
   /** Takes the parked payload of this number, however far ahead it is. */
   | { readonly type: 'accept-jump'; readonly seq: number };
 
@@ -370,6 +373,8 @@ export interface NodeControl extends TrialControl, SignersControl {
   version(seq?: number | string): Verdict<Payload, Refusal>;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues?: readonly string[]): Verdict<Payload | null, Refusal>;
+  /** What the publisher would object to `change`, whose preview is `after`. */
+  objections?(change: Change, after: Payload | null): Objections;
   /** The text of a secret of this payload; null when this node cannot open it. It must reach no answer, event or log. */
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /**

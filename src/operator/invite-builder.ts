@@ -7,10 +7,10 @@ import {
   isObject,
   isPrivateAddress,
   parseNamedAddress,
+  refusalOf,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Verdict } from '../protocol/types.ts';
 import type { NodeControl, PeerStatus } from './control.ts';
-import { refuse } from './errors.ts';
 
 const ownAddressesMax = 8;
 /** Members before the node's private addresses. More would push those out of the invite. */
@@ -26,7 +26,7 @@ export function buildInvite(
   invited?: string,
 ): Verdict<Invite, Refusal> {
   const status = node.control.status();
-  if (!status.is_member) return refuse('not_found', 'this node is in no grove: run grove init first');
+  if (!status.is_member) return refusalOf('no-grove');
   const payload = node.control.payload();
   if (!payload.ok) return payload;
   const peers = node.control.peers();
@@ -55,8 +55,7 @@ export function buildInvite(
   ]
     .filter(({ address, fingerprint }) => inviteFromParts(address, fingerprint, status.leader_fp).ok)
     .slice(0, inviteInvitersMax - names.length);
-  if (inviters.length === 0)
-    return refuse('requirements_invalid', 'this node has no IP address that others can dial');
+  if (inviters.length === 0) return refusalOf('no-address');
   return {
     ok: true,
     value: {

@@ -1,10 +1,10 @@
 /** Names members whose program speaks protocol version 1, before a change that they would refuse. */
-import { termsVersion } from '../protocol/index.ts';
-import { type Refused, refuse } from './errors.ts';
+import { guarded, termsVersion } from '../protocol/index.ts';
+import type { Refused } from './errors.ts';
 import type { MethodCall } from './method.ts';
 
 // i[impl grove.outdated-members]
-/** A refusal that names them, or null. `ability` completes "cannot". */
+/** A refusal that names them, or null. `ability` completes "cannot". `isForced` is for callers of version 0.2.0: others pass false, and let `standing` decide. */
 export function outdatedMembers(
   { control }: Pick<MethodCall, 'control'>,
   isForced: boolean,
@@ -17,9 +17,13 @@ export function outdatedMembers(
   );
   if (outdated.length === 0) return null;
   const names = outdated.map(({ label, fingerprint }) => label ?? fingerprint.slice(0, 8));
-  return refuse(
-    'requirements_invalid',
-    `${names.join(', ')} cannot ${ability}: upgrade the program there first, or use --force and leave them behind`,
-    { outdated: outdated.map(({ fingerprint }) => fingerprint), needs_force: true },
+  return guarded(
+    'left-behind',
+    { labels: names.join(', '), ability },
+    { outdated: outdated.map(({ fingerprint }) => fingerprint) },
   );
+}
+
+export function leftByNewLeader(call: Pick<MethodCall, 'control'>): Refused | null {
+  return outdatedMembers(call, false, 'follow another leader');
 }

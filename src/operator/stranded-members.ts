@@ -1,9 +1,10 @@
 /**
  * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the leader concludes what a
  * member knows: a hub is known to the members that hold a version which lists it, and that were running after it had joined.
- * Where the evidence is missing, the member counts as stranded, because a needless `--force` is cheaper than a journey.
+ * Where the evidence is missing, the member counts as stranded, because a needless refusal is cheaper than a journey.
  */
 import {
+  guarded,
   isListed,
   isPrivateAddress,
   memberFingerprints,
@@ -13,7 +14,7 @@ import {
 } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
 import type { MemberStanding, NodeControl, PeerStatus } from './control.ts';
-import { type Refused, refuse } from './errors.ts';
+import type { Refused } from './errors.ts';
 
 type KnownPeer = Pick<
   PeerStatus,
@@ -39,9 +40,9 @@ const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'fai
 export function refuseStranding(
   control: Pick<NodeControl, 'status' | 'peers' | 'rollout' | 'version'>,
   hub: Named | undefined,
-  { force, successorAt }: { readonly force?: boolean | undefined; readonly successorAt?: string },
+  successorAt?: string,
 ): Refused | null {
-  if (hub === undefined || force === true) return null;
+  if (hub === undefined) return null;
   const [status, peers] = [control.status(), control.peers()];
   if (!status.is_member || status.role !== 'leader' || !peers.ok) return null;
   const lists = new Map<number, readonly string[] | null>();
@@ -62,11 +63,8 @@ export function refuseStranding(
   if (stranded.length === 0) return null;
   const names = stranded.slice(0, namedMax).map(({ label }) => printable(label, 64));
   const more = stranded.length > names.length ? ` and ${stranded.length - names.length} more` : '';
-  return refuse(
-    'requirements_invalid',
-    `${printable(hub.label, 64)} is the last hub known to ${names.join(', ')}${more}: without it no change reaches them, until a member answers at its address again. Add another hub and wait until they have linked with it, or use --force`,
-    { stranded: stranded.map(({ fingerprint }) => fingerprint), needs_force: true },
-  );
+  const facts = { hub: printable(hub.label, 64), labels: names.join(', ') + more };
+  return guarded('last-hub', facts, { stranded: stranded.map(({ fingerprint }) => fingerprint) });
 }
 
 export function strandedWithout(

@@ -71,6 +71,18 @@ export * from './payload/payload-room.ts';
 export * from './payload/retries.ts';
 export * from './payload/signed-app.ts';
 export * from './payload/unknown-parts.ts';
+export { type GuardCode, guardTable } from './problems/guard-table.ts';
+export {
+  type Accepting,
+  accepts,
+  guardCodes,
+  guarded,
+  guardsOf,
+  isNoteInPreview,
+  type Objections,
+  type ShownGuard,
+  standing,
+} from './problems/guards.ts';
 export { type AdviceCode, type ProblemCode, problemOf, reportedWords } from './problems/problem.ts';
 export {
   type LostChanges,
@@ -78,6 +90,7 @@ export {
   problemTable,
   type TextForm,
 } from './problems/problem-table.ts';
+export { refusalOf } from './problems/refusal-table.ts';
 export { refuseField, refuseWithSteps } from './problems/refusals.ts';
 export {
   type Action,

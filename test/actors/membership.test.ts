@@ -273,7 +273,7 @@ describe('leaving a grove', () => {
     const waiting = leader.set('greeting', 'kia ora');
     expect(await leader.leave()).toMatchObject({
       ok: false,
-      reason: { code: 'requirements_invalid', message: expect.stringContaining('--force') },
+      reason: { code: 'requirements_invalid', message: expect.stringContaining('--accept leader-leaves') },
     });
     expect(await leader.leave(true)).toMatchObject({ ok: true });
     expect(await waiting).toEqual({

@@ -244,6 +244,24 @@ describe('a dialog', () => {
 });
 
 describe('a secret', () => {
+  // w[verify view.guards]
+  it('that is a placeholder is refused with the risk, and published by the button of that guard', async ({
+    place,
+    browser,
+  }) => {
+    const [leader] = await growGrove(place, ['clinic-1']);
+    await leader.ask('set', 'door-code', 'first', '--kind', 'password');
+    const page = await browser.open(leader, { view: 'params' });
+    await page.getByRole('button', { name: 'Set a param…' }).click();
+    await page.getByLabel('Name', { exact: true }).fill('door-code');
+    await page.getByLabel('Value', { exact: true }).fill('{{ vault_code }}');
+    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.getByText('If you go on, apps get this very text as the secret.').waitFor();
+    expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2 });
+    await page.getByRole('button', { name: 'Use this very text' }).click();
+    await expect.poll(() => leader.ask('grove', 'status')).toMatchObject({ current_seq: 3 });
+  });
+
   // w[verify view.set-secrets]
   it('of several lines reaches the app of its one reader, keeps its readers, and is seen nowhere else', async ({
     place,

@@ -262,14 +262,17 @@ async function groveWithFiles() {
 const fileWith = (readers = {}) => ({ set: { 'vpn-key': { kind: 'password', env: 'KEY', ...readers } } });
 
 // g[verify secret.unasked-readers]
-it('a file renews a secret, and gives it a new reader only with --force', async () => {
+it('a file renews a secret, and gives it a new reader only with --accept new-reader', async () => {
   const { office, two, apply } = await groveWithFiles();
   expect(await apply(fileWith({ for: ['one'] }))).toMatchObject({ exitCode: 0 });
   const forAll = fileWith({ for_all: true });
   for (const file of [fileWith({ for: ['one', 'two'] }), { members: { two: fileWith() } }, forAll])
-    expect(await apply(file)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/two.*--force/) });
+    expect(await apply(file)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/two.*--accept new-reader/),
+    });
   expect(openedBy(two, office)).toEqual([]);
-  await apply(forAll, '--force');
+  await apply(forAll, '--accept', 'new-reader');
   expect(openedBy(two, office)).toEqual(['from-file']);
 });
 

@@ -125,8 +125,10 @@ describe.runIf(isLongRun && canSeparate())('all sites come back to a hub', { tim
   // g[verify removal.last-hub]
   it('that is revoked by force and invited again, also a site that restarts in between', async () => {
     const star = await starWithOneSiteOff();
-    await expect(star.ctl('office', 'grove', 'revoke', 'hub')).rejects.toThrow(/site-\d, site-\d.*--force/s);
-    await star.ctl('office', 'grove', 'revoke', 'hub', '--force');
+    await expect(star.ctl('office', 'grove', 'revoke', 'hub')).rejects.toThrow(
+      /site-\d, site-\d.*--accept last-hub/s,
+    );
+    await star.ctl('office', 'grove', 'revoke', 'hub', '--accept', 'last-hub');
     await inTwoMinutes(() => expect(star.running.on?.stderr.join()).toContain('member-revoked'));
     await star.stop('on');
     await star.start('on');

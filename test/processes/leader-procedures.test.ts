@@ -151,7 +151,7 @@ describe('a lost leader is replaced', () => {
     const [found, move] = stepsUnder('Founding again');
     await expectToFollow(office, seven, eight);
     expect(await seven.ctl('grove', 'found-again')).toMatchObject({
-      stderr: expect.stringMatching(/--force/),
+      stderr: expect.stringMatching(/--accept leader-heard/),
     });
     await office.stop();
     await Promise.all([seven, eight].map(awaitLoss));
@@ -276,7 +276,7 @@ describe('a stolen leader is ended', () => {
     await office.ask(...set);
     await steal();
     const [found, move, renew] = stepsUnder('Founding again');
-    const printed = await follow(seven, [`${found?.[0]} --force --from VERSION`]);
+    const printed = await follow(seven, [`${found?.[0]} --accept leader-heard --from VERSION`]);
     expect(printed).toContain('left out: head-office');
     words.INVITE = /grove1:\S+/.exec(printed)?.[0] ?? '';
     await follow(eight, move);

@@ -34,7 +34,7 @@ describe('a leader restored from an old backup', () => {
       problems: { code: string; message: string }[];
     };
     expect(problems).toContainEqual(
-      expect.objectContaining({ code: 'holding', message: expect.stringContaining('--force') }),
+      expect.objectContaining({ code: 'holding', message: expect.stringContaining('--accept holding') }),
     );
     const { client } = await a.follow();
     const set = client.request('/grove/params/set', {

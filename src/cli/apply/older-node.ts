@@ -1,9 +1,9 @@
 /** `grove apply` against a node of an earlier release, which publishes whatever it is sent: the difference is worked out here. */
-import { kindOfValue, plainValue, secretsOf } from '../../protocol/index.ts';
+import { kindOfValue, plainValue, refusalOf, secretsOf } from '../../protocol/index.ts';
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import type { SettingsPlan } from '../../settings/index.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
+import { CtlError, exitCodes, refusedError } from '../exit.ts';
 
 /** The fields of a request beside its settings. */
 export type RequestOptions = { readonly [field: string]: Json | undefined };
@@ -26,12 +26,10 @@ export async function applyOnOlderNode(
   { dry_run, prune, ...options }: RequestOptions,
 ): Promise<Json> {
   refuseNewer(plan, { prune, ...options });
-  if (options.expect_seq !== undefined && options.expect_seq !== payload.seq) {
-    const message = `another change came first: the grove is at ${payload.seq}, not at ${options.expect_seq}`;
-    throw new CtlError(exitCodes.refused, 'requirements_invalid', message, {
-      details: { current_seq: payload.seq },
-    });
-  }
+  if (options.expect_seq !== undefined && options.expect_seq !== payload.seq)
+    throw refusedError(
+      refusalOf('came-first', { current: payload.seq, expected: Number(options.expect_seq) }),
+    );
   const now = new Map(payload.params.map((param) => [param.name, param]));
   const set = plan.request.set.flatMap(({ name, kind: given, value: text }) => {
     const present = now.get(name);

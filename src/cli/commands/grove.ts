@@ -12,6 +12,7 @@ import {
   peerAddressProblem,
 } from '../../protocol/index.ts';
 import { naturalOrder, plainLabel } from '../../text/index.ts';
+import { type AcceptOptions, acceptParams, addAcceptOptions } from '../accept-options.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
@@ -21,30 +22,27 @@ import { readInput } from '../read-input.ts';
 import { showMember } from './fleet.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
-/** Every change can be made conditional, or hurried past the wait after a start. */
-export interface ChangeOptions {
+/** Every change can be made conditional, or let past guards. */
+export interface ChangeOptions extends AcceptOptions {
   readonly expectSeq?: number;
-  readonly force?: true;
   readonly message?: string;
 }
 
 export function addChangeOptions(command: Command): Command {
-  return command
+  command
     .option('--message <text>', "why: it is kept with the version in the leader's history")
-    .addOption(new Option('--expect-seq <n>', 'refuse if another change came first').argParser(wholeNumber))
-    .option(
-      '--force',
-      'publish without waiting for the members after a start, and although some run an older Grove or lose their last hub',
-    );
+    .addOption(new Option('--expect-seq <n>', 'refuse if another change came first').argParser(wholeNumber));
+  return addAcceptOptions(command);
 }
 
-export function changeParams({ expectSeq, force, message }: ChangeOptions): {
+export function changeParams({ expectSeq, accept, force, message }: ChangeOptions): {
+  accept: string[] | undefined;
   message: string | undefined;
   expect_seq: number | undefined;
   force: true | undefined;
   request_id: string;
 } {
-  return { expect_seq: expectSeq, force, message: messageLine(message), request_id: requestId() };
+  return { expect_seq: expectSeq, accept, force, message: messageLine(message), request_id: requestId() };
 }
 
 /** Scripts pass the messages of commits, so the first line counts and an empty text is no message. */
@@ -168,10 +166,8 @@ function addMembershipCommands(grove: Command, run: Run): void {
       ),
     )
     .action(run(join));
-  grove
-    .command('leave')
+  addAcceptOptions(grove.command('leave'))
     .description('leave the grove; this node forgets its members and params')
-    .option('--force', 'leave although this node leads: nobody can publish afterwards')
     .addHelpText('after', example('seedling-ctl leave'))
     .action(run(leave));
   grove
@@ -386,11 +382,8 @@ function joinParams(words: readonly string[]): RequestOf<'/grove/join'> {
   return { address, inviter_fp, leader_fp };
 }
 
-async function leave(
-  { request, output }: CommandContext,
-  { force }: { readonly force?: true },
-): Promise<void> {
-  output.result(await request('/grove/leave', { force }));
+async function leave({ request, output }: CommandContext, options: AcceptOptions): Promise<void> {
+  output.result(await request('/grove/leave', acceptParams(options)));
   output.line('left the grove');
 }
 

@@ -1,12 +1,14 @@
 /** The recovery key on the command line: `grove recovery-key create`, and signing with the key in its file. */
+
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { Command } from 'commander';
 import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
+import { refusalOf } from '../../protocol/index.ts';
 import type { Recovery } from '../../protocol/types.ts';
 import { findByName } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes, usageError } from '../exit.ts';
+import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
@@ -43,7 +45,7 @@ export async function recoveryFor(
   if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
   const status = await request('/grove/status');
   const { next_recovery: number, recovery_key } = await request('/grove/standby/list');
-  if (!status.is_member) throw usageError('this node is in no grove');
+  if (!status.is_member) throw refusedError(refusalOf('no-grove'));
   const signer = signerOfSeed(seed);
   if (recovery_key !== null && recovery_key !== signer.publicKey)
     throw usageError(`the key in ${recoveryKey} is not the recovery key of this grove`);

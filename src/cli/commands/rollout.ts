@@ -2,14 +2,14 @@
 
 import { type Command, Option } from 'commander';
 import type { RequestOf } from '../../operator/contract/methods.ts';
-import { type ChangeProgress, holdsUpWait } from '../../protocol/index.ts';
+import { type ChangeProgress, holdsUpWait, refusalOf } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
-import { CtlError, exitCodes } from '../exit.ts';
+import { CtlError, exitCodes, refusedError } from '../exit.ts';
 import { groupedSentences } from '../grouped-sentences.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
@@ -299,11 +299,10 @@ function hasUndone({ state, seq, problems = [] }: RolloutMember, wanted: number)
 
 /** A member knows only the reports that it relayed to the leader. */
 function notHere({ is_member, members }: RolloutAnswer): CtlError {
+  if (!is_member) return refusedError(refusalOf('no-grove'));
   const leader = members.find((member) => member.is_leader)?.label;
-  const message = is_member
-    ? `only the leader hears from every member: run this on ${safe(leader ?? 'the leader')}`
-    : 'this node is in no grove: run `grove init` or `grove join` first';
-  return new CtlError(exitCodes.refused, is_member ? 'requirements_invalid' : 'not_found', message);
+  const message = `only the leader hears from every member: run this on ${safe(leader ?? 'the leader')}`;
+  return new CtlError(exitCodes.refused, 'requirements_invalid', message);
 }
 
 // i[impl ctl.wait]

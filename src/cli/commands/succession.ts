@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import type { FoundedAgain, MissingSecret, Recovered } from '../../operator/contract/results.ts';
+import { type AcceptOptions, acceptParams, addAcceptOptions } from '../accept-options.ts';
 import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -15,21 +16,18 @@ import { addNextLeaderCommands } from './standbys.ts';
 
 const fromHelp = 'go on from this version of `history`, the last one that you trust';
 
-interface TakeOverOptions extends RecoveryOption {
+interface TakeOverOptions extends RecoveryOption, AcceptOptions {
   readonly yes?: true;
-  readonly force?: true;
   readonly althoughRemoved?: true;
   readonly from?: VersionName;
 }
 
 export function addSuccessionCommands(grove: Command, run: Run): void {
   addNextLeaderCommands(grove, run);
-  grove
-    .command('take-over')
+  addAcceptOptions(grove.command('take-over'))
     .description('lead the grove from this node, because its leader is lost')
     .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
     .option('--from <version>', `with the recovery key: ${fromHelp}`, versionName)
-    .option('--force', 'take over although some members run an older Grove, which cannot accept a new leader')
     .option('--although-removed', 'take over although this node was revoked; all changes since are lost')
     .option('--yes', 'do not ask')
     .addHelpText(
@@ -42,25 +40,20 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
     )
     .action(run(takeOver));
   addRecoveryKeyCommands(grove, run);
-  grove
-    .command('found-again')
+  addAcceptOptions(grove.command('found-again'))
     .description('start a new grove with the members and params of this one, when no member can take over')
     .option('--from <version>', fromHelp, versionName)
     .option(
       '--keep-leader',
       'list the lost leader, and all that have led since --from, as members of the new grove',
     )
-    .option('--force', 'start a new grove although the leader still answers')
     .addHelpText('after', example('seedling-ctl found-again'))
     .action(run(foundAgain));
 }
 
 // i[impl ctl.take-over]
 /** Takes over the grove. On a terminal it first shows what is known about the leader and asks for confirmation. */
-async function takeOver(
-  context: CommandContext,
-  { yes, force, from, ...options }: TakeOverOptions,
-): Promise<void> {
+async function takeOver(context: CommandContext, { yes, from, ...options }: TakeOverOptions): Promise<void> {
   const { request, output, io } = context;
   if (from !== undefined && options.recoveryKey === undefined)
     throw usageError('--from needs --recovery-key FILE: a standby goes on from the newest version');
@@ -69,7 +62,7 @@ async function takeOver(
     throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was changed');
   const recovery = await recoveryFor(context, options, null);
   const answer = await request('/grove/take-over', {
-    force,
+    ...acceptParams(options),
     although_removed: options.althoughRemoved,
     request_id: requestId(),
     from,
@@ -142,9 +135,13 @@ function showUnreviewed(output: CommandContext['output'], { unreviewed = [] }: P
 
 async function foundAgain(
   { request, output }: CommandContext,
-  { from, keepLeader, force }: Omit<TakeOverOptions, 'yes'> & { readonly keepLeader?: true },
+  { from, keepLeader, ...options }: Omit<TakeOverOptions, 'yes'> & { readonly keepLeader?: true },
 ): Promise<void> {
-  const answer = await request('/grove/found-again', { from, keep_leader: keepLeader, force });
+  const answer = await request('/grove/found-again', {
+    from,
+    keep_leader: keepLeader,
+    ...acceptParams(options),
+  });
   output.result(answer);
   if (output.json) return;
   const { grove_id, members_count, invite, secrets_to_set = [], members_back = [] } = answer;

@@ -1,7 +1,9 @@
 /** `grove token …`: tokens with which new machines join by themselves. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type AnswerOf, expiresSecondsMax } from '../../operator/index.ts';
 import { joinLine, signerLines } from '../../protocol/index.ts';
+import { type AcceptOptions, acceptParams, addAcceptOptions } from '../accept-options.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showAdvice, showNotes, table } from '../output.ts';
@@ -10,8 +12,7 @@ import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 export function addTokenCommands(grove: Command, run: Run): void {
   const token = grove.command('token').description('let new machines join by themselves (leader only)');
-  token
-    .command('create')
+  addAcceptOptions(token.command('create'))
     .description('print a token: a machine that starts with it becomes a member')
     .addOption(new Option('--uses <n>', 'for how many machines (default 1)').argParser(wholeNumber))
     .addOption(
@@ -65,7 +66,7 @@ function secondsOf(text: string): number {
   );
 }
 
-interface CreateOptions {
+interface CreateOptions extends AcceptOptions {
   readonly uses?: number;
   readonly expires?: number;
   readonly labelPrefix?: string;
@@ -76,7 +77,7 @@ interface CreateOptions {
 /** The token alone is on standard output, for scripts. */
 async function create(
   context: CommandContext,
-  { uses, expires, labelPrefix, group, signer }: CreateOptions,
+  { uses, expires, labelPrefix, group, signer, ...options }: CreateOptions,
 ): Promise<void> {
   const { request, output } = context;
   const list = await readSignerList(context.io, signer ?? []);
@@ -86,6 +87,7 @@ async function create(
     label_prefix: labelPrefix,
     groups: group,
     signers: signer && signerLines(list),
+    ...acceptParams(options),
   });
   // The line is made here, so that a stolen leader cannot add a key to it.
   const line = joinLine(created.token, list);

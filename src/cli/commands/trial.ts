@@ -12,7 +12,7 @@ import { addWaitOptions, finishPublish, finishTrial, type WaitOptions } from './
 
 const steps = {
   promote: {
-    description: 'give the tried change to every member; before it has passed, only with --force',
+    description: 'give the tried change to every member when it has passed',
     done: 'promoted',
     needless: 'is promoted already',
     shown: '--wait',

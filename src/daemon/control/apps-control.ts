@@ -22,7 +22,7 @@ import type {
   MappingRow,
   OperationKind,
 } from '../../ports/index.ts';
-import { formatTimestamp } from '../../protocol/index.ts';
+import { formatTimestamp, refusalOf } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { operationViews } from './operation-view.ts';
 import { ownSources, type Sources } from './own-values.ts';
@@ -81,7 +81,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
     read: (row: AppRow) => Promise<Verdict<Value, Refusal>>,
   ): Promise<Verdict<Value, Refusal>> {
     const row = apps.app(app);
-    return row === null ? unknownApp(app) : read(row);
+    return row === null ? refusalOf('no-app', app) : read(row);
   }
 
   return {
@@ -116,7 +116,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
     show: (app) => {
       const row = apps.app(app);
       return row === null
-        ? unknownApp(app)
+        ? refusalOf('no-app', app)
         : {
             ok: true,
             value: {
@@ -126,7 +126,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
           };
     },
     mappings: () => {
-      if (apps.groveId() === null) return notMember;
+      if (apps.groveId() === null) return refusalOf('no-grove');
       return { ok: true, value: mappingsOf(store, ownSources(parts)) };
     },
     ask: async (app, ask, actor) => {
@@ -142,16 +142,6 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       return outcome;
     },
   };
-}
-
-const notMember: { readonly ok: false; readonly reason: Refusal } = {
-  ok: false,
-  reason: { code: 'not_found', message: 'this node is in no grove: run `grove init` or `grove join` first' },
-};
-
-function unknownApp(app: string): Verdict<never, Refusal> {
-  const message = `there is no app ${app} on this node: see \`apps list\``;
-  return { ok: false, reason: { code: 'not_found', message, details: { app } } };
 }
 
 /** Names only: a value may be a secret. */

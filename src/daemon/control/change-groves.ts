@@ -4,7 +4,7 @@ import { foundGroveAgain, joinInstead, type SettledRequest } from '../../../acto
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import type { GroveCommand, ResultOf } from '../../operator/index.ts';
-import { closeCodes, invitersOf, printable } from '../../protocol/index.ts';
+import { accepts, closeCodes, guarded, invitersOf, printable } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, currentPayload } from './grove-view.ts';
@@ -47,15 +47,13 @@ export async function foundAgain(
   actor: RequestActor,
   {
     from,
-    force = false,
     keepsLeader = false,
+    ...accepting
   }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
 ): Promise<SettledRequest> {
-  const leader = force ? null : await heardLeader(parts);
-  if (leader !== null) {
-    const message = `${printable(leader.label, 64)} leads this grove and is heard: a second grove would split the members. If that machine is stolen or lost, use --force`;
-    return { ok: false, reason: { code: 'requirements_invalid', message, details: { leader_heard: true } } };
-  }
+  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts);
+  if (leader !== null)
+    return guarded('leader-heard', { label: printable(leader.label, 64) }, { leader_heard: true });
   const request = { requestId: nanoid(), actor, from, keepsLeader };
   return await new Promise((resolve) => foundGroveAgain(parts.system, parts.store, request, resolve));
 }

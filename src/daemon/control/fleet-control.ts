@@ -7,8 +7,7 @@ import type {
   FleetWanted,
   MemberApp,
 } from '../../operator/fleet-control.ts';
-import { refuse } from '../../operator/index.ts';
-import { detailsOf, type JudgedMember, shownSigners } from '../../protocol/index.ts';
+import { detailsOf, type JudgedMember, refusalOf, shownSigners } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { fleetStates, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -63,10 +62,9 @@ async function readFleet(
 ): ReturnType<FleetControl['apps']> {
   const turns = turnsOn(parts.clock);
   const payload = currentPayload(parts);
-  if (payload === null) return refuse('not_found', 'this node is in no grove: run `init` or `join` first');
+  if (payload === null) return refusalOf('no-grove');
   const { leader_fp } = payload;
-  if (leader_fp !== parts.ownFingerprint)
-    return refuse('requirements_invalid', 'not the leader', { leader_fp });
+  if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', leader_fp);
   const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
   if (turns.isOver()) await turns.pause();
 

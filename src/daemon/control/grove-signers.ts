@@ -3,7 +3,7 @@
  * leaves the other members up to date, and with the retired key, so their standing cannot show this.
  */
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
-import { type GroveSigners, type MemberSigners, type Problem, refuse } from '../../operator/index.ts';
+import type { GroveSigners, MemberSigners, Problem } from '../../operator/index.ts';
 import {
   appValues,
   assignedApps,
@@ -12,6 +12,7 @@ import {
   type ReportDetails,
   type ReportedSigners,
   readSignedApp,
+  refusalOf,
   reportedSigners,
   shownSigners,
   signedListProblem,
@@ -42,10 +43,9 @@ const noKeys = reportedSigners({ serial: 0, keys: [] });
 // i[impl signers.compared]
 export function groveSigners(parts: ControlSources): Verdict<GroveSigners, Refusal> {
   const payload = currentPayload(parts);
-  if (payload === null) return refuse('not_found', 'this node is in no grove: run `init` or `join` first');
+  if (payload === null) return refusalOf('no-grove');
   const { leader_fp } = payload;
-  if (leader_fp !== parts.ownFingerprint)
-    return refuse('requirements_invalid', 'not the leader', { leader_fp });
+  if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', payload.leader_fp);
   const reporting = reportingMembers(parts, payload);
   const newest = newestList(payload, reporting);
   const members = reporting

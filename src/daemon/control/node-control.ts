@@ -17,11 +17,13 @@ import type {
   ResultOf,
 } from '../../operator/index.ts';
 import {
+  accepts,
   allValues,
   formatTimestamp,
   invitersOf,
   linkOf,
   payloadView,
+  refusalOf,
   refuseField,
   shortFingerprint,
 } from '../../protocol/index.ts';
@@ -55,10 +57,7 @@ import { readHistory } from './read-history.ts';
 import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 import { createTrialControl } from './trial-control.ts';
 
-const notMember: { readonly ok: false; readonly reason: Refusal } = {
-  ok: false,
-  reason: { code: 'not_found', message: 'this node is in no grove: run `grove init` or `grove join` first' },
-};
+const notMember = refusalOf('no-grove');
 
 export function createNodeControl(given: GivenSources): CompleteControl {
   const parts = { ...given, system: nodeSystemOf(given.system), store: completeStore(given.store) };
@@ -111,6 +110,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
       return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
     },
     preview: (change, secretValues = []) => system.preview(change, secretValues),
+    objections: (change, after) => system.objections(change, after),
     openSecret: (payload, secret) => system.openSecret(payload, secret),
     olderMembers: (feature) => olderMembers(parts, feature),
     execute: (command, actor) =>
@@ -183,7 +183,7 @@ async function execute(
     case 'change': {
       const change = withRecoveryKey(parts, command.change);
       if (!change.ok) return change;
-      if ((command.secretValues ?? command.secretValue) !== undefined && command.force !== true)
+      if ((command.secretValues ?? command.secretValue) !== undefined && !accepts(command, 'unheard-members'))
         await awaitMembers(parts);
       return system.request(
         {
@@ -192,6 +192,7 @@ async function execute(
           change: change.value,
           expectSeq: command.expectSeq ?? null,
           force: command.force ?? false,
+          ...(command.accept === undefined ? {} : { accept: command.accept }),
           actor,
         },
         command.secretValues ?? command.secretValue,
@@ -223,7 +224,7 @@ async function execute(
       );
     case 'leave':
       return audited('leave', 'leave the grove', () =>
-        system.request({ type: 'leave', requestId, actor, force: command.force ?? false }),
+        system.request({ type: 'leave', requestId, actor, force: accepts(command, 'leader-leaves') }),
       );
     case 'accept-jump':
       return audited('accept-jump', `accept version ${command.seq}`, () =>

@@ -15,6 +15,7 @@ import {
   nextSteps,
   payloadView,
   planOf,
+  refusalOf,
   run,
   triedNames,
 } from '../../protocol/index.ts';
@@ -38,10 +39,7 @@ export async function trialStatusOf(
   const ended = before === null || runs(before) ? null : await lastEnded(parts, before, id);
   // Reading the history takes turns of the event loop.
   const payload = currentPayload(parts);
-  if (payload === null) {
-    const message = 'this node is in no grove: run `grove init` or `grove join` first';
-    return { ok: false, reason: { code: 'not_found', message } };
-  }
+  if (payload === null) return refusalOf('no-grove');
   const { trial, leader_fp } = payload;
   if (trial === undefined || !runs(payload)) {
     if (before?.seq !== payload.seq) return trialStatusOf(parts, id);

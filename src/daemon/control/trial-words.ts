@@ -60,7 +60,7 @@ export function describeTrial(
       `is paused: ${reason}`,
       trial.members.length === 0
         ? say`${run(abort)}, and try the change on other members`
-        : say`${run(ctlStep('grove trial resume'))} to bake it again, or ${promote} with \`--force\`, or ${abort}`,
+        : say`${run(ctlStep('grove trial resume'))} to bake it again, or ${promote} with \`--accept not-passed\`, or ${abort}`,
     ],
     promoted: ['was promoted', null],
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],

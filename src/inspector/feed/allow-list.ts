@@ -77,6 +77,7 @@ const change = fields({
 });
 const publishRequest = fields({
   ...plain('requestId', 'expectSeq', 'force'),
+  accept: each('plain'),
   change,
   actor: requestActor,
 });

@@ -43,6 +43,7 @@ import type { GroveSigners } from '../signers-control.ts';
 import type { TrialStatus } from '../trial-control.ts';
 import { type Entry, type PageOf, result, type Sendable } from './entry.ts';
 import {
+  acceptOptions,
   applyParams,
   changeOptions,
   followedNameSchema,
@@ -227,7 +228,7 @@ export const contract = {
   /** Leaves the grove. */
   '/grove/leave': {
     role: 'admin',
-    params: () => z.strictObject({ force: z.boolean().optional() }),
+    params: () => z.strictObject(acceptOptions),
     result: result<Empty>(),
   },
   /** The node's state in its grove, with problems and advice. */
@@ -359,7 +360,7 @@ export const contract = {
         label_prefix: labelPrefixSchema.optional(),
         signers: z.array(z.string().max(4_096)).max(32).optional(),
         groups: groupsSchema.optional(),
-        force: z.boolean().optional(),
+        ...acceptOptions,
       }),
     result: result<TokenCreated>(),
   },
@@ -537,7 +538,7 @@ export const contract = {
       z.strictObject({
         from: fromSchema.optional(),
         keep_leader: z.boolean().optional(),
-        force: z.boolean().optional(),
+        ...acceptOptions,
       }),
     result: result<FoundedAgain, keyof BaseVersion | 'left_out' | 'dropped_trial' | 'secrets_to_set'>(),
   },

@@ -1,8 +1,11 @@
 /** The parameters that several methods share, and those that are too long for the table of methods. */
+
 import * as z from 'zod';
 import {
   bakeSecondsMax,
   groveParamKinds,
+  guardCodes,
+  guardTable,
   isFollowable,
   isHex,
   labelCharactersMax,
@@ -12,6 +15,7 @@ import {
   publicKeyRefusal,
   wavesMax,
 } from '../../protocol/index.ts';
+import { didYouMean } from '../../text/index.ts';
 import { usesMax } from '../enrolment/limits.ts';
 import { applyChangesMax, messageCharactersMax, secretReadersMax } from '../limits.ts';
 import { countSchema, hashSchema, labelSchema, nameSchema, paramNameSchema, seqSchema } from '../schemas.ts';
@@ -28,10 +32,21 @@ const messageSchema = z
   )
   .refine((text) => paramValueProblem('text', text) === null, 'must be one line without control characters');
 
-/** Every change of a grove can be made conditional, hurried, explained, and withdrawn while it waits. */
+const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, code), {
+  error: ({ input }) =>
+    `is no guard's code: ${didYouMean(String(input), guardCodes) ?? 'a refusal names the codes that apply'}`,
+});
+
+// i[impl guards.accept]
+export const acceptOptions = {
+  accept: z.array(guardCodeSchema).max(64).optional(),
+  force: z.boolean().optional(),
+};
+
+/** Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits. */
 export const changeOptions = {
   expect_seq: seqSchema.optional(),
-  force: z.boolean().optional(),
+  ...acceptOptions,
   request_id: requestIdSchema.optional(),
   message: messageSchema.optional(),
 };

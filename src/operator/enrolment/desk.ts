@@ -11,6 +11,7 @@ import {
   formatTimestamp,
   hashOfSecret,
   type Invite,
+  refusalOf,
   shortFingerprint,
 } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
@@ -193,8 +194,7 @@ export class EnrolmentDesk {
       inviters: inviters.filter(isAsked),
       ...(askedNames.length === 0 ? {} : { names: askedNames }),
     };
-    if (where.inviters.length === 0)
-      return refuse('requirements_invalid', 'this node has no IP address that others can dial');
+    if (where.inviters.length === 0) return refusalOf('no-address');
     const secret = Buffer.from(random(32)).toString('hex');
     const hash = hashOfSecret(secret);
     const token = {
@@ -425,7 +425,7 @@ export class EnrolmentDesk {
       'requirements_invalid',
       status.is_member
         ? 'this node does not lead its grove, and only the leader lets machines in with tokens'
-        : 'this node is in no grove: run `grove init` first',
+        : refusalOf('no-grove').reason.message,
       status.is_member ? { leader_fp: status.leader_fp } : undefined,
     );
   }

@@ -1,5 +1,5 @@
 /** The methods `/events/…`: subscriptions to the node's events. */
-import { refuse } from '../errors.ts';
+import { refusalOf } from '../../protocol/index.ts';
 import { implement, type Method } from '../method.ts';
 
 export const eventsMethods = [
@@ -8,6 +8,6 @@ export const eventsMethods = [
     const start = since ?? call.control.newestEvent();
     return call.streamEvents({ since: start, follow: follow !== false })
       ? { ok: true, value: { since: start } }
-      : refuse('requirements_invalid', 'this connection follows the events already: open another connection');
+      : refusalOf('follows-events');
   }),
 ] satisfies Method[];

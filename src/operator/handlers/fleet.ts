@@ -1,11 +1,11 @@
 /** `/grove/apps` and `/grove/members/show`: what the members run, and why it fails. */
+import { refusalOf } from '../../protocol/index.ts';
 import { namingTheLeader } from '../change.ts';
-import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { refuseUnknownApp } from '../settings/retry.ts';
 
-const unavailable = refuse('not_found', 'this node has no reports of members');
+const unavailable = refusalOf('no-reports');
 
 // i[impl fleet.output]
 export function showsOutput({ role }: MethodCall): boolean {

@@ -65,8 +65,8 @@ function missing(field: string): Refused {
 export const groveMethods = [
   implement('/grove/init', (call, { label }) => execute(call, { type: 'init', label }, membership)),
   joinMethod,
-  implement('/grove/leave', (call, { force }) =>
-    execute(call, { type: 'leave', ...(force === true ? { force } : {}) }, []),
+  implement('/grove/leave', (call, { accept, force }) =>
+    execute(call, { type: 'leave', accept, ...(force === true ? { force } : {}) }, []),
   ),
   // i[impl grove.withdraw]
   implement('/grove/withdraw', (call, { request_id }) =>

@@ -1,6 +1,6 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
 
-import { encodeInvite, printable, refuseField, usesLevels } from '../../protocol/index.ts';
+import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../protocol/index.ts';
 import type { Member, Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
@@ -26,7 +26,7 @@ const inviteMethod = implement(
     // i[impl grove.invite-again]
     if (member.ok && replace !== true && (label ?? member.value.label) === member.value.label) {
       const status = call.control.status();
-      if (!status.is_member) return refuse('not_found', 'this node is in no grove');
+      if (!status.is_member) return refusalOf('no-grove');
       const { current_seq: seq, members_count } = status;
       if (at !== undefined && (status.role !== 'leader' || member.value.fingerprint === status.own_fp))
         return refuse(
@@ -61,13 +61,14 @@ const inviteMethod = implement(
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
     const replaced = holdersOf(call, invited, replace);
     // Without `at`, the new machine may have the old one's address, so no member is known to lose its hub.
-    const stranding =
-      at === undefined ? null : refuseStranding(call.control, replaced[0], { ...options, successorAt: at });
-    if (stranding !== null) return stranding;
+    const stranding = at === undefined ? null : refuseStranding(call.control, replaced[0], at);
     const outcome =
       groups.length === 0
-        ? await change(call, wanted, options, counted)
-        : await publishChange(call, { ...wanted, groups }, options, { answered: counted });
+        ? await change(call, wanted, options, counted, [], [stranding])
+        : await publishChange(call, { ...wanted, groups }, options, {
+            answered: counted,
+            objections: [stranding],
+          });
     if (!outcome.ok) return outcome;
     const invite = await inviteText(call, fingerprint, at);
     return {
@@ -137,11 +138,10 @@ const renameMethod = implement(
     // The member gets the groups and own values of the one that it replaces.
     const mayInherit = replace === true && held.ok && usesLevels(held.value);
     const replaced = holdersOf(call, wanted, replace);
-    const stranding = refuseStranding(call.control, replaced[0], options);
-    if (stranding !== null) return stranding;
+    const stranding = refuseStranding(call.control, replaced[0]);
     const outcome = mayInherit
-      ? await publishChange(call, wanted, options, { answered: counted })
-      : await change(call, wanted, options, counted);
+      ? await publishChange(call, wanted, options, { answered: counted, objections: [stranding] })
+      : await change(call, wanted, options, counted, [], [stranding]);
     return outcome.ok
       ? {
           ok: true,

@@ -1,15 +1,14 @@
 /** `/grove/revoke`: removes a member, and says what the removal does not end. */
 
-import { shortFingerprint } from '../../protocol/index.ts';
+import { refusalOf, shortFingerprint } from '../../protocol/index.ts';
 import type { Named } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
 import { change, counted, numbered } from '../change.ts';
 import type { Revoked } from '../contract/results.ts';
-import { refuse } from '../errors.ts';
 import { findMember } from '../find-member.ts';
 import { findNamed } from '../find-named.ts';
 import { implement, type MethodCall } from '../method.ts';
-import { outdatedMembers } from '../outdated-members.ts';
+import { leftByNewLeader } from '../outdated-members.ts';
 import { refuseStranding } from '../stranded-members.ts';
 
 // g[impl removal.revoke]
@@ -25,17 +24,23 @@ export const revokeMethod = implement(
     if (!key.ok) return key;
     const { fingerprint } = key.value;
     const status = call.control.status();
-    if (!status.is_member) return refuse('not_found', 'this node is in no grove');
-    const stranding = refuseStranding(call.control, key.value, options);
-    if (stranding !== null) return stranding;
+    if (!status.is_member) return refusalOf('no-grove');
+    const stranding = refuseStranding(call.control, key.value);
     // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
     const mayRecover = status.role === 'leader' && fingerprint !== status.own_fp;
     let { expect_seq } = options;
     let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
     // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
     if (recovery !== undefined && mayRecover) {
-      const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
-      const recovered = outdated ?? (await change(call, { kind: 'take-over', recovery }, options, numbered));
+      const objections = [stranding, leftByNewLeader(call)];
+      const recovered = await change(
+        call,
+        { kind: 'take-over', recovery },
+        options,
+        numbered,
+        [],
+        objections,
+      );
       if (!recovered.ok) return recovered;
       answer = { ...answer, ...recovered.value, recovered: true };
       expect_seq = undefined;
@@ -46,6 +51,8 @@ export const revokeMethod = implement(
         { kind: 'revoke', fp: fingerprint },
         { ...options, expect_seq },
         counted,
+        [],
+        answer.recovered === true ? [] : [stranding],
       );
       if (!revoked.ok) return revoked;
       answer = { ...answer, ...revoked.value };

@@ -1,11 +1,10 @@
 /** `/grove/standby/…` and `/grove/hand-over`: the leader says who leads next. */
 
 import {
+  accepts,
+  guarded,
   nextRecovery,
   readSuccession,
-  refuseWithSteps,
-  say,
-  step,
   usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
@@ -13,10 +12,10 @@ import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/
 import type { Named } from '../../text/index.ts';
 import { change, numbered } from '../change.ts';
 import type { Changed } from '../contract/results.ts';
-import { type Refused, refuse } from '../errors.ts';
+import type { Refused } from '../errors.ts';
 import { findMember } from '../find-member.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
-import { outdatedMembers } from '../outdated-members.ts';
+import { leftByNewLeader } from '../outdated-members.ts';
 import { refuseOlderLeader } from '../settings/older-members.ts';
 
 // i[impl grove.succession]
@@ -74,13 +73,13 @@ async function aboutMember(
 ): Promise<Verdict<Changed, Refusal>> {
   const found = findMember(call.control, member);
   if (!found.ok) return found;
-  const isForced = options.force === true;
   const asked = wanted(found.value.fingerprint);
-  const refusal =
-    outdatedMembers(call, isForced, 'follow another leader') ??
-    (isForced ? null : await refuseUnheard(call, asked, found.value)) ??
-    (await refuseOlderProgram(call, asked, found.value, isForced));
-  const changed = refusal ?? (await change(call, asked, options, numbered));
+  // Each check may wait a moment for the member, which is needless if its guard is accepted.
+  const unheard = await Promise.all([
+    accepts(options, 'never-linked') ? null : refuseUnheard(call, asked, found.value),
+    refuseOlderProgram(call, asked, found.value, accepts(options, 'not-reported')),
+  ]);
+  const changed = await change(call, asked, options, numbered, [], [leftByNewLeader(call), ...unheard]);
   const kept = grantsLead(asked) ? call.control.recoveryKey.kept() : null;
   if (!changed.ok || kept == null) return changed;
   const note = `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`grove recovery-key create FILE\` here to move it out.`;
@@ -99,11 +98,7 @@ async function refuseUnheard(
   const status = control.status();
   if (!status.is_member || status.role !== 'leader' || fingerprint === status.own_fp) return null;
   if (await control.isHeardSoon(fingerprint)) return null;
-  return refuse(
-    'requirements_invalid',
-    `${label} has never had a link to a member, so it could not lead: let it join first, or use --force`,
-    { never_heard: fingerprint, needs_force: true },
-  );
+  return guarded('never-linked', { label }, { never_heard: fingerprint });
 }
 
 // i[impl settings.older-leader]
@@ -112,7 +107,7 @@ async function refuseOlderProgram(
   { control, enrolment }: MethodCall,
   asked: Change,
   member: Named,
-  isForced: boolean,
+  isAccepted: boolean,
 ): Promise<Refused | null> {
   const { fingerprint, label } = member;
   const held = control.version();
@@ -121,16 +116,13 @@ async function refuseOlderProgram(
   if (!grantsLead(asked) || !isAskedOfLeader) return null;
   const hasApps = usesApps(held.value);
   if (!hasApps && !usesLevels(held.value) && !enrolment.desk.hasTokenWithGroups) return null;
-  const isKnown = isForced || (await control.isHeardSoon(fingerprint, { byReport: true }));
+  const isKnown = isAccepted || (await control.isHeardSoon(fingerprint, { byReport: true }));
   const older = await control.olderMembers(hasApps ? 'app-kind' : 'levels');
   if (older.some((known) => known.fingerprint === fingerprint))
     return refuseOlderLeader(member, hasApps ? 'knows no signed apps' : undefined);
   if (isKnown) return null;
-  return refuseWithSteps(
-    'requirements_invalid',
-    say`${label} has not reported yet, so its program may be too old to lead a grove with ${hasApps ? 'signed apps' : 'groups, own values or a trial'}: wait until ${step('grove members')} shows it as up to date, or use --force`,
-    { never_heard: fingerprint, needs_force: true },
-  );
+  const needs = hasApps ? 'signed apps' : 'groups, own values or a trial';
+  return guarded('not-reported', { label, needs }, { never_heard: fingerprint });
 }
 
 function grantsLead(asked: Change): boolean {

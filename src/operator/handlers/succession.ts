@@ -9,6 +9,7 @@ import {
   payloadView,
   refuseField,
   type StartingPoint,
+  standing,
   unknownParts,
 } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
@@ -18,7 +19,7 @@ import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
-import { outdatedMembers } from '../outdated-members.ts';
+import { leftByNewLeader } from '../outdated-members.ts';
 import { standbyMethods } from './standbys.ts';
 import { undoneMethods } from './undone.ts';
 
@@ -33,7 +34,7 @@ export const successionMethods = [
     async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
       if (from !== undefined && recovery === undefined)
         return refuseField('from', 'only together with the recovery key');
-      const outdated = outdatedMembers(call, options.force === true, 'follow another leader');
+      const outdated = standing(options, [leftByNewLeader(call)]);
       if (outdated !== null) return outdated;
       const wanted: Change = {
         kind: 'take-over',
@@ -49,11 +50,8 @@ export const successionMethods = [
       return { ok: true, value: { ...outcome.value, ...told } };
     },
   ),
-  implement(
-    '/grove/recovery-key/create',
-    (call, { recovery_key: key, ...options }) =>
-      outdatedMembers(call, options.force === true, 'follow another leader') ??
-      change(call, { kind: 'recovery-key', key }, options, numbered),
+  implement('/grove/recovery-key/create', (call, { recovery_key: key, ...options }) =>
+    change(call, { kind: 'recovery-key', key }, options, numbered, [], [leftByNewLeader(call)]),
   ),
   // g[impl terms.key-before-grant]
   implement('/grove/recovery-key/read', ({ control, actor }) => {
@@ -74,10 +72,10 @@ export const successionMethods = [
     control.record({ method: '/grove/recovery-key/forget', summary: 'moved the recovery key out', actor });
     return { ok: true, value: { seq: held.value.seq } };
   }),
-  implement('/grove/found-again', async (call, { from, keep_leader: keepsLeader, force }) => {
+  implement('/grove/found-again', async (call, { from, keep_leader: keepsLeader, ...accepting }) => {
     // The history ends with the old grove.
     const recent = from === undefined ? await recentVersions(call) : [];
-    const command = { type: 'found-again', from, keepsLeader, force } as const;
+    const command = { type: 'found-again', from, keepsLeader, ...accepting } as const;
     const outcome = await call.control.execute(command, call.actor);
     if (!outcome.ok) return outcome;
     const founded = outcome.value as Membership & MemberCount & StartingPoint & LeftBehind;

@@ -1,6 +1,7 @@
 /** The methods `/grove/token/…`: tokens with which new machines join without a typed fingerprint. */
 
 import {
+  type Accepting,
   decodeEnrolmentToken,
   enrolmentTokenId,
   hashOfSecret,
@@ -8,6 +9,7 @@ import {
   newcomerProblem,
   parseAppSigners,
   refuseField,
+  standing,
   usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
@@ -26,7 +28,7 @@ export const tokenMethods = [
     '/grove/token/create',
     async (
       call,
-      { uses, expires_secs, label_prefix = null, groups: named = [], signers = [], force = false },
+      { uses, expires_secs, label_prefix = null, groups: named = [], signers = [], ...accepting },
     ) => {
       const {
         problems: [problem],
@@ -34,7 +36,7 @@ export const tokenMethods = [
       } = parseAppSigners(signers.join('\n'));
       if (problem !== undefined) return refuseField('signers', problem);
       const { desk, server } = call.enrolment;
-      const checked = await checkGroups(call, named, force);
+      const checked = await checkGroups(call, named, accepting);
       if (!checked.ok) return checked;
       const { groups } = checked.value;
       const notes = [
@@ -90,7 +92,7 @@ export const tokenMethods = [
 async function checkGroups(
   { control }: MethodCall,
   named: readonly string[],
-  isForced: boolean,
+  accepting: Accepting,
 ): Promise<Verdict<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
   const older = named.length === 0 ? [] : await control.olderMembers();
   const held = control.version();
@@ -98,8 +100,10 @@ async function checkGroups(
   if (named.length === 0 || !held.ok) return { ok: true, value: { groups: named, notes: [] } };
   const groups = new Names(held.value).spellGroups(named);
   const changes = groups.map((group) => ({ change: 'group-added' as const, group }));
-  const refusal =
-    newcomerProblem(held.value, groups) ?? (isForced ? null : refuseOlder(older, held.value, changes));
+  const refusal = standing(accepting, [
+    newcomerProblem(held.value, groups),
+    refuseOlder(older, held.value, changes),
+  ]);
   if (refusal !== null) return refusal;
   const missing = groups.filter((group) => !held.value.groups?.some(({ name }) => name === group));
   const notes = [

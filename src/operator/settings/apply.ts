@@ -3,10 +3,12 @@
 import {
   allValues,
   byPlace,
+  guarded,
   isParamKind,
   isSealed,
   isSecretKind,
   kindOfValue,
+  type Objections,
   placeKey,
   placeOf,
   refuseField,
@@ -15,7 +17,7 @@ import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '
 import { standInProblem } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
-import { type Refused, refuse } from '../errors.ts';
+import { refuse } from '../errors.ts';
 import { publishBesideTrial } from './beside-trial.ts';
 import { editGroups, groupsOfTokens } from './groups.ts';
 import { Names } from './names.ts';
@@ -64,7 +66,7 @@ export async function applySettings(
 export async function setParam(call: Caller, request: SetRequest): Promise<Verdict<ParamPublished, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
-  const planned = planEdit(held.value, { set: [request], force: request.force });
+  const planned = planEdit(held.value, { set: [request] });
   if (!planned.ok) return planned;
   const set = await publishOne(call, held.value, planned.value, {
     ...request,
@@ -134,7 +136,6 @@ function planEdit(
     groups,
     prune = false,
     dry_run,
-    force = false,
   }: Omit<SettingsRequest, 'set'> & { readonly set?: readonly GivenValue[] | undefined },
   keptGroups: readonly string[] = [],
 ): Verdict<PlannedEdit, Refusal> {
@@ -149,8 +150,6 @@ function planEdit(
   }
   const values = planValues(held, names, set);
   if (!values.ok) return values;
-  const standIn = force ? null : refuseStandIns(values.value);
-  if (standIn !== null) return standIn;
   const places: Place[] = [];
   for (const given of unset) {
     const { name, on } = typeof given === 'string' ? { name: given, on: undefined } : given;
@@ -176,7 +175,7 @@ function planEdit(
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
   if (dropsAny && set.length + lists.size === 0)
     return refuseField('prune', 'no value and no group is given, so everything would be removed');
-  return { ok: true, value: { ...values.value, edit } };
+  return { ok: true, value: { ...values.value, edit, objections: refuseStandIns(values.value) } };
 }
 
 // i[impl grove.secrets]
@@ -216,17 +215,11 @@ function planValues(
 }
 
 // i[impl settings.stand-ins]
-function refuseStandIns({ edit: { secrets = [] }, secretValues }: PlannedEdit): Refused | null {
-  for (const [index, { name }] of secrets.entries()) {
+function refuseStandIns({ edit: { secrets = [] }, secretValues }: PlannedEdit): Objections {
+  return secrets.map(({ name }, index) => {
     const problem = standInProblem(secretValues[index] ?? '');
-    if (problem !== null)
-      return refuse(
-        'requirements_invalid',
-        `the value of ${name} ${problem}. If apps need this very text, use --force`,
-        { name, needs_force: true },
-      );
-  }
-  return null;
+    return problem === null ? null : guarded('stand-in', { name, problem }, { name });
+  });
 }
 
 /** For values without a kind: the kind that the request gives the param on another level, or its present one, or one that fits. */

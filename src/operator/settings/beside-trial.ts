@@ -3,16 +3,19 @@
  * A tried value that the file has too is left to the trial. Any other wish for a tried place contradicts the trial and aborts it,
  * also the wish for the value that is still in force: that is how a commit looks after it was reverted.
  */
-import { allValues, byPlace, isSameValue, isSealed, placeKey, plainValue } from '../../protocol/index.ts';
+import {
+  type Accepting,
+  allValues,
+  byPlace,
+  isSameValue,
+  isSealed,
+  placeKey,
+  plainValue,
+} from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SecretEdit, Trial, Value, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
-import {
-  type PlannedEdit,
-  publishSettings,
-  refuseGuesses,
-  type SettingsOptions,
-  withNotes,
-} from './publish.ts';
+import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
+import { publishSettings, refuseGuesses, type SettingsOptions, withNotes } from './publish.ts';
 import { trialNotes } from './trial.ts';
 import type { Published } from './types.ts';
 
@@ -35,7 +38,7 @@ export async function publishBesideTrial(
   if (agreements.includes(false))
     return publishSettings(call, held, insteadOfTrial(held, trial, planned), options);
 
-  const rest = withoutTried(trial, planned);
+  const rest = withoutPlaces(planned, [...trial.set, ...trial.unset]);
   const published = await publishSettings(call, held, rest, options);
   if (published.ok) {
     const awaited = namesTried && options.dry_run !== true ? { trial: trial.id } : {};
@@ -43,7 +46,8 @@ export async function publishBesideTrial(
   }
   const { code, details } = published.reason;
   if (code !== 'operation_in_progress' || details?.trial !== trial.id) return published;
-  if (options.dry_run === true) return previewAfterTrial(call, held, trial, rest);
+  if (options.dry_run === true)
+    return previewAfterTrial(call, held, trial, rest, { accept: options.accept, force: options.force });
   return {
     ok: false,
     reason: { ...published.reason, details: { ...details, has_tried_values: namesTried } },
@@ -102,29 +106,20 @@ function insteadOfTrial(held: Payload, trial: Trial, planned: PlannedEdit): Plan
   return { ...planned, edit: { ...planned.edit, unset }, aborts: trial.id };
 }
 
-function withoutTried(trial: Trial, { edit, secretValues }: PlannedEdit): PlannedEdit {
-  const { set = [], secrets = [], unset = [] } = edit;
-  const tried = byPlace([...trial.set, ...trial.unset]);
-  const isOther = (place: Place) => !tried.has(placeKey(place));
-  return {
-    edit: {
-      ...edit,
-      set: set.filter(isOther),
-      secrets: secrets.filter(isOther),
-      unset: unset.filter(isOther),
-    },
-    secretValues: secrets.flatMap((secret, index) => (isOther(secret) ? [secretValues[index] ?? ''] : [])),
-  };
-}
-
 /** Previews changes that have to wait for the end of the trial. They name no tried place, so its outcome does not alter them. */
 async function previewAfterTrial(
   call: Caller,
   held: Payload,
   { id }: Trial,
   rest: PlannedEdit,
+  accepting: Accepting,
 ): Promise<Verdict<Published, Refusal>> {
-  const previewed = await publishSettings(call, held, { ...rest, aborts: id }, { dry_run: true });
+  const previewed = await publishSettings(
+    call,
+    held,
+    { ...rest, aborts: id },
+    { ...accepting, dry_run: true },
+  );
   if (!previewed.ok) return previewed;
   const changes = previewed.value.changes.filter(({ change }) => change !== 'trial-aborted');
   return withNotes({ ok: true, value: { ...previewed.value, changes } }, [

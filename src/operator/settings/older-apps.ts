@@ -1,8 +1,8 @@
 /** Protects members whose program knows no signed apps: they would not run one, and could not lead a grove that has one. */
-import { appValues, arrivingApps, placeKey, usesApps } from '../../protocol/index.ts';
+import { appValues, arrivingApps, guarded, placeKey, usesApps } from '../../protocol/index.ts';
 import type { Change, Payload } from '../../protocol/types.ts';
 import type { NodeControl } from '../control.ts';
-import { type Refused, refuse } from '../errors.ts';
+import type { Refused } from '../errors.ts';
 import { labelsOf, mayAddLevels } from './older-members.ts';
 import type { NamedMember } from './types.ts';
 
@@ -35,11 +35,8 @@ export function refuseOlderApps(
     ...(receivers.length === 0 ? [] : [`${labelsOf(receivers)} would not run the app`]),
     ...(standbys.length === 0 ? [] : [`the standby ${labelsOf(standbys)} could not take over any more`]),
   ];
-  return refuse(
-    'requirements_invalid',
-    `the program on ${labelsOf(named)} knows no signed apps, so ${harms.join(', and ')}: upgrade it first, or use --force`,
-    { outdated: named.map(({ fingerprint }) => fingerprint), needs_force: true },
-  );
+  const facts = { labels: labelsOf(named), lacks: 'knows no signed apps', harms: harms.join(', and ') };
+  return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
 /** A trial is judged by where it leads, because no operator may be there when it is promoted. */

@@ -1,5 +1,5 @@
 /** Protects members whose program knows no groups, own values or trials: they would apply the grove's values instead. */
-import { groupsOf, usesLevels } from '../../protocol/index.ts';
+import { groupsOf, guarded, usesLevels } from '../../protocol/index.ts';
 import type { Change, HistoryChange, Payload } from '../../protocol/types.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { NamedMember } from './types.ts';
@@ -33,16 +33,12 @@ export function refuseOlder(
     ...(standbys.length === 0 ? [] : [`the standby ${labelsOf(standbys)} could not take over any more`]),
   ];
   const others = older.filter((member) => !named.includes(member));
-  const also = others.length === 0 ? '' : `. Such a program also runs on ${labelsOf(others)}`;
-  return refuse(
-    'requirements_invalid',
-    `the program on ${labelsOf(named)} ${lacking}, so ${harms.join(', and ')}: upgrade it first, or use --force${also}`,
-    { outdated: named.map(({ fingerprint }) => fingerprint), needs_force: true },
-  );
+  const facts = { labels: labelsOf(named), harms: harms.join(', and '), others: labelsOf(others) };
+  return guarded('older-levels', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
 // i[impl settings.older-named]
-/** A sentence at the first use of levels, and for a change that was forced past older members. */
+/** A sentence at the first use of levels, and for a change that was accepted despite older members. */
 export function olderNotes(
   older: readonly NamedMember[],
   { before, after }: { readonly before: Payload; readonly after: Payload },

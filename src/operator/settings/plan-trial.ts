@@ -1,21 +1,22 @@
 /** What the leader settles before it publishes values: who tries them, and whether one of them has failed before. */
 import {
+  accepts,
   anotherTrial,
   answerWithinMs,
   changedPlaces,
   describePlace,
   describePlaces,
   type FailedValue,
+  guarded,
+  type Objections,
+  refusalOf,
   refuseField,
-  refuseWithSteps,
-  run,
-  say,
-  step,
+  someOf,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
 import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
 import type { WaveRequest } from '../contract/params.ts';
-import { refuse } from '../errors.ts';
+import type { Refused } from '../errors.ts';
 import { bakeSecondsDefault } from '../limits.ts';
 import { Names } from './names.ts';
 
@@ -34,9 +35,9 @@ export interface Previewed {
   readonly after: Payload;
 }
 
-/** The change to publish, and sentences for its answer. */
+/** The change to publish, sentences for its answer, and the guards that it meets. */
 export type Settled = Verdict<
-  { readonly change: SettingsChange; readonly notes: readonly string[] },
+  { readonly change: SettingsChange; readonly notes: readonly string[]; readonly objections: Objections },
   Refusal
 >;
 
@@ -87,13 +88,12 @@ export function planTrial(
   options: TryOptions,
 ): Settled {
   const { change, held, after } = previewed;
-  const { bake_secs = bakeSecondsDefault, promote: promotes = false, force = false } = options;
+  const { bake_secs = bakeSecondsDefault, promote: promotes = false } = options;
   const plan = { bakeSeconds: bake_secs, promotes, waves, key: call.key };
   if (held.leader_fp !== call.control.ownFingerprint) {
     // Only the leader has the reports. Another node can still preview a trial on named members.
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
-    const { reason } = refuse('requirements_invalid', 'not the leader', { leader_fp: held.leader_fp });
-    return { ok: false, reason: namingTheLeader(call, reason) };
+    return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
   }
   const { members, unfollowed, untested } = call.control.firstWave(held, after, first);
   const notes =
@@ -114,55 +114,49 @@ export function planTrial(
       notes,
     );
   if (untested.length === 0) return settled({ ...change, tryOn: { ...plan, members } }, notes);
-  const lacking = `reachable member${typeof first === 'number' ? '' : ' of the trial'} has an app that gets the change of ${describePlaces(after, untested)}`;
-  if (force) {
-    // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
-    const changed = changedPlaces(held, after);
-    const testers = members.some((fp) => changed.of(fp).length > 0) ? members : [];
-    return settled({ ...change, tryOn: { ...plan, members: testers, promotes: false } }, [
+  const places = describePlaces(after, untested);
+  const details = {
+    field: 'try_on',
+    found: 0,
+    untested: untested.map((place) => describePlace(after, place)),
+  };
+  // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
+  const changed = changedPlaces(held, after);
+  const testers = members.some((fp) => changed.of(fp).length > 0) ? members : [];
+  return settled(
+    { ...change, tryOn: { ...plan, members: testers, promotes: false } },
+    [
       ...notes,
-      `No ${lacking}, so the trial is not promoted by itself.`,
-    ]);
-  }
-  const remedy =
-    typeof first === 'number'
-      ? say`wait until one is back (${run(step('grove rollout'), 'see')})`
-      : 'name one, or give --try-on a number';
-  return refuseWithSteps(
-    'requirements_invalid',
-    say`no ${lacking}: ${remedy}. With --force the trial begins, and is never promoted by itself`,
-    {
-      field: 'try_on',
-      found: 0,
-      untested: untested.map((place) => describePlace(after, place)),
-      needs_force: true,
-    },
+      `No reachable member of the trial has an app that gets the change of ${places}, so the trial is not promoted by itself.`,
+    ],
+    [guarded('untried', { places, isNamed: typeof first !== 'number' }, details)],
   );
 }
 
 // g[impl trial.remembered]
-/** A preview only names the failure, because a job previews its file before it tries the file. */
 export function planUntried(
   { control }: Caller,
   { change, held, after }: Previewed,
-  { force, dry_run }: TryOptions,
+  options: TryOptions,
   notes: readonly string[] = [],
 ): Settled {
   const failures = control.failedValues(held, after);
-  const [first] = failures;
-  if (first === undefined || force === true || dry_run === true)
-    return settled(change, [...notes, ...failures.map((failed) => `This ${failureText(failed)}.`)]);
-  const more = failures.length === 1 ? '' : ` (and ${failures.length - 1} more)`;
-  return refuse(
-    'requirements_invalid',
-    `this ${failureText(first)}${more}. Try it again with --try-on, or publish it with --force`,
-    {
-      name: first.name,
-      trial: first.trial,
-      reason: first.reason,
-      needs_force: true,
-    },
+  const accepted = accepts(options, 'failed-value') ? failures : [];
+  return settled(
+    change,
+    [...notes, ...accepted.map((failed) => `This ${failureText(failed)}.`)],
+    [refuseFailed(failures)],
   );
+}
+
+/** Names every failure, because one `--accept` lets all of them through. */
+function refuseFailed(failures: readonly FailedValue[]): Refused | null {
+  const [first] = failures;
+  if (first === undefined) return null;
+  const { name, trial, reason } = first;
+  const others = failures.slice(1).map((failed) => `${failed.name} in trial ${failed.trial}`);
+  const more = others.length === 0 ? '' : ` (also failed: ${someOf(others)})`;
+  return guarded('failed-value', { failures: `this ${failureText(first)}${more}` }, { name, trial, reason });
 }
 
 function failureText({ name, digest, trial, reason }: FailedValue): string {
@@ -173,6 +167,6 @@ function changesNoGroup({ groups = [], dropGroups = [] }: SettingsChange): boole
   return groups.length + dropGroups.length === 0;
 }
 
-function settled(change: SettingsChange, notes: readonly string[]): Settled {
-  return { ok: true, value: { change, notes } };
+function settled(change: SettingsChange, notes: readonly string[], objections: Objections = []): Settled {
+  return { ok: true, value: { change, notes, objections } };
 }

@@ -1,9 +1,19 @@
 /**
- * The one way of a change of settings to the publisher: the choice of a trial's members, the preview, the refusals that need the
+ * The one way of a change of settings to the publisher: the choice of a trial's members, the preview, the guards that need the
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
 
-import { diffPayloads, listChanges, refuseUnaskedReaders, secretsOf } from '../../protocol/index.ts';
+import {
+  type Accepting,
+  diffPayloads,
+  guardsOf,
+  isNoteInPreview,
+  listChanges,
+  type Objections,
+  refusalOf,
+  secretsOf,
+  standing,
+} from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import {
   type Caller,
@@ -14,7 +24,7 @@ import {
   numbered,
 } from '../change.ts';
 import type { MembersChanged } from '../contract/results.ts';
-import { type Refused, refuse } from '../errors.ts';
+import type { Refused } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
@@ -24,6 +34,7 @@ import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects
 import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
+import type { PlannedEdit } from './planned-edit.ts';
 import { refuseBadApps } from './signed-values.ts';
 import type { NamedMember, Published } from './types.ts';
 
@@ -35,13 +46,7 @@ export interface PublishOptions extends ChangeOptions {
 
 export interface SettingsOptions extends PublishOptions, TryOptions {}
 
-/** An edit, and the values of its `secrets` in their order. They stay apart, because the edit travels in events. */
-export interface PlannedEdit {
-  readonly edit: SettingsEdit;
-  readonly secretValues: readonly string[];
-  /** The id of the running trial, which the same version aborts. */
-  readonly aborts?: number;
-}
+export type { PlannedEdit };
 
 type PublishVerdict = Verdict<Published, Refusal>;
 
@@ -50,24 +55,24 @@ type PublishVerdict = Verdict<Published, Refusal>;
 export async function publishSettings(
   call: Caller,
   held: Payload,
-  { edit, secretValues, aborts }: PlannedEdit,
+  { edit, secretValues, aborts, objections: met = [] }: PlannedEdit,
   options: SettingsOptions,
 ): Promise<PublishVerdict> {
   const refusal =
     refuseGuesses(call, edit) ??
     refuseGroupEdits(call, edit) ??
-    refuseFirstSecret(call, held, edit, options) ??
     (edit.set?.some(({ kind }) => kind === 'app') ? await refuseBadApps(held, edit) : null);
   if (refusal !== null) return refusal;
   const wanted = { kind: 'settings' as const, ...edit, ...(aborts === undefined ? {} : { aborts }) };
+  const objections = [...met, refuseFirstSecret(call, held, edit)];
   const members = wantedMembers(held, options);
   if (!members.ok) return members;
   if (members.value === null && !namesFailedParam(call, edit))
-    return publishChange(call, wanted, options, { secretValues });
+    return publishChange(call, wanted, options, { secretValues, objections });
   const after = preview(call, held, wanted, secretValues, options);
   if (!after.ok) return after;
   // A job that applies an unchanged file again has nothing to try.
-  if (after.value === null) return publishChange(call, wanted, options, { secretValues });
+  if (after.value === null) return publishChange(call, wanted, options, { secretValues, objections });
   const previewed = { change: wanted, held, after: after.value };
   const settled =
     members.value === null
@@ -75,7 +80,10 @@ export async function publishSettings(
       : planTrial(call, previewed, members.value, options);
   if (!settled.ok) return settled;
   return withNotes(
-    await publishChange(call, settled.value.change, options, { secretValues }),
+    await publishChange(call, settled.value.change, options, {
+      secretValues,
+      objections: [...objections, ...settled.value.objections],
+    }),
     settled.value.notes,
   );
 }
@@ -93,50 +101,58 @@ export function withNotes(published: PublishVerdict, notes: readonly string[]): 
   return { ok: true, value: { ...published.value, notes: [...(published.value.notes ?? []), ...notes] } };
 }
 
-/** Publishes any change, and answers with what it changed. `answered`: the node's fields that the answer passes on. */
+interface PublishParts {
+  readonly secretValues?: readonly string[];
+  /** The node's fields that the answer passes on. */
+  readonly answered?: readonly string[];
+  /** Those of the caller's own checks. */
+  readonly objections?: Objections;
+}
+
+/** Publishes any change, and answers with what it changed. */
 export function publishChange(
   call: Caller,
   wanted: Change,
   options: ChangeOptions,
-  more: { answered: typeof counted },
+  more: { answered: typeof counted; objections?: Objections },
 ): Promise<Verdict<Published & MembersChanged, Refusal>>;
 export function publishChange(
   call: Caller,
   wanted: Change,
   options: PublishOptions,
-  more?: { secretValues?: readonly string[]; answered?: readonly string[] },
+  more?: PublishParts,
 ): Promise<PublishVerdict>;
 export async function publishChange(
   call: Caller,
   wanted: Change,
   options: PublishOptions,
-  {
-    secretValues = [],
-    answered = numbered,
-  }: { secretValues?: readonly string[]; answered?: readonly string[] } = {},
+  { secretValues = [], answered = numbered, objections: met = [] }: PublishParts = {},
 ): Promise<PublishVerdict> {
   const { control } = call;
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
   const held = control.version();
-  const isGuarded = older.length + withoutApps.length > 0 && options.force !== true;
-  if (options.dry_run === true || isGuarded) {
+  const objections = [...met];
+  if (options.dry_run === true || older.length + withoutApps.length > 0) {
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
     if (!after.ok) return after;
-    const told =
-      after.value === null
-        ? { changes: [] }
-        : describe(call, wanted, held.value, after.value, older, options);
-    const refusal =
-      isGuarded && after.value !== null
-        ? (refuseOlderApps(withoutApps, held.value, after.value) ??
-          refuseOlder(older, after.value, told.changes))
-        : null;
-    if (refusal !== null) return refusal;
-    if (options.dry_run === true) return { ok: true, value: { seq: held.value.seq, ...told } };
+    if (after.value !== null && older.length + withoutApps.length > 0)
+      objections.push(
+        refuseOlderApps(withoutApps, held.value, after.value),
+        refuseOlder(older, after.value, listChanges(diffPayloads(held.value, after.value))),
+      );
+    if (options.dry_run === true) {
+      const foreseen = foresee(call, wanted, after.value, options, objections);
+      if (!foreseen.ok) return foreseen;
+      const told =
+        after.value === null
+          ? { changes: [] }
+          : describe(call, wanted, held.value, after.value, older, options, foreseen.value);
+      return { ok: true, value: { seq: held.value.seq, ...told } };
+    }
   }
-  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues);
+  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
   if (!outcome.ok) return outcome;
   const { unchanged, ...fields } = outcome.value;
   const seq = Number(fields.seq);
@@ -151,7 +167,12 @@ export async function publishChange(
   const trial = after.value.trial?.id === seq ? { trial: seq } : {};
   return {
     ok: true,
-    value: { ...fields, seq, ...trial, ...describe(call, wanted, before.value, after.value, older, options) },
+    value: {
+      ...fields,
+      seq,
+      ...trial,
+      ...describe(call, wanted, before.value, after.value, older, options, null),
+    },
   };
 }
 
@@ -163,23 +184,39 @@ function preview(
   secretValues: readonly string[],
   { expect_seq }: ChangeOptions,
 ): Verdict<Payload | null, Refusal> {
-  if (expect_seq !== undefined && expect_seq !== held.seq) {
-    const message = `another change came first: the grove is at ${held.seq}, not at ${expect_seq}`;
-    return refuse('requirements_invalid', message, { current_seq: held.seq });
-  }
+  if (expect_seq !== undefined && expect_seq !== held.seq)
+    return refusalOf('came-first', { current: held.seq, expected: expect_seq });
   const after = call.control.preview(wanted, secretValues);
   return after.ok ? after : { ok: false, reason: namingTheLeader(call, after.reason) };
 }
 
+// i[impl guards.preview]
+/** What a dry run does about the guards: it is refused, or it succeeds and tells of the refusal that the change would get, if any. */
+function foresee(
+  { control }: Caller,
+  wanted: Change,
+  after: Payload | null,
+  accepting: Accepting,
+  objections: Objections,
+): Verdict<Refusal | null, Refusal> {
+  const refused = standing(accepting, [...objections, ...control.objections(wanted, after)]);
+  if (refused === null) return { ok: true, value: null };
+  return guardsOf(refused.reason).every(isNoteInPreview) ? { ok: true, value: refused.reason } : refused;
+}
+
+/** `refusal`: the one that a previewed change would get. */
 function describe(
   { control }: Caller,
   wanted: Change,
   before: Payload,
   after: Payload,
   older: readonly NamedMember[],
-  { showsReaders = false, dry_run = false, force = false }: PublishOptions,
-): Pick<Published, 'changes' | 'unfollowed' | 'empty_required' | 'concerns' | 'notes' | 'new_readers'> {
-  const refusal = dry_run ? refuseUnaskedReaders(before, after, wanted, force) : null;
+  { showsReaders = false, dry_run = false }: PublishOptions,
+  refusal: Refusal | null,
+): Pick<
+  Published,
+  'changes' | 'unfollowed' | 'empty_required' | 'concerns' | 'notes' | 'new_readers' | 'guards'
+> {
   const readers = describeReaderChanges(before, after, dry_run, refusal);
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
@@ -188,7 +225,7 @@ function describe(
     ...(showsReaders ? [] : readerNotes(before, after)),
     ...(readers.notes ?? []),
     ...publishedListNotes(control, wanted),
-    ...(refusal === null ? [] : [`This change would be refused: ${refusal.message}.`]),
+    ...(refusal?.message.split('\n') ?? []).map((line) => `This change would be refused: ${line}.`),
   ];
   const concerns = control.changes.concerns(before, after, changes);
   const told = {
@@ -196,6 +233,7 @@ function describe(
     ...unfollowedNames(control, before, changes),
     ...emptyRequired(control, after, changes),
     ...(concerns.length > 0 && { concerns }),
+    ...(refusal?.details?.guards !== undefined && { guards: guardsOf(refusal) }),
   };
   return notes.length === 0 ? told : { ...told, ...readers, notes };
 }
@@ -216,12 +254,7 @@ function refuseGroupEdits(
   return names.length === 0 ? null : refuseBelow('admin', role, `changing groups (${names.join(', ')})`);
 }
 
-function refuseFirstSecret(
-  call: Caller,
-  held: Payload,
-  { secrets = [] }: SettingsEdit,
-  { force = false }: ChangeOptions,
-): Refused | null {
+function refuseFirstSecret(call: Caller, held: Payload, { secrets = [] }: SettingsEdit): Refused | null {
   const isFirst = secrets.some(({ on }) => on === undefined) && secretsOf(held).length === 0;
-  return isFirst ? outdatedMembers(call, force, 'accept secrets') : null;
+  return isFirst ? outdatedMembers(call, false, 'accept secrets') : null;
 }

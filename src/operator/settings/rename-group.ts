@@ -1,5 +1,5 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
-import { allValues, describePlace, isSealed, placeOf } from '../../protocol/index.ts';
+import { allValues, describePlace, guarded, isSealed, placeOf } from '../../protocol/index.ts';
 import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -47,17 +47,15 @@ export async function renameGroup(
     set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
     secrets: secrets.map(({ name, kind }) => ({ name, kind, on: to })),
   };
-  const exposed =
-    request.force === true
-      ? null
-      : refuseExposed(
-          call,
-          secrets.map((secret) => describePlace(held, secret)),
-        );
-  if (exposed !== null) return exposed;
+  const objections = [
+    refuseExposed(
+      call,
+      secrets.map((secret) => describePlace(held, secret)),
+    ),
+  ];
   // A member that joins the group while this change waits must not be left behind.
   const options = { ...request, expect_seq: request.expect_seq ?? held.seq };
-  const published = await publishSettings(call, held, { edit, secretValues }, options);
+  const published = await publishSettings(call, held, { edit, secretValues, objections }, options);
   if (published.ok && request.dry_run !== true) call.enrolment?.desk.renameGroup(from, to);
   return published;
 }
@@ -68,12 +66,7 @@ function refuseExposed({ control }: Caller, places: readonly string[]) {
   const advice = status.is_member
     ? status.advice?.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
     : undefined;
-  if (advice === undefined) return null;
-  return refuse(
-    'requirements_invalid',
-    `${advice.message}. Do that before the rename, which ends this warning, or use --force`,
-    { needs_force: true },
-  );
+  return advice === undefined ? null : guarded('exposed-secret', { advice: advice.message });
 }
 
 /** The rename that leads from one version to the next, if nothing else differs. */

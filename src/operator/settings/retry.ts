@@ -1,5 +1,12 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. */
-import { allValues, describeRetry, isSameValue } from '../../protocol/index.ts';
+import {
+  allValues,
+  describeRetry,
+  guarded,
+  guardTable,
+  isSameValue,
+  type Objections,
+} from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, RetryScope, Value, Verdict } from '../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../text/index.ts';
 import { type Caller, change, numbered } from '../change.ts';
@@ -21,25 +28,29 @@ export async function retryApps(
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
   if (!level.ok) return level;
-  const unknown = app === undefined || options.force === true ? null : await refuseUnknownApp(call, app);
-  if (unknown !== null) return unknown;
+  const unknown = app === undefined ? null : await unknownApp(call, app);
   const scope = { ...(app !== undefined && { app }), ...level.value };
   const members = await call.control.changes.retried(scope);
-  return publishRetry(call, held.value, scope, members, options);
+  return publishRetry(call, held.value, scope, members, options, [
+    unknown && guarded('unknown-app', unknown),
+  ]);
 }
 
-/** Refuses a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
-export async function refuseUnknownApp({ control }: Caller, app: string): Promise<Refused | null> {
+/** For a request that only reads, and so has no guard to accept. */
+export async function refuseUnknownApp(call: Caller, app: string): Promise<Refused | null> {
+  const unknown = await unknownApp(call, app);
+  return unknown && refuse('not_found', guardTable['unknown-app'].words(unknown).text);
+}
+
+/** Finds a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
+async function unknownApp({ control }: Caller, app: string): Promise<{ app: string; hint: string } | null> {
   const fleet = await control.fleet.apps({ members_limit: 0, members_offset: 0 }, false);
   if (fleet?.ok !== true) return null;
   const { apps, gaps } = fleet.value;
   const mayExist = apps.some((one) => one.app === app || 'refused' in one.states);
   if (mayExist || gaps.some(({ cause }) => cause !== 'without')) return null;
   const known = apps.map((one) => one.app);
-  return refuse(
-    'not_found',
-    `no member reports an app ${app}: ${didYouMean(app, known) ?? 'see `apps fleet`'}`,
-  );
+  return { app, hint: didYouMean(app, known) ?? 'see `apps fleet`' };
 }
 
 // i[impl settings.set-again]
@@ -68,7 +79,10 @@ export async function retryValue(
   }
   if (isUnchanged) return publishRetry(call, held, scope, members, options);
   // `expect_seq` and `request_id` were for the version of the `set`.
-  const retried = await publishRetry(call, held, scope, members, { force: options.force });
+  const retried = await publishRetry(call, held, scope, members, {
+    accept: options.accept,
+    force: options.force,
+  });
   if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
   const { seq, retry, notes = [] } = retried.value;
   return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);
@@ -85,8 +99,9 @@ async function publishRetry(
   scope: RetryScope,
   members: RetriedMembers,
   options: PublishOptions,
+  objections: Objections = [],
 ): Promise<Verdict<Retried, Refusal>> {
-  const published = await change(call, { kind: 'retry', scope }, options, numbered);
+  const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
   if (!published.ok) return published;
   const notes = obstacleNotes(members);
   const retry = { text: describeRetry(scope, held), ...members };

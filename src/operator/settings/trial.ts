@@ -1,6 +1,6 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
-import { underTrial } from '../../protocol/index.ts';
+import { guarded, underTrial } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, TrialChange, Verdict, Widening } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { WidenRequest } from '../contract/params.ts';
@@ -46,10 +46,8 @@ export async function takeStep(
       trial: id,
     });
   }
-  if (step === 'promote' && state !== 'passed' && options.force !== true) {
-    const message = `trial ${id} has not passed, so there is no evidence for its values. ${trial.text} Use --force to promote it anyway`;
-    return refuse('requirements_invalid', message, { trial: id, state, needs_force: true });
-  }
+  const isEarly = step === 'promote' && state !== 'passed';
+  const objections = isEarly ? [guarded('not-passed', { id, state: trial.text }, { trial: id, state })] : [];
   const widened = step === 'widen' ? wideningOf(call, trial, wave) : null;
   if (widened?.ok === false) return widened;
   const widening = widened?.value ?? null;
@@ -70,7 +68,7 @@ export async function takeStep(
   // If the same planned wave began while this step waited, the step would strike the next one off the plan.
   const isPlanned = (widening?.plannedCount ?? 0) > 0;
   const expect_seq = options.expect_seq ?? (isPlanned ? held.value.seq : undefined);
-  const published = await publishChange(call, change, { ...options, expect_seq });
+  const published = await publishChange(call, change, { ...options, expect_seq }, { objections });
   if (!published.ok) return published;
   const ended = step === 'abort' ? await readTrial(call) : null;
   const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;

@@ -1,6 +1,7 @@
 /** The answers about groups, levels and published changes, for the operator interface and for embedding programs. */
 
 import type { Concern } from '../../protocol/gossip/concerned-members.ts';
+import type { ShownGuard } from '../../protocol/index.ts';
 import type { HistoryChange, Param } from '../../protocol/types.ts';
 import type { RetriedMembers, UnfollowedName } from '../change-control.ts';
 
@@ -75,6 +76,8 @@ export interface Published {
   readonly concerns?: readonly Concern[];
   /** The version asks members to try again. */
   readonly retry?: AskedRetry;
+  /** Of a dry run: the guards that would refuse the change. Absent without any. */
+  readonly guards?: readonly ShownGuard[];
   /** Sentences to show unchanged. */
   readonly notes?: readonly string[];
 }

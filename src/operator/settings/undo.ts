@@ -6,7 +6,7 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
-import { byPlace, describePlace, placeKey, placeOf, refuseField } from '../../protocol/index.ts';
+import { byPlace, describePlace, placeKey, placeOf, refusalOf, refuseField } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { CompleteControl } from '../complete-control.ts';
@@ -43,7 +43,7 @@ export async function undoVersion(call: Caller, request: UndoRequest): Promise<V
   if (leader_fp !== control.ownFingerprint)
     return {
       ok: false,
-      reason: namingTheLeader(call, refuse('requirements_invalid', 'not the leader', { leader_fp }).reason),
+      reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason),
     };
   const seq = await meantVersion(control, held.value, request);
   if (!seq.ok) return seq;

@@ -2,6 +2,7 @@
  * Drafts changes of the present or next leader. A leader signs the grants of its standbys. A standby, a former
  * leader, or a node with a signed recovery can begin the next term.
  */
+
 import { assert } from '../assert.ts';
 import { shortFingerprint } from '../crypto/keys.ts';
 import { digestPayload } from '../crypto/signing.ts';
@@ -9,6 +10,7 @@ import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
 import { standbysMax, termsMax } from '../limits.ts';
 import { toJson } from '../payload/payload.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
+import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import type {
@@ -303,7 +305,7 @@ function candidateProblem(current: Payload, fingerprint: string): Refused | null
   if (fingerprint === current.leader_fp)
     return refuse('requirements_invalid', 'that is the leader itself: name another member');
   if (current.members.some(({ fp }) => fp === fingerprint)) return null;
-  return refuse('not_found', `no member has the fingerprint ${fingerprint}: see \`grove members\``);
+  return refusalOf('no-member', fingerprint);
 }
 
 /** The number a recovery has to have to end the present chain. */

@@ -1,4 +1,5 @@
 /** Applies an operator's edit of groups, plain values and secrets to a payload. Every change of a value goes this way. */
+
 import { assert } from '../assert.ts';
 import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
@@ -14,6 +15,7 @@ import {
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { appOfParam } from '../payload/signed-app.ts';
+import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import {
@@ -107,10 +109,7 @@ export function strangerAmong({ members }: Payload, fingerprints: readonly strin
   const known = new Set(members.map(({ fp }) => fp));
   const stranger = fingerprints.find((fp) => !known.has(fp));
   if (stranger === undefined) return null;
-  return refuse(
-    'not_found',
-    `no member has the fingerprint ${printable(stranger, 64)}: see \`grove members\``,
-  );
+  return refusalOf('no-member', stranger);
 }
 
 /** Every level has to exist, and no place may be named twice. */

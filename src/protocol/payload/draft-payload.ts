@@ -2,10 +2,10 @@
  * Drafts the next payload from the current one and a change. Refuses invalid changes before a number or signature is
  * used, with messages for operators.
  */
+
 import { assert } from '../assert.ts';
 import { shortFingerprint } from '../crypto/keys.ts';
 import { canonicalBytes, rememberCanonical } from '../encoding/canonical.ts';
-import { printable } from '../encoding/printable.ts';
 import { formatTimestamp } from '../encoding/timestamp.ts';
 import { withNewcomers } from '../joining/draft-enrolment.ts';
 import {
@@ -22,6 +22,7 @@ import { levelsProblem, newcomerProblem } from '../levels/level-rules.ts';
 import { levelSecrets, withReaders } from '../levels/level-secrets.ts';
 import { type DraftLevels, usesLevels, withLevels } from '../levels/places.ts';
 import { integerMax, jsonValuesSpare, type PayloadLimits, payloadLimits } from '../limits.ts';
+import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
 import { draftSecrets, type SecretSealer } from '../secrets/draft-secrets.ts';
@@ -108,8 +109,7 @@ export function draftPayload(
 ): DraftVerdict {
   const { now, limits = payloadLimits } = options;
   if (change.kind === 'init') return draftFirst(current, change, now);
-  if (current === null)
-    return refuse('not_found', 'this node is in no grove: run `grove init` or `grove join` first');
+  if (current === null) return refusalOf('no-grove');
   // g[impl terms.hand-over]
   if (current.now === true && !isSuccessionChange(change) && change.kind !== 'republish') {
     return refuseWithSteps(
@@ -363,7 +363,7 @@ function rename(
   const problem = memberProblem({ fp, label });
   if (problem !== null) return problem;
   const present = current.members.find((member) => member.fp === fp);
-  if (present === undefined) return unknownMember(fp);
+  if (present === undefined) return refusalOf('no-member', fp);
   if (present.label === label && !replace) return { ok: true, value: null };
   const others = withoutHolder(current, { fp, label }, { replace, signer });
   if (!others.ok) return others;
@@ -407,15 +407,11 @@ function isSameLabel(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
 
-function unknownMember(fp: string): Refused {
-  return refuse('not_found', `no member has the fingerprint ${printable(fp, 64)}: see \`grove members\``);
-}
-
 function revoke(current: Payload, fp: string, signer: TermsSigner | undefined): ContentVerdict {
   if (fp === current.leader_fp) {
     return refuse('requirements_invalid', 'the leader cannot be revoked: it is the one who signs');
   }
-  if (!current.members.some((member) => member.fp === fp)) return unknownMember(fp);
+  if (!current.members.some((member) => member.fp === fp)) return refusalOf('no-member', fp);
   return { ok: true, value: withoutMembers(current, [fp], signer) };
 }
 

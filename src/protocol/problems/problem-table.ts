@@ -4,8 +4,10 @@
  *
  * The order counts where a member reports several problems: the leader shows the first.
  */
+
 import { natWaysOut } from '../joining/behind-nat.ts';
 import type { Room } from '../payload/payload-room.ts';
+import { guardTable } from './guard-table.ts';
 import {
   at,
   ctlStep,
@@ -128,7 +130,7 @@ export const problemTable = {
       mayHaveRecoveryKey: boolean;
       hasRecovered?: boolean;
     }) => {
-      const foundAgain = run(step('grove found-again', '--force', '--from', String(seq)));
+      const foundAgain = run(step('grove found-again', '--accept', 'leader-heard', '--from', String(seq)));
       if (hasRecovered === true && !mayHaveRecoveryKey)
         return say`${name} was revoked in version ${seq}, and has taken the grove with the recovery key. If that was you, confirm it: on the leader, ${run(step('grove take-over', '--recovery-key', 'FILE'))} once more. If not, a thief has that key: on a member that you trust, ${foundAgain}`;
       const way = mayHaveRecoveryKey
@@ -480,7 +482,7 @@ export const problemTable = {
         return say`the trial of ${subject} has failed, and is not aborted yet: ${reason}. The leader keeps trying`;
       const abort = step('grove trial abort');
       const steps = trial.hasMembers
-        ? say`${run(step('grove trial resume'), 'Run')}, ${step('grove trial promote')} with \`--force\`, or ${abort}`
+        ? say`${run(step('grove trial resume'), 'Run')}, ${step('grove trial promote')} with \`--accept not-passed\`, or ${abort}`
         : say`${run(abort, 'Run')}, and try the change on other members`;
       return say`the trial of ${subject} is paused: ${reason}. ${steps}`;
     },
@@ -488,8 +490,7 @@ export const problemTable = {
   holding: {
     gravity: 'warning',
     title: 'The leader waits before it publishes',
-    words: () =>
-      say`the leader waits up to 30 s for members, or for a newer version that one of them holds, before it publishes; \`--force\` publishes at once`,
+    words: () => say`${guardTable.holding.words()}. With \`--accept holding\`, ${guardTable.holding.risk}`,
   },
 
   // The disk

@@ -9,11 +9,14 @@
  * What must always hold: every new reader is named to the operator, and the draft is refused unless the change asks for that reader.
  * A kind of change that this file does not list asks for none.
  */
+
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
 import { byPlace, placeKey } from '../levels/places.ts';
 import { memberFingerprints } from '../payload/member-list.ts';
-import type { Change, Payload, Refusal, SealedValue, SettingsEdit, Trial } from '../types.ts';
+import { type Refused, refuse } from '../payload/refusal.ts';
+import { guarded } from '../problems/guards.ts';
+import type { Change, Payload, SealedValue, SettingsEdit, Trial } from '../types.ts';
 import { leaderAndStandbys } from './exposure.ts';
 import { readersOf, secretsOf } from './secrets.ts';
 
@@ -73,33 +76,24 @@ const admittingKinds: readonly Change['kind'][] = ['invite', 'enrol', 'standby',
 
 // g[impl secret.unasked-readers] g[impl secret.first-for-all]
 /** Why `after` must not be published; null when the change asks for every new reader. */
-export function refuseUnaskedReaders(
-  before: Payload,
-  after: Payload,
-  change: Change,
-  isForced: boolean,
-): Refusal | null {
+export function refuseUnaskedReaders(before: Payload, after: Payload, change: Change): Refused | null {
   if (admittingKinds.includes(change.kind)) return null;
   const edit = editOf(change);
   const unasked = gainedReaders(before, after).filter((gained) => !isAskedFor(gained, edit, before, after));
   if (unasked.length === 0) return null;
-  // Jobs pass --force to skip the leader's wait after a start, so it must not also stand for a forgotten --on.
-  const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
-  if (opened === undefined && isForced) return null;
-  const who = describeReaders(after, unasked, 'could then read');
-  const remedy =
-    opened === undefined
-      ? 'Use --force if that is meant'
-      : `So far ${opened.secret.name} is only for some members: name the readers with --on or --for, or confirm with --for-all (in a file: for_all, and --force)`;
-  return {
-    code: 'requirements_invalid',
-    message: [...who, remedy].join('. '),
-    details: {
-      secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
-      members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
-      ...(opened === undefined ? { needs_force: true } : {}),
-    },
+  const readers = describeReaders(after, unasked, 'could then read').join('. ');
+  const details = {
+    secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
+    members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
   };
+  // Released jobs lift every guard, so a forgotten --on is no guard.
+  const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
+  if (opened === undefined) return guarded('new-reader', { readers }, details);
+  return refuse(
+    'requirements_invalid',
+    `${readers}. So far ${opened.secret.name} is only for some members: name the readers with --on or --for, or confirm with --for-all (in a file: for_all, and --accept new-reader)`,
+    details,
+  );
 }
 
 function isAskedFor(

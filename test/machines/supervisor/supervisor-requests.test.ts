@@ -46,7 +46,7 @@ const wasRevoked = [
 const offersLeave = { actions: [expect.objectContaining({ command: 'grove leave', on: 'here' })] };
 const leads = [
   'requirements_invalid',
-  'this node leads its grove: without it nothing can be published. Use --force if that is meant',
+  'this node leads its grove: hand it over first. With `--accept leader-leaves`, nobody can publish until a member takes over',
 ] as const;
 const leader_fp = held.leaderFingerprint;
 const grove_id = held.groveId;
@@ -63,7 +63,14 @@ describe('a request the state does not allow', () => {
     ['leave', 'leaving', leaving, leave, busy, undefined],
     ['publish', 'following', following, publish, notLeader, { leader_fp }],
     ['join', 'following', following, elsewhere, inAGrove, { grove_id, ...offersLeave }],
-    ['leave', 'leading', leading, leave, leads, undefined],
+    [
+      'leave',
+      'leading',
+      leading,
+      leave,
+      leads,
+      { actions: [], guards: [expect.objectContaining({ code: 'leader-leaves' })], needs_force: true },
+    ],
     ['found', 'stopping', stopping, found, stopped, undefined],
     ['publish', 'failed', failed, publish, failure, undefined],
   ] as const)(

@@ -38,7 +38,7 @@ export function LeaveDialog() {
     <ChangeDialog
       title="Leave the grove"
       method="/grove/leave"
-      params={() => (isLeader ? { force: true } : {})}
+      params={() => (isLeader ? { accept: ['leader-leaves'] } : {})}
       submit="Leave the grove"
       dangerous
       disabled={isLeader && !sure}

@@ -64,7 +64,9 @@ function LeaderChangeDialog<Name extends MethodName>({ children, ...props }: Cha
     <ChangeDialog
       {...props}
       disabled={props.disabled === true || isBlocked}
-      params={() => ({ ...props.params?.(), ...(leavesBehind ? { force: true } : {}) }) as RequestOf<Name>}
+      params={() =>
+        ({ ...props.params?.(), ...(leavesBehind ? { accept: ['left-behind'] } : {}) }) as RequestOf<Name>
+      }
     >
       {children}
       {outdated.length > 0 && (

@@ -205,7 +205,7 @@ function PromoteDialog({ trial }: { readonly trial: TrialStatus }) {
       title="Promote the trial"
       method="/grove/trial/promote"
       {...actsOn(trial)}
-      params={() => ({ id: trial.id, force: trial.state !== 'passed' })}
+      params={() => ({ id: trial.id, ...(trial.state !== 'passed' && { accept: ['not-passed'] }) })}
       submit={trial.state === 'passed' ? 'Promote' : 'Promote anyway'}
       said={(seq) => `Promoted in version ${seq}.`}
     >

@@ -5,7 +5,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Action } from '../../../protocol/index.ts';
+import { type Accepting, type Action, guardsOf, guardTable } from '../../../protocol/index.ts';
 import type { MethodName, OperatorRefusal, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
@@ -38,6 +38,7 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
   const [waiting, setWaiting] = useState<Waiting<ResultOf<Name>> | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
   const underWay = useRef<Waiting<ResultOf<Name>> | null>(null);
+  const accepted = useRef<readonly string[]>([]);
   const isGone = useRef(false);
   useEffect(
     () => () => {
@@ -47,10 +48,18 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
     [],
   );
 
-  async function send(event: Event, hurry: { readonly force?: true } = {}): Promise<void> {
+  /** `accept`: the guards that the operator has lifted since the form was last submitted. */
+  async function send(event: Event, accept: readonly string[] = []): Promise<void> {
     event.preventDefault();
     if (underWay.current !== null || props.disabled === true) return;
-    const asked = ask(props.method, { ...props.params(), ...hurry }, props.basis ?? null);
+    const params = props.params();
+    const all = [...((params as Accepting).accept ?? []), ...accept];
+    const asked = ask(
+      props.method,
+      { ...params, ...(all.length > 0 && { accept: all }) },
+      props.basis ?? null,
+    );
+    accepted.current = accept;
     underWay.current = asked;
     setWaiting(asked);
     setRefusal(null);
@@ -71,7 +80,7 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
   async function hurry(event: Event): Promise<void> {
     const withdrawn = await underWay.current?.withdraw();
     await underWay.current?.answer;
-    if (withdrawn === true) await send(event, { force: true });
+    if (withdrawn === true) await send(event, [...accepted.current, 'holding']);
   }
 
   const isBusy = waiting !== null;
@@ -84,16 +93,8 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
       }}
     >
       {props.children}
-      {refusal !== null && <Refusal refusal={refusal} />}
-      {refusal?.details?.needs_force === true && (
-        <button
-          ref={bringIntoSight}
-          type="button"
-          class="quiet-danger"
-          onClick={(event) => void send(event, { force: true })}
-        >
-          Publish anyway
-        </button>
+      {refusal !== null && (
+        <Refusal refusal={refusal} accept={(event, code) => void send(event, [...accepted.current, code])} />
       )}
       {isBusy && <Patience method={props.method} hurry={(event) => void hurry(event)} />}
       <div class="form-actions">
@@ -161,23 +162,47 @@ function Patience({ method, hurry }: PatienceProps) {
       The leader was started a moment ago, or a member has a newer version: it waits for its members, for half
       a minute at most, so that no version is signed twice.{' '}
       <button type="button" class="link" onClick={hurry}>
-        Publish without waiting
+        {guardTable.holding.button}
       </button>
     </p>
   );
 }
 
-export function Refusal({ refusal }: { readonly refusal: OperatorRefusal }) {
+interface RefusalProps {
+  readonly refusal: OperatorRefusal;
+  /** Sends the request again, past this guard. */
+  readonly accept?: (event: Event, code: string) => void;
+}
+
+// w[impl view.guards]
+export function Refusal({ refusal, accept }: RefusalProps) {
+  const { message, details } = refusal;
+  const guards = guardsOf(refusal);
+  const button = (code: string, text: string) =>
+    accept !== undefined && (
+      <button type="button" class="quiet-danger" onClick={(event) => accept(event, code)}>
+        {text}
+      </button>
+    );
   return (
     <div ref={bringIntoSight} class="refusal" role="alert">
       <Icon name="warning" />
       <div>
-        <p>
-          <Advice
-            text={refusal.message}
-            actions={refusal.details?.actions as readonly Action[] | undefined}
-          />
-        </p>
+        {guards.length === 0 && (
+          <p>
+            <Advice text={message} actions={details?.actions as readonly Action[] | undefined} />
+          </p>
+        )}
+        {/* A node of version 0.3.0 names no guard, and `ask` lifts all of its guards for any code. */}
+        {guards.length === 0 && details?.needs_force === true && button('holding', 'Publish anyway')}
+        {guards.map((guard) => (
+          <div key={guard.message} class="guard">
+            <p>
+              <Advice text={guard.message} actions={guard.actions} /> If you go on, {guard.risk}.
+            </p>
+            {button(guard.code, guard.button)}
+          </div>
+        ))}
       </div>
     </div>
   );

@@ -1,0 +1,83 @@
+/** The guards that only the publisher can decide, because they depend on the version on top of which a change is published. */
+import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { GroveNotes } from '../../src/ports/index.ts';
+import {
+  guarded,
+  isLater,
+  newSecrets,
+  type Objections,
+  refuseUnaskedReaders,
+} from '../../src/protocol/index.ts';
+import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Needs } from '../node-resources.ts';
+import { secretForReturned } from '../replaced/judge-replaced.ts';
+import { judgeByRollCall, rollCallOfTakeover } from './roll-call.ts';
+
+type GuardNeeds = Needs<'lost' | 'reportOf', 'store' | 'clock'>;
+type Guarded = Pick<PublishRequest, 'change' | 'isToldRemoved'>;
+
+export interface GuardedDraft {
+  readonly objections: Objections;
+  /** To be stored with the draft if it is published: they begin or end a roll call. */
+  readonly notes: GroveNotes;
+}
+
+/** `drafted` is null for a change that is invalid or has no effect. */
+export function guardDraft(
+  needs: GuardNeeds,
+  request: Guarded,
+  current: { readonly version: Version; readonly payload: Payload } | null,
+  drafted: Payload | null,
+): GuardedDraft {
+  if (current === null) return { objections: [], notes: {} };
+  const { version, payload: before } = current;
+  const { lost } = needs;
+  // g[impl leader.lost-payload]
+  const lacking =
+    lost !== null && isLater(lost, version)
+      ? guarded(
+          'lost-version',
+          { lost: lost.seq, held: version.seq },
+          { lost_seq: lost.seq, current_seq: version.seq },
+        )
+      : null;
+  if (drafted === null) return { objections: [lacking], notes: {} };
+  // g[impl removal.no-take-over]
+  const takesBack = (drafted.issue ?? 1) > (before.issue ?? 1) && request.isToldRemoved === true;
+  const { objections, notes } = guardSecrets(needs, request, before, drafted);
+  return {
+    objections: [
+      lacking,
+      takesBack ? guarded('told-removed', undefined, { removed: true }) : null,
+      ...objections,
+    ],
+    notes,
+  };
+}
+
+/** Objects to a draft that gives a secret to a member by accident. */
+function guardSecrets(
+  { ports: { store, clock }, reportOf }: GuardNeeds,
+  { change }: Guarded,
+  before: Payload,
+  drafted: Payload,
+): GuardedDraft {
+  if (change.kind === 'found') return { objections: [], notes: {} };
+  if (change.kind === 'take-over') {
+    const isNewLeader = before.leader_fp !== drafted.leader_fp;
+    return { objections: [], notes: isNewLeader ? { rollCall: rollCallOfTakeover(before, drafted) } : {} };
+  }
+  const returned = secretForReturned(store, before, drafted);
+  const objections = [
+    returned && ({ ok: false, reason: returned } as const),
+    refuseUnaskedReaders(before, drafted, change),
+  ];
+  const givesSecrets =
+    change.kind === 'secret' || (change.kind === 'settings' && (change.secrets ?? []).length > 0);
+  const rollCall = givesSecrets && newSecrets(before, drafted).length > 0 ? store.notes().rollCall : null;
+  if (rollCall == null) return { objections, notes: {} };
+  const judged = judgeByRollCall(rollCall, before, drafted, { store, reportOf, nowMs: clock.monotonicMs() });
+  if (judged === 'goes-on') return { objections, notes: {} };
+  // An operator who accepts this guard ends the roll call, or a site that is off for months would hold up every secret.
+  return { objections: judged === 'over' ? objections : [...objections, judged], notes: { rollCall: null } };
+}

@@ -1,0 +1,31 @@
+/** An edit of the settings on its way to the publisher. */
+import { byPlace, type Objections, placeKey } from '../../protocol/index.ts';
+import type { Place, SettingsEdit } from '../../protocol/types.ts';
+
+/** An edit, and the values of its `secrets` in their order. They stay apart, because the edit travels in events. */
+export interface PlannedEdit {
+  readonly edit: SettingsEdit;
+  readonly secretValues: readonly string[];
+  /** The id of the running trial, which the same version aborts. */
+  readonly aborts?: number;
+  /** The guards that were met while the edit was planned. */
+  readonly objections?: Objections;
+}
+
+export function withoutPlaces(planned: PlannedEdit, places: readonly Place[]): PlannedEdit {
+  const { set = [], secrets = [], unset = [] } = planned.edit;
+  const dropped = byPlace(places);
+  const stays = (place: Place) => !dropped.has(placeKey(place));
+  return {
+    ...planned,
+    edit: {
+      ...planned.edit,
+      set: set.filter(stays),
+      secrets: secrets.filter(stays),
+      unset: unset.filter(stays),
+    },
+    secretValues: secrets.flatMap((secret, index) =>
+      stays(secret) ? [planned.secretValues[index] ?? ''] : [],
+    ),
+  };
+}

@@ -1,0 +1,149 @@
+/**
+ * Every guard: a refusal that an operator may lift with `--accept CODE`, because only a person can know whether its risk is meant. The code
+ * that finds one passes only facts, to `guarded`. Codes are stable, and docs/reference/guards.md has a row for each.
+ */
+import type { ErrorCode } from '../types.ts';
+import { run, say, step, type Wording } from './wording.ts';
+
+export interface GuardEntry {
+  /** What stands in the way, and the safe way on. */
+  readonly words: (facts: never) => Wording;
+  /** Ends a sentence that begins "With `--accept CODE`,". */
+  readonly risk: string;
+  /** The label of the page's button that accepts the guard. */
+  readonly button: string;
+  /** Default: `requirements_invalid`. */
+  readonly error?: ErrorCode;
+  /** A dry run succeeds, and names the guard in a note. */
+  readonly isNoteInPreview?: true;
+}
+
+export const guardTable = {
+  // Values
+  'failed-value': {
+    words: ({ failures }: { failures: string }) => say`${failures}. Try it again with --try-on`,
+    risk: 'members get it without a trial, and it may fail on all of them',
+    button: 'Publish the failed value',
+    // A job previews its file without `--try-on` before it tries the file.
+    isNoteInPreview: true,
+  },
+  untried: {
+    words: ({ places, isNamed }: { places: string; isNamed: boolean }) =>
+      isNamed
+        ? say`no reachable member of the trial has an app that gets the change of ${places}: name one, or give --try-on a number`
+        : say`no reachable member has an app that gets the change of ${places}: wait until one is back (${run(step('grove rollout'), 'see')})`,
+    risk: 'the trial begins without that evidence, and is never promoted by itself',
+    button: 'Begin the trial anyway',
+  },
+  'not-passed': {
+    words: ({ id, state }: { id: number; state: string }) =>
+      say`trial ${id} has not passed, so there is no evidence for its values. ${state}`,
+    risk: 'every member gets values that may fail',
+    button: 'Promote anyway',
+  },
+  'unknown-app': {
+    words: ({ app, hint }: { app: string; hint: string }) => say`no member reports an app ${app}: ${hint}`,
+    risk: 'a version is published that may concern nobody',
+    button: 'Retry anyway',
+    error: 'not_found',
+  },
+
+  // Secrets
+  'new-reader': {
+    words: ({ readers }: { readers: string }) => say`${readers}`,
+    risk: 'they get the secret, and no later version takes that back',
+    button: 'Give them the secret',
+    isNoteInPreview: true,
+  },
+  'unheard-members': {
+    words: ({ labels, after }: { labels: string; after: string }) =>
+      say`new secrets wait for ${labels}: a member that was not heard since the ${after} may know of a removal that this leader lacks. Try again later, or check that ${step('grove members')} and \`grove group list\` show nobody that was removed`,
+    risk: 'the wait ends for good, and a removed machine that is still listed gets the secret',
+    button: 'Stop waiting for them',
+    error: 'operation_in_progress',
+    isNoteInPreview: true,
+  },
+  'stand-in': {
+    words: ({ name, problem }: { name: string; problem: string }) => say`the value of ${name} ${problem}`,
+    risk: 'apps get this very text as the secret',
+    button: 'Use this very text',
+  },
+  'exposed-secret': {
+    words: ({ advice }: { advice: string }) => say`${advice}. Do that before the rename`,
+    risk: 'the warning ends although a former reader still knows the secret',
+    button: 'Rename anyway',
+  },
+
+  // Members
+  'older-levels': {
+    words: ({ labels, harms, others }: { labels: string; harms: string; others: string }) =>
+      say`the program on ${labels} knows no groups, own values or trials, so ${harms}: upgrade it first${others === '' ? '' : `. Such a program also runs on ${others}`}`,
+    risk: 'that stays so until the upgrade',
+    button: 'Go on without them',
+  },
+  'older-apps': {
+    words: ({ labels, lacks, harms }: { labels: string; lacks: string; harms: string }) =>
+      say`the program on ${labels} ${lacks}, so ${harms}: upgrade it first`,
+    risk: 'that stays so until the upgrade',
+    button: 'Publish the app without them',
+  },
+  'left-behind': {
+    words: ({ labels, ability }: { labels: string; ability: string }) =>
+      say`${labels} cannot ${ability}: upgrade the program there first`,
+    risk: 'they take no further version until the upgrade',
+    button: 'Leave them behind',
+  },
+  'last-hub': {
+    words: ({ hub, labels }: { hub: string; labels: string }) =>
+      say`${hub} is the last hub known to ${labels}. Add another hub and wait until they have linked with it`,
+    risk: "no change reaches them until a member answers at the hub's address again",
+    button: 'Cut them off',
+  },
+
+  // Leaders
+  holding: {
+    words: () =>
+      say`the leader waits up to 30 s for members, or for a newer version that one of them holds, before it publishes`,
+    risk: 'it publishes at once, and may undo a version that only members have',
+    button: 'Publish without waiting',
+  },
+  'lost-version': {
+    words: ({ lost, held }: { lost: number; held: number }) =>
+      say`this node has lost version ${lost} of the grove and holds version ${held}: link it with a member that has the newer one`,
+    risk: 'the grove goes on without the changes of the lost version',
+    button: 'Go on without that version',
+    isNoteInPreview: true,
+  },
+  'told-removed': {
+    words: () =>
+      say`a member says that another leader revoked this node, and this change withdraws the standbys' grants. Look at \`grove status\` on a member, and go on only if a thief leads`,
+    risk: 'this node takes the grove back, and undoes every change since',
+    button: 'Take the grove back',
+    isNoteInPreview: true,
+  },
+  'never-linked': {
+    words: ({ label }: { label: string }) =>
+      say`${label} has never had a link to a member, so it could not lead: let it join first`,
+    risk: 'the grove counts on a machine that may never get its grant',
+    button: 'Name it anyway',
+  },
+  'not-reported': {
+    words: ({ label, needs }: { label: string; needs: string }) =>
+      say`${label} has not reported yet, so its program may be too old to lead a grove with ${needs}: wait until ${step('grove members')} shows it as up to date`,
+    risk: 'the grove counts on a machine that may be unable to lead',
+    button: 'Name it without a report',
+  },
+  'leader-heard': {
+    words: ({ label }: { label: string }) =>
+      say`${label} leads this grove and is heard: go on only if that machine is stolen or lost`,
+    risk: 'a second grove splits the members',
+    button: 'Found a second grove',
+  },
+  'leader-leaves': {
+    words: () => say`this node leads its grove: hand it over first`,
+    risk: 'nobody can publish until a member takes over',
+    button: 'Leave anyway',
+  },
+} as const satisfies { readonly [code: string]: GuardEntry };
+
+export type GuardCode = keyof typeof guardTable;

@@ -1,0 +1,103 @@
+/**
+ * Makes refusals from `guardTable`, and decides which of them stand in the way of a request.
+ *
+ * An operator who lifts a guard must know all that this lets through. So the code that checks a request does not stop at the first guard:
+ * it collects the refusal of each, and `standing` drops the accepted ones and joins the others into one refusal.
+ *
+ * What must always hold: `--accept CODE` lifts no guard but that one.
+ */
+import { type Refused, refuse } from '../payload/refusal.ts';
+import type { Json, Refusal } from '../types.ts';
+import { type GuardCode, type GuardEntry, guardTable } from './guard-table.ts';
+import { type Action, joinWordings, say, type Wording } from './wording.ts';
+
+/** The guards that a request lifts. */
+export interface Accepting {
+  readonly accept?: readonly string[] | undefined;
+  /** Lifts all. Scripts of earlier releases pass it, and no message advises it. */
+  readonly force?: boolean | undefined;
+}
+
+/** One entry of a refusal's `details.guards`. A type and no interface, so that it counts as JSON. */
+export type ShownGuard = {
+  readonly code: string;
+  readonly message: string;
+  /** The commands of `message`. */
+  readonly actions: readonly Action[];
+  readonly risk: string;
+  readonly button: string;
+};
+
+/** What the checks of a request found. Null stands for a check that passed. */
+export type Objections = readonly (Refused | null)[];
+
+type Facts = { [Code in GuardCode]: Parameters<(typeof guardTable)[Code]['words']>[0] };
+
+const entries: { readonly [code: string]: GuardEntry } = guardTable;
+
+export const guardCodes = Object.keys(guardTable) as readonly GuardCode[];
+
+export function accepts({ accept = [], force }: Accepting, code: GuardCode): boolean {
+  return force === true || accept.includes(code);
+}
+
+/** The refusal of one guard. */
+export function guarded<Code extends GuardCode>(
+  code: Code,
+  facts: Facts[Code],
+  details: Refusal['details'] = {},
+): Refused {
+  const wordsByCode: { [Each in GuardCode]: { words: (facts: Facts[Each]) => Wording } } = guardTable;
+  const words = wordsByCode[code].words(facts);
+  const { risk, button, error = 'requirements_invalid' }: GuardEntry = guardTable[code];
+  const guard: ShownGuard = { code, message: words.text, actions: words.actions, risk, button };
+  const { text, actions } = sentenceOf(guard);
+  return refuse(error, text, { ...details, actions, guards: [guard], needs_force: true });
+}
+
+// i[impl guards.listed] i[impl guards.accept]
+/** One refusal with a line for each guard that is not accepted; null without any. A refusal that is no guard cannot be lifted, and wins. */
+export function standing(accepting: Accepting, objections: Objections): Refused | null {
+  const refusals = objections.flatMap((objection) => objection?.reason ?? []);
+  const final = refusals.find((refusal) => guardsOf(refusal).length === 0);
+  if (final !== undefined) return { ok: false, reason: final };
+  const left = refusals.filter(
+    (refusal) => !guardsOf(refusal).every(({ code }) => accepts(accepting, code as GuardCode)),
+  );
+  const [first] = left;
+  if (first === undefined) return null;
+  const guards = left.flatMap(guardsOf);
+  const { text, actions } = joinWordings(
+    guards.flatMap((guard, index) => [index === 0 ? '' : '\n', sentenceOf(guard)]),
+  );
+  const code = left.every((refusal) => refusal.code === first.code) ? first.code : 'requirements_invalid';
+  return refuse(code, text, { ...joinedDetails(left), actions, guards });
+}
+
+/** Empty for a refusal that no option lifts, and from a node up to version 0.3.0. */
+export function guardsOf({ details }: Pick<Refusal, 'details'>): readonly ShownGuard[] {
+  return (details?.guards ?? []) as readonly ShownGuard[];
+}
+
+/** Whether a dry run that meets only this guard succeeds with a note. */
+export function isNoteInPreview({ code }: ShownGuard): boolean {
+  return entries[code]?.isNoteInPreview === true;
+}
+
+/** The guard's words, how to lift it, and what that risks. */
+function sentenceOf({ code, message, actions, risk }: ShownGuard): Wording {
+  return say`${{ text: message, actions }}${/[.?]$/.test(message) ? '' : '.'} With \`--accept ${code}\`, ${risk}`;
+}
+
+/** Lists of the same name, such as `outdated`, are united. Of other fields the first counts. */
+function joinedDetails(refusals: readonly Refusal[]): { readonly [key: string]: Json } {
+  const joined: { [key: string]: Json } = {};
+  for (const [name, value] of refusals.flatMap(({ details = {} }) => Object.entries(details))) {
+    const earlier = joined[name];
+    joined[name] =
+      Array.isArray(earlier) && Array.isArray(value)
+        ? [...new Set([...earlier, ...value])]
+        : (earlier ?? value);
+  }
+  return joined;
+}

@@ -1,0 +1,52 @@
+/** The refusals that several parts of a node give. The code that finds one passes only facts, to `refusalOf`. */
+import { printable } from '../encoding/printable.ts';
+import type { Refused } from '../payload/refusal.ts';
+import type { Refusal } from '../types.ts';
+
+const refusalTable = {
+  'no-grove': () => ({
+    code: 'not_found',
+    message: 'this node is in no grove: run `grove init` or `grove join` first',
+  }),
+  /** The operator interface puts the leader's label into the message: see `namingTheLeader`. */
+  'not-leader': (leader_fp: string) => ({
+    code: 'requirements_invalid',
+    message: 'not the leader: only the leader can change the grove',
+    details: { leader_fp },
+  }),
+  'came-first': ({ current, expected }: { current: number; expected: number }) => ({
+    code: 'requirements_invalid',
+    message: `another change came first: the grove is at ${current}, not at ${expected}`,
+    details: { current_seq: current },
+  }),
+  'no-member': (fingerprint: string) => ({
+    code: 'not_found',
+    message: `no member has the fingerprint ${printable(fingerprint, 64)}: see \`grove members\``,
+  }),
+  'no-app': (app: string) => ({
+    code: 'not_found',
+    message: `there is no app ${app} on this node: see \`apps list\``,
+    details: { app },
+  }),
+  'no-address': () => ({
+    code: 'requirements_invalid',
+    message: 'this node has no IP address that others can dial',
+  }),
+  'no-reports': () => ({ code: 'not_found', message: 'this node has no reports of members' }),
+  'follows-events': () => ({
+    code: 'requirements_invalid',
+    message: 'this connection follows the events already: open another connection',
+  }),
+  stopping: () => ({ code: 'operation_in_progress', message: 'the node is stopping' }),
+  failed: (failure: string) => ({
+    code: 'internal',
+    message: `the node cannot go on and must be restarted: ${failure}`,
+  }),
+} satisfies { readonly [name: string]: (...facts: never[]) => Refusal };
+
+type Facts = { [Name in keyof typeof refusalTable]: Parameters<(typeof refusalTable)[Name]> };
+
+export function refusalOf<Name extends keyof Facts>(name: Name, ...facts: Facts[Name]): Refused {
+  const byName: { [Each in keyof Facts]: (...facts: Facts[Each]) => Refusal } = refusalTable;
+  return { ok: false, reason: byName[name](...facts) };
+}

@@ -1,0 +1,88 @@
+/** Guards and `--accept`, against real nodes. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { guardCodes, guarded, guardsOf, standing } from '../../src/protocol/index.ts';
+import { ctl } from '../cli/ctl.ts';
+import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
+
+const root = new URL('../../', import.meta.url);
+const textOf = (path: string) => readFileSync(new URL(path, root), 'utf8');
+
+// i[verify guards.listed] i[verify guards.accept] i[verify guards.preview]
+it('a refusal lists the guards of the request and of the publisher, and each --accept lifts only its own', async () => {
+  const [leader] = (await groveOf('shop', 'sold')) as [OperatedNode];
+  const run = (...words: string[]) => ctl(['--data-dir', leader.dataDir, ...words]);
+  const setKey = (...words: string[]) => leader.run('set', 'key', '--kind', 'password', ...words);
+  await setKey('{{ vault_key }}', '--for', 'shop', '--for', 'sold', '--accept', 'stand-in');
+  const old = String(payloadOf(leader).seq);
+  await setKey('renewed', '--for', 'shop');
+  await leader.run('set', 'motto', 'aroha');
+  const { seq } = payloadOf(leader);
+
+  const preview = await leader.json('revert', old, '--secrets', '--dry-run');
+  expect(preview).toMatchObject({ guards: [{ code: 'new-reader', message: 'sold could then read key' }] });
+
+  const request = {
+    set: [{ name: 'key', value: '{{ vault_key }}', for: ['shop', 'sold'] }],
+    groups: [],
+    dry_run: false,
+  };
+  const actor = { kind: 'program', id: 'test', display: 'test' };
+  const codesWith = async (...accept: string[]) => {
+    const answer = await leader.settings.apply({ ...request, accept }, actor);
+    return answer.ok ? 'published' : guardsOf(answer.reason).map(({ code }) => code);
+  };
+  expect(await codesWith()).toEqual(['stand-in', 'new-reader']);
+  expect(await codesWith('stand-in')).toEqual(['new-reader']);
+  expect(await codesWith('new-reader', 'holding')).toEqual(['stand-in']);
+  expect(await run('revert', old, '--secrets', '--accept', 'new-raeder')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("--accept: is no guard's code: did you mean new-reader?"),
+  });
+  expect(payloadOf(leader).seq).toBe(seq);
+  expect(await codesWith('stand-in', 'new-reader')).toBe('published');
+
+  expect((await run('leave', '--accept', 'holding')).stderr).toContain('--accept leader-leaves');
+  expect((await run('leave', '--accept', 'holding,leader-leaves')).exitCode).toBe(0);
+});
+
+it('joined guards have a line each, keep the places of their commands, and unite their lists', () => {
+  const objections = [
+    guarded('left-behind', { labels: 'old', ability: 'accept secrets' }, { outdated: ['a'] }),
+    guarded('unheard-members', { labels: 'van', after: 'takeover' }, { outdated: ['a', 'b'] }),
+  ];
+  const { code, message = '', details } = standing({}, objections)?.reason ?? {};
+  const from = message.indexOf('`grove members`');
+  expect(message.split('\n')).toEqual(objections.map(({ reason }) => reason.message));
+  expect({ code, details }).toMatchObject({
+    code: 'requirements_invalid',
+    details: { outdated: ['a', 'b'], needs_force: true, actions: [{ span: { from } }] },
+  });
+  expect(standing({ force: true }, objections)).toBeNull();
+});
+
+it('the reference has a row for each guard', () => {
+  const rows = [...textOf('docs/reference/guards.md').matchAll(/^\| `([a-z-]+)` \|/gm)];
+  expect(rows.map(([, code]) => code)).toEqual(guardCodes);
+});
+
+// i[verify guards.accept]
+it('no message and no page but that on upgrading names --force, and each --accept names a guard', () => {
+  const files = ['src', 'machines', 'actors', 'docs', 'packaging']
+    .flatMap((folder) =>
+      readdirSync(new URL(folder, root), { recursive: true, encoding: 'utf8' }).map(
+        (name) => `${folder}/${name}`,
+      ),
+    )
+    .filter((path) => /\.(?:tsx?|md|sh)$/.test(path))
+    .concat('README.md');
+  expect(
+    files.filter(
+      (path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)) && path !== 'docs/upgrading.md',
+    ),
+  ).toEqual([]);
+  const named = files.flatMap((path) =>
+    [...textOf(path).matchAll(/--accept ([a-z][a-z-]+)/g)].map(([, code]) => code),
+  );
+  expect(named.filter((code) => !guardCodes.some((known) => known === code))).toEqual([]);
+});
