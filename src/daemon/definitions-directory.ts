@@ -19,6 +19,8 @@ import { describeProblems } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 import { refusedFile } from './refused-file.ts';
 
+/** A helper that could not start comes back by itself, and is then asked again. */
+const helperRetryMs = 30_000;
 const problemsMax = 10;
 const problemCharactersMax = 1_024;
 
@@ -48,6 +50,7 @@ export class DefinitionsDirectory {
   #refused: RefusedFile[] = [];
   #newest: Promise<unknown> = Promise.resolve();
   #isOver = false;
+  #askAgain: NodeJS.Timeout | undefined;
   #directory: string | null = null;
   /** The path of the applied file of each app. */
   #accepted = new Map<string, string>();
@@ -72,6 +75,7 @@ export class DefinitionsDirectory {
   /** Stops before the remaining files are applied. */
   close(): void {
     this.#isOver = true;
+    clearTimeout(this.#askAgain);
   }
 
   // i[impl daemon.apps-directory]
@@ -131,6 +135,8 @@ export class DefinitionsDirectory {
   ) {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
+      clearTimeout(this.#askAgain);
+      if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), helperRetryMs);
       return [];
     }
     // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.

@@ -41,3 +41,19 @@ it('a file that a signed app replaces while the directory is applied is no probl
     refused: [],
   });
 });
+
+// i[verify daemon.system-apps]
+it('a helper that does not answer at the start is asked again', async () => {
+  const grove = new TestGrove();
+  onTestFinished(() => grove.close());
+  const { system, store, clock, fingerprint } = grove.node(1);
+  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+  const answers = ['the helper ended before it answered'];
+  const installed = async () => answers.shift() ?? { apps: [], problems: [] };
+  const definitions = new DefinitionsDirectory(fingerprint, silentNodeLog, installed);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  expect((await definitions.apply(null, apps)).refused).toHaveLength(1);
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(definitions.problems()).toEqual([]);
+});
