@@ -17,7 +17,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash chronyc || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y chrony)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade chrony; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   - target: /etc/chrony/sources.d/grove.sources

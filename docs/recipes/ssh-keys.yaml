@@ -9,7 +9,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash sshd || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y openssh-server)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade openssh-server; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   # For another account, write its name in place of root.

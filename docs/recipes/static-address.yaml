@@ -27,7 +27,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash ping || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y iputils-ping)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade iputils-ping; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   # Of the files that match an interface, the first by name counts.

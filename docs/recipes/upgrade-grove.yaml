@@ -10,7 +10,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash curl || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y curl ca-certificates)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade --install-recommends curl; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   - target: /var/lib/grove-upgrade/wanted

@@ -32,7 +32,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash wg-quick ping || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y wireguard-tools iputils-ping)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade wireguard-tools iputils-ping; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   - target: /etc/wireguard/grove0.conf

@@ -1,4 +1,5 @@
 /** What can be shown of docs/recipes without systemd. `npm run test:packages` runs each recipe. */
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseDefinitionFile, signedDefinitionProblem } from '../../src/apps/index.ts';
@@ -18,6 +19,22 @@ describe('the recipes', () => {
     const { definition, warnings } = recipe(name);
     expect([warnings, signedDefinitionProblem(definition)]).toEqual([[], null]);
   });
+
+  it.each(names.filter((name) => recipe(name).definition.prepare?.command.join().includes('apt-get')))(
+    '%s has dpkg finish its work although the programs are there',
+    (name) => {
+      const [shell = '', option = '', script = ''] = recipe(name).definition.prepare?.command ?? [];
+      const programs = 'hash() { :; }; dpkg() { echo dpkg "$@"; }; apt_get() { return 100; }';
+      expect(
+        spawnSync(shell, [option, `${programs}\n${script.replaceAll('apt-get', 'apt_get')}`], {
+          encoding: 'utf8',
+        }),
+      ).toMatchObject({
+        status: 100,
+        stdout: expect.stringContaining('dpkg --configure -a'),
+      });
+    },
+  );
 
   it('undo a bad change, except the list of signers', () => {
     expect(names.filter((name) => recipe(name).definition.confirm === undefined)).toEqual([

@@ -8,7 +8,12 @@ prepare:
   command:
     - sh
     - -c
-    - hash nginx curl || (export DEBIAN_FRONTEND=noninteractive; dpkg --configure -a; apt-get update && apt-get install -y nginx curl)
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade nginx curl; }
+      install || { apt-get update && install; }
   timeout_ms: 300000
 render:
   - target: /etc/nginx/conf.d/site.conf
