@@ -79,7 +79,7 @@ function tooBig(strings: readonly string[]): HookStartFailure | null {
   if (bytes <= hookStartBytesMax && sizes.every((size) => size <= hookStartStringBytesMax)) return null;
   return {
     kind: 'too_big',
-    message: `arguments and environment have ${bytes} bytes: at most ${hookStartBytesMax} in all, ${hookStartStringBytesMax} in one`,
+    message: `arguments and environment have ${bytes} bytes: at most ${hookStartBytesMax} in all, ${hookStartStringBytesMax} in one. Shorten the app's values, or divide them among several apps`,
   };
 }
 

@@ -201,7 +201,7 @@ describe('a command that cannot start', () => {
   });
 
   // i[verify app.start-bounds]
-  it('is none of an app of full size', async () => {
+  it('is none of an app with all params, and with values that fill a payload', async () => {
     const names = Array.from({ length: appParamsMax }, (_, index) => `p${'x'.repeat(58)}${1_000 + index}`);
     const largest = 'x'.repeat(hookVariableBytesMax);
     const environment = hookEnvironment({
@@ -209,7 +209,7 @@ describe('a command that cannot start', () => {
       operation: 'on_change',
       reason: 'changed',
       groveSeq: Number.MAX_SAFE_INTEGER,
-      values: Object.fromEntries(names.map((name) => [name, largest])),
+      values: Object.fromEntries(names.map((name, index) => [name, index < 4 ? largest : ''])),
       changes: [{ name: names.join('').slice(0, 63), old_value: largest, new_value: largest }],
     });
     const words = ['x'.repeat(commandBytesMax - 'true'.length - 2)];

@@ -1,5 +1,5 @@
 /** Every bound of apps in one place, with the relations between them. Bytes are UTF-8 bytes. */
-import { assert, nameCharactersMax, paramValueBytesMax } from '../../protocol/index.ts';
+import { assert, nameCharactersMax, paramValueBytesMax, payloadBytesMax } from '../../protocol/index.ts';
 
 // A node.
 export const appsMax = 1_024;
@@ -45,8 +45,8 @@ export const replacedSecretsMax = 32;
 /** Secrets that the node keeps, over all apps, to hide them in files that their apps have given up. */
 export const leftSecretsMax = 128;
 export const hookRunIdPattern = /^[A-Za-z0-9_-]{1,64}$/;
-/** A longer value is only on standard input. */
-export const hookVariableBytesMax = 4_096;
+/** Every value fits a variable. */
+export const hookVariableBytesMax = paramValueBytesMax;
 /** Arguments and environment of a run, as the kernel counts them. Linux takes 2 MiB with a usual stack limit, macOS 1 MiB. */
 export const hookStartBytesMax = 1_000_000;
 /** One argument or variable: Linux refuses more. */
@@ -60,15 +60,15 @@ export const templateDepthMax = 16;
 export const renderedBytesMax = 4_194_304;
 export const pidFileBytesMax = 4_096;
 
-const variableBytesMax = 'PARAM_='.length + nameCharactersMax + 1 + hookVariableBytesMax;
+const variableNameBytesMax = 'PARAM_='.length + nameCharactersMax + 1;
 /** The scrubbed environment, `CHANGED_PARAMS`, `OLD_VALUE`, `NEW_VALUE` and the short ones; 16 bytes of pointer for each. */
 const otherBytesMax = 65_536 + appParamsMax * (nameCharactersMax + 1) + 2 * (hookVariableBytesMax + 16);
 
 assert(
-  commandBytesMax + otherBytesMax + appParamsMax * (variableBytesMax + 16) <= hookStartBytesMax,
-  'an app of full size can always be started',
+  commandBytesMax + otherBytesMax + appParamsMax * (variableNameBytesMax + 16) + payloadBytesMax <=
+    hookStartBytesMax,
+  'a command can be given all values of a payload',
 );
-assert(hookVariableBytesMax < hookStartStringBytesMax, 'a variable is one string');
-assert(hookVariableBytesMax < paramValueBytesMax, 'standard input holds what no variable does');
+assert(variableNameBytesMax + hookVariableBytesMax < hookStartStringBytesMax, 'a variable is one string');
 assert(2 * definitionBytesMax < definitionFileBytesMax, 'what is shown of an app can be read again');
 assert(hookOutputBytesMax % 2 === 0, 'half of the output is its beginning');

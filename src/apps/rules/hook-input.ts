@@ -1,10 +1,7 @@
 /**
- * Builds the input of an app's command: environment variables for short values, and all values as JSON on standard
- * input.
+ * Builds the input of an app's command: all values as environment variables, and again as JSON on standard input.
  */
 
-import { utf8Length } from '../../protocol/index.ts';
-import { hookVariableBytesMax } from './app-limits.ts';
 import type { AppValues, HookReason, ParamChange } from './app-types.ts';
 
 export interface HookNews {
@@ -26,8 +23,8 @@ export function paramVariable(name: string): string {
 }
 
 /**
- * A value that is longer than 4 KiB or holds a NUL is in no variable; neither is a param without a value, so that `unset` and
- * empty are different things. Without a change of exactly one param there is no `OLD_VALUE` and no `NEW_VALUE`.
+ * A variable is absent only when its param has no value, so a command may rely on that. Values that are too large together
+ * keep the command from starting. Without a change of exactly one param there is no `OLD_VALUE` and no `NEW_VALUE`.
  */
 export function hookEnvironment(news: HookNews): { readonly [name: string]: string } {
   const variables: [string, string | null][] = Object.entries(news.values).map(([name, value]) => [
@@ -40,9 +37,7 @@ export function hookEnvironment(news: HookNews): { readonly [name: string]: stri
   const [change, ...others] = news.changes;
   if (change !== undefined && others.length === 0)
     variables.push(['OLD_VALUE', change.old_value], ['NEW_VALUE', change.new_value]);
-  return Object.fromEntries(
-    variables.flatMap(([name, value]) => (value !== null && fitsVariable(value) ? [[name, value]] : [])),
-  );
+  return Object.fromEntries(variables.flatMap(([name, value]) => (value === null ? [] : [[name, value]])));
 }
 
 // i[impl app.stdin]
@@ -57,11 +52,4 @@ export function hookInput(news: HookNews): string {
     changed: changes.map(({ name, old_value, new_value }) => ({ name, old_value, new_value })),
     params: values,
   })}\n`;
-}
-
-function fitsVariable(value: string): boolean {
-  // Code units first: a bound on the work.
-  return (
-    value.length <= hookVariableBytesMax && utf8Length(value) <= hookVariableBytesMax && !value.includes('\0')
-  );
 }

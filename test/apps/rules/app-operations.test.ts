@@ -124,18 +124,15 @@ describe('what a command is told', () => {
   });
 
   // i[verify app.environment]
-  it('leaves values out that no variable can hold, and keeps them on standard input', () => {
-    const values = {
-      fits: 'x'.repeat(4_096),
-      large: 'x'.repeat(4_097),
-      wide: 'ā'.repeat(2_049),
-      nul: 'a\0b',
-    };
-    const changes = [{ name: 'large', old_value: values.nul, new_value: values.large }];
-    const told = { ...news, values, changes };
-    const variables = Object.keys(hookEnvironment(told)).filter((name) => /^(PARAM_|OLD_|NEW_)/.test(name));
-    expect(variables).toEqual(['PARAM_FITS']);
-    expect(JSON.parse(hookInput(told))).toMatchObject({ params: values, changed: changes });
+  it('has a variable for a value of any size', () => {
+    const values = { large: 'x'.repeat(65_536), wide: 'ā'.repeat(2_049) };
+    const changes = [{ name: 'large', old_value: values.wide, new_value: values.large }];
+    expect(hookEnvironment({ ...news, values, changes })).toMatchObject({
+      PARAM_LARGE: values.large,
+      PARAM_WIDE: values.wide,
+      OLD_VALUE: values.wide,
+      NEW_VALUE: values.large,
+    });
   });
 
   // i[verify app.stdin]
