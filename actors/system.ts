@@ -168,6 +168,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     shelf,
     triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
     healthRecords: apps.healthRecords,
+    leftFiles: () => apps.files.leftFiles(),
     sealReason: reasonSeals(ports),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,

@@ -20,7 +20,7 @@ export interface KeptAsk {
 /** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
 export type AppAsks = Map<string, KeptAsk>;
 
-export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNewFiles'> {
+export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNewFiles' | 'leftFiles'> {
   /** Null if the operation succeeded. */
   readonly failure: AppFailure | null;
   /** A file was left changed, or a command was begun. */

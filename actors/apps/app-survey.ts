@@ -25,6 +25,7 @@ import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';
+import { definitionsToRun } from './file-owners.ts';
 import { runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
@@ -78,11 +79,7 @@ export function createAppSurvey(ports: NodePorts): Required<AppSurvey> {
     withoutSecrets: (row, text) => hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
     runsWith: (row) => runsWith(ports, row),
     emptyRequired: (row) => emptyRequired(ports, row),
-    shared: (rows) =>
-      sharedTargets(
-        rows.map(({ definition }) => definition),
-        ports.actions.placeOf,
-      ),
+    shared: (rows) => sharedTargets(definitionsToRun(ports.store.apps, rows), ports.actions.placeOf),
   };
 }
 

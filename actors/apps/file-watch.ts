@@ -11,16 +11,19 @@ import {
   afterTemplatesSeen,
   effectiveValues,
   type HeldApp,
+  isSamePlace,
   isUnderWay,
   needsPrepare,
   runningUnit,
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
+import type { LeftFile } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { AppPace } from './app-pace.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
+import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
 
 interface FileWatchParts {
@@ -38,6 +41,7 @@ interface Findings {
   readonly templates: (string | null)[];
   /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
   readonly failed: string[];
+  readonly leftFiles: Comparison['leftFiles'];
 }
 
 // g[impl apps.compared]
@@ -60,6 +64,8 @@ export class FileWatch {
   readonly #told = new Map<string, number>();
   /** Apps that were repaired less than a minute ago: a difference is noted, and the periodic comparison repairs it. */
   readonly #noted = new Set<string>();
+  /** By signed app. The first comparison after a start finds them again. */
+  readonly #left = new Map<string, readonly string[]>();
 
   constructor(parts: FileWatchParts) {
     this.#parts = parts;
@@ -98,6 +104,23 @@ export class FileWatch {
     if (this.#differs === null) return;
     if (!this.#waiting.includes(app)) this.#waiting.push(app);
     if (!this.#isLooking) this.#next();
+  }
+
+  // g[impl report.left-files]
+  /** The files that signed definitions have dropped, and that are still there. */
+  leftFiles(): readonly LeftFile[] {
+    const { apps } = this.#parts.ports.store;
+    for (const app of this.#left.keys())
+      if (apps.app(app)?.definition.signed === undefined) this.#left.delete(app);
+    return [...this.#left].flatMap(([app, paths]) => paths.map((path) => ({ app, path })));
+  }
+
+  /** `paths` undefined: the comparison or operation says nothing about them. */
+  noteLeft(app: string, paths: readonly string[] | undefined): void {
+    if (paths === undefined || paths.join('\0') === (this.#left.get(app) ?? []).join('\0')) return;
+    if (paths.length === 0) this.#left.delete(app);
+    else this.#left.set(app, paths);
+    this.#stateChanged?.();
   }
 
   #lookAtAll(): void {
@@ -180,12 +203,19 @@ export class FileWatch {
     if (isUnderWay(row.phase) || row.hold !== null || needsPrepare(row)) return null;
     const shared = this.#shared ?? this.#findShared();
     this.#shared = shared;
+    const others = filesOfOthers(store.apps, row.definition);
+    const good = keepsGoodFiles(row) ? lastGoodOf(this.#parts, row) : null;
+    // A file of the last good definition may have moved to another app since.
+    const kept = good?.definition.render.filter(
+      ({ target }) => !others.filesOfOthers?.some((other) => isSamePlace(target, other, actions.placeOf)),
+    );
     return {
       app,
       row,
       operation: newest?.id ?? null,
       held: readApp(this.#parts, row),
-      good: keepsGoodFiles(row) ? lastGoodOf(this.#parts, row) : null,
+      good: good && { ...good, definition: { ...good.definition, render: kept ?? [] } },
+      others,
       // Two apps that share a file would overwrite each other's text in turn.
       targets: row.definition.render.filter(({ target }) => !shared.has(actions.placeOf(target))),
     };
@@ -199,12 +229,12 @@ export class FileWatch {
   }
 
   #compare(look: Look): void {
-    const { row, held, good, targets } = look;
+    const { row, held, good, others, targets } = look;
     const definition = { ...row.definition, render: targets };
     const wanted = { definition, values: effectiveValues(definition, held.values), stamp: stampOf(row) };
     const compare = (request: Omit<CompareRequest, 'id'>, done: (found: Findings) => void) => {
       const { changes } = this.#parts.ports;
-      this.#comparing = changes.compare({ id: 'look', ...request }, (comparison) =>
+      this.#comparing = changes.compare({ id: 'look', ...others, ...request }, (comparison) =>
         done(findingsOf(comparison)),
       );
     };
@@ -232,6 +262,7 @@ export class FileWatch {
       now.phase.is === row.phase.is &&
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
     if (!isAsBefore || this.#retriesUndone(now, found)) return;
+    this.noteLeft(app, found.leftFiles);
     const keepsGood = keepsGoodFiles(now);
     // Without last good values no file is restored: the template itself may have caused the refusal.
     const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && good !== null;
@@ -308,16 +339,17 @@ interface Look {
   readonly held: HeldApp;
   /** Null unless the files are to be those of the last good state. */
   readonly good: LastGood | null;
+  readonly others: Pick<CompareRequest, 'filesOfOthers'>;
   readonly targets: AppRow['definition']['render'];
 }
 
 function isCompared(definition: AppDefinition): boolean {
-  return definition.render.length > 0 || runningUnit(definition) !== null;
+  return definition.render.length > 0 || runningUnit(definition) !== null || definition.signed !== undefined;
 }
 
 // g[impl apps.unit]
-function findingsOf({ files, unit }: Comparison): Findings {
-  const found: Findings = { differs: [], failed: [], templates: [] };
+function findingsOf({ files, unit, leftFiles }: Comparison): Findings {
+  const found: Findings = { differs: [], failed: [], templates: [], leftFiles };
   for (const { target, isKnown, outcome } of files) {
     found.templates.push(outcome.ok ? (outcome.result.file?.madeFrom ?? '') : null);
     // Without a value that its template needs, a file that was never written is no difference.

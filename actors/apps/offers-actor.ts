@@ -1,6 +1,7 @@
 /**
  * One round of offers: hands each assigned text that its app has not taken to the verifier, and stores the answer. A new
  * app is created here. An app that exists takes its new definition in its own time (`assigned-change.ts`).
+ * The verified definitions are judged together at the end of the round, because a file may move between them.
  */
 import { fromCallback } from 'xstate';
 import type { OffersToActuator } from '../../machines/apps/app-events.ts';
@@ -20,6 +21,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { sealValues, storedApp } from './app-values.ts';
 import { cannotBeTaken, isMoveDue } from './assigned-change.ts';
+import type { VerifiedDefinitions } from './file-owners.ts';
 import { groveActor } from './operator-events.ts';
 import { redefineApp } from './redefine-app.ts';
 import { creationEvents, creationProblem, seedOf } from './registry-actor.ts';
@@ -39,6 +41,7 @@ export function offerDefinitionsActor({
     const round = { ports, files, log, assignments };
     const tell = (event: OffersToActuator) => sendBack(event);
     const asked = new Set<string>();
+    const verified = new Map<string, AppDefinition>();
     const cancels: (() => void)[] = [];
     const guarded = (attempt: () => void) =>
       whenStoreFails(attempt, (detail) => {
@@ -46,13 +49,24 @@ export function offerDefinitionsActor({
         tell({ type: 'offers.answered', isAnyRefused: true });
       });
 
+    const announce = (events: readonly OffersToActuator[]) => {
+      for (const event of events) tell(event);
+      sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
+    };
+
     /** Reads the assignments anew each time, so the round also covers the payloads that arrive during it. */
     const offerNext = (): void => {
       const open = assignments.all().filter((one) => one.is !== 'taken' && one.is !== 'withdrawn');
       const tried = reporter.ownTrial()?.apps ?? [];
-      const text = open.find((one) => one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app));
+      const isVerified = ({ app, value }: AssignedText) => verified.get(app)?.signed?.value === value;
+      const text = open.find(
+        (one) => !isVerified(one) && (one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app)),
+      );
       if (text === undefined) {
-        tell({ type: 'offers.answered', isAnyRefused: open.some(({ is }) => is === 'refused') });
+        const current = open.filter(isVerified).map(({ app }) => app);
+        for (const app of verified.keys()) if (!current.includes(app)) verified.delete(app);
+        if (verified.size > 0) takeTogether(round, verified, announce);
+        tell({ type: 'offers.answered', isAnyRefused: assignments.all().some(({ is }) => is === 'refused') });
         return;
       }
       const { app, value } = text;
@@ -61,8 +75,9 @@ export function offerDefinitionsActor({
       const keepsLocal = tried.includes(app);
       const answered = (answer: OfferAnswer) =>
         guarded(() => {
-          for (const event of takeAnswer(round, { app, value, local, keepsLocal }, answer)) tell(event);
-          sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
+          const offer = { app, value, keepsLocal };
+          if (answer.ok && local === null) verified.set(app, answer.value);
+          else announce(takeAnswer(round, offer, answer.ok ? judgeHere(round, answer.value, local) : answer));
           offerNext();
         });
       asked.add(app);
@@ -79,18 +94,40 @@ export function offerDefinitionsActor({
   });
 }
 
-interface MadeOffer extends Omit<Offer, 'local'> {
-  readonly local: AppRow | null;
+// g[impl signed.moved-files]
+/**
+ * A refused app keeps the files of its present definition, so each refusal may lead to another. Of two rivals the first by name
+ * wins. All answers are stored before an app is woken, because the app judges its definition again by the stored ones.
+ */
+function takeTogether(
+  round: Round,
+  verified: Map<string, AppDefinition>,
+  announce: (events: readonly OffersToActuator[]) => void,
+): void {
+  const judge = (definition: AppDefinition) => judgeHere(round, definition, null, verified);
+  const events: OffersToActuator[] = [];
+  const take = (definition: AppDefinition) => {
+    const { name: app, signed } = definition;
+    events.push(...takeAnswer(round, { app, value: signed?.value ?? '' }, judge(definition)));
+    verified.delete(app);
+  };
+  const nextRefused = () => [...verified.values()].findLast((definition) => !judge(definition).ok);
+  try {
+    for (let refused = nextRefused(); refused !== undefined; refused = nextRefused()) take(refused);
+    for (const definition of [...verified.values()]) take(definition);
+  } finally {
+    // An app that was created before the store failed needs its machine.
+    announce(events);
+  }
 }
 
 function takeAnswer(
   round: Round,
-  { app, value, local, keepsLocal }: MadeOffer,
-  given: OfferAnswer,
+  { app, value, keepsLocal }: Omit<Offer, 'local'>,
+  answer: OfferAnswer,
 ): OffersToActuator[] {
   const { ports, assignments, log } = round;
   const row = ports.store.apps.app(app);
-  const answer = given.ok ? judgeHere(round, given.value, row, local) : given;
   const wake: OffersToActuator[] = [{ type: 'pending.found', apps: [{ app, params: [] }] }];
   // The verifier accepts an offer for a local app only when the two are equal.
   const equalsLocal = answer.ok && row !== null && row.definition.signed === undefined;
@@ -117,17 +154,18 @@ function takeAnswer(
 function judgeHere(
   round: Round,
   definition: AppDefinition,
-  row: AppRow | null,
   local: AppRow | null,
+  verified?: VerifiedDefinitions,
 ): OfferAnswer {
+  const row = round.ports.store.apps.app(definition.name);
   const accepted = { ok: true, value: definition } as const;
   if (row === null) {
-    const problem = creationProblem(round, definition);
+    const problem = creationProblem(round, definition, verified);
     return problem === null ? accepted : cannotBeTaken(problem);
   }
   // An operator may have applied a local definition while the helper compared another.
   if (row.definition.signed === undefined) return row.revision === local?.revision ? accepted : localAppWins;
-  const begun = redefineApp(round, row, definition);
+  const begun = redefineApp(round, row, definition, verified);
   return begun.ok ? accepted : cannotBeTaken(begun.reason);
 }
 

@@ -30,6 +30,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
 import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import { filesOfOthers } from './file-owners.ts';
 import { isLastGood, undoTargetOf } from './last-good.ts';
 import { Slots } from './slots.ts';
 
@@ -271,7 +272,12 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   const [newest, before] = ports.store.apps.operations(definition.name, 2);
   assert(newest?.id === id, 'an operation runs after it was stored');
   const held = readApp({ ports }, row);
-  const task = { id: taskId(id), definition, knownSecrets: knownSecrets({ ports }, held) };
+  const task = {
+    id: taskId(id),
+    definition,
+    knownSecrets: knownSecrets({ ports }, held),
+    ...filesOfOthers(ports.store.apps, definition),
+  };
   if (newest.reason === 'prepare') return ports.changes.prepare(task, handler);
   const lost = lostSecret(held);
   if (lost !== null) return lost;

@@ -18,6 +18,7 @@ import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/in
 import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { readApp } from './app-values.ts';
+import { rivalsOf, type VerifiedDefinitions } from './file-owners.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { openCopy } from './last-good.ts';
 
@@ -41,6 +42,7 @@ export function redefineApp(
   parts: RedefineNeeds,
   row: AppRow,
   definition: AppDefinition,
+  verified?: VerifiedDefinitions,
 ): Verdict<BegunChange, Refusal> {
   const app = definition.name;
   const before = readApp(parts, row);
@@ -54,7 +56,8 @@ export function redefineApp(
   const pending = pendingValues(parts, app).filter(({ appParam }) => !unmapped.includes(appParam));
   if (fields.length + mapped.length + unmapped.length === 0)
     return { ok: true, value: { held: before, waiting: pending, redefinition: null } };
-  const refusal = targetProblem(parts, definition) ?? mappingsProblem(parts, mapped.length - unmapped.length);
+  const refusal =
+    targetProblem(parts, definition, verified) ?? mappingsProblem(parts, mapped.length - unmapped.length);
   if (refusal !== null) return { ok: false, reason: refusal };
   // Check a signed app's mappings again: a value may fit the new definition, and no operator is on site to map the param again.
   const judgedAgain = (definition.signed === undefined ? [] : before.mappings).filter(
@@ -150,20 +153,16 @@ function firstValue(
 
 // g[impl apps.one-owner]
 /** Refuses a file that another app writes. Two apps of an older database that share a file keep it. */
-export function targetProblem({ ports }: RedefineNeeds, definition: AppDefinition): Refusal | null {
+export function targetProblem(
+  { ports }: RedefineNeeds,
+  definition: AppDefinition,
+  verified: VerifiedDefinitions = new Map(),
+): Refusal | null {
   const { store, actions } = ports;
   if (definition.render.length === 0) return null;
   const { name: app } = definition;
-  const rows = store.apps.apps();
-  // An undo would write the files of a last good definition again.
-  const others = rows
-    .filter(({ definition: { name } }) => name !== app)
-    .flatMap((row) =>
-      row.lastGood === null || row.definition.confirm === undefined
-        ? [row.definition]
-        : [row.definition, row.lastGood.definition],
-    );
-  const before = rows.find(({ definition: { name } }) => name === app)?.definition.render ?? [];
+  const others = rivalsOf(store.apps, definition, verified);
+  const before = store.apps.app(app)?.definition.render ?? [];
   const twice = definition.render.filter(
     ({ target }, index, all) =>
       all.findIndex((other) => actions.placeOf(other.target) === actions.placeOf(target)) !== index,

@@ -29,6 +29,7 @@ import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
 import { storedApp } from './app-values.ts';
 import { assignedRefusal, assignmentOf, isAwaited } from './assigned-change.ts';
+import type { VerifiedDefinitions } from './file-owners.ts';
 import { runKindOf, taskId } from './operation-actor.ts';
 import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
@@ -334,13 +335,15 @@ function create(
 export function creationProblem(
   parts: Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>,
   definition: AppDefinition,
+  verified?: VerifiedDefinitions,
 ): Refusal | null {
   if (parts.ports.store.apps.appsCount() >= appsMax) {
     const message = `this node has ${appsMax} apps: remove one first`;
     return { code: 'requirements_invalid', message, details: { apps_max: appsMax } };
   }
   return (
-    targetProblem(parts, definition) ?? mappingsProblem(parts, Object.keys(definition.follow ?? {}).length)
+    targetProblem(parts, definition, verified) ??
+    mappingsProblem(parts, Object.keys(definition.follow ?? {}).length)
   );
 }
 

@@ -6,6 +6,7 @@ import type { Standing } from '../../machines/events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 import {
   identityConflictMs,
+  type LeftFile,
   type ListedApp,
   type OwnDetails,
   openReason,
@@ -29,6 +30,7 @@ export interface ReporterSources {
   readonly ports: Pick<NodePorts, 'clock' | 'store' | 'signer' | 'verifier' | 'host'>;
   readonly healthRecords: HealthReader;
   readonly sealReason: SealReason;
+  readonly leftFiles?: () => readonly LeftFile[];
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -176,9 +178,10 @@ export class Reporter {
     const { apps, problems, list, ...ofApps } = whenStoreFails(
       () => ({
         ...this.#summary(version, trial),
+        leftFiles: this.#sources.leftFiles?.() ?? [],
         ...(trial === null ? {} : { trial: triedApps(trial) }),
       }),
-      () => ({ ...withoutApps, problems: ['store-unreadable'] }),
+      () => ({ ...withoutApps, problems: ['store-unreadable'], leftFiles: [] }),
     );
     const payload = held?.signed.payload;
     // g[impl removal.key-leads]

@@ -6,8 +6,10 @@ import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
-import { restartUnit } from './restart-unit.ts';
+import { readFile } from './replace-file.ts';
+import { reloadUnits, restartUnit } from './restart-unit.ts';
 import { signalProcess } from './signal-process.ts';
+import { runSystemProgram } from './system-program.ts';
 import { activeUnitsDirectory, unitInvocation, unitStanding } from './unit-standing.ts';
 import { watchFiles } from './watch-files.ts';
 
@@ -39,6 +41,7 @@ export function createAppActions({
   return {
     renderFile: (request, done) => deliver(() => renderer.render(request), done),
     draftFile: (request, done) => deliver(() => draftFile(request), done),
+    readFile: (target, done) => deliver(() => readFile(target), done),
     stageFile: (request, done) => deliver(() => stageFile(candidates, request), done),
     putFile: (request, done) => deliver(() => renderer.put(request), done),
     compareFile: (request, done) => deliver(() => compareFile(request), done),
@@ -48,6 +51,12 @@ export function createAppActions({
     restartsNode: (command) => restartsOneOf(units, command, path),
     compareUnit: (request, done) => deliver(() => unitStanding(runner, activeUnits, request), done),
     unitInvocation: (request, done) => deliver(() => unitInvocation(runner, request), done),
+    reloadUnits: (request, done) => reloadUnits(runner, request, done),
+    // A program, because the system call cannot be given a time limit.
+    flushDisks: (request, done) =>
+      runSystemProgram(runner, { ...request, command: ['sync'] }, (end) =>
+        done(end.ok ? { ok: true, result: null } : end),
+      ),
     restartUnit: (request, done) => restartUnit(runner, request, done),
   };
 }

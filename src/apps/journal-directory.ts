@@ -1,12 +1,20 @@
 /**
  * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` with the earlier
- * and the last good files, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
+ * and the last good files, `ledger/APP.json` with the files that a signed app has written, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
-import type { AppFileRow, AppJournal, FileSeals, JournalEntry, SecretBox } from '../ports/index.ts';
+import type {
+  AppFileRow,
+  AppJournal,
+  FileLedger,
+  FileSeals,
+  JournalEntry,
+  LedgerFile,
+  SecretBox,
+} from '../ports/index.ts';
 import { failed, failedFile } from './action-failure.ts';
 import { type AppActionsOptions, createAppActions } from './app-actions.ts';
 import { type AppChangesParts, type ClosableChanges, createAppChanges } from './changes/index.ts';
@@ -27,6 +35,7 @@ export function openAppChanges({ directory, seals, warn, ...options }: OpenChang
     actions: createAppActions({ ...options, candidates: join(directory, 'candidates') }),
     journal: openJournal(join(directory, 'journal'), openSecretBox(directory)),
     seals: seals ?? openSeals(join(directory, 'seals')),
+    ledger: openLedger(join(directory, 'ledger')),
     warn,
   });
 }
@@ -128,6 +137,26 @@ function openSeals(directory: string): FileSeals {
       if (known?.seal === file.seal && known.madeFrom === file.madeFrom) return;
       writePrivately(pathOf(app), JSON.stringify([...before.filter((other) => other !== known), file]));
     },
+  };
+}
+
+function openLedger(directory: string): FileLedger {
+  const pathOf = (app: string) => join(directory, `${app}.json`);
+  return {
+    apps: () =>
+      (existsSync(directory) ? readdirSync(directory) : []).flatMap(
+        (name) => /^(.+)\.json$/.exec(name)?.[1] ?? [],
+      ),
+    read(app) {
+      try {
+        return JSON.parse(readIfThere(pathOf(app)) ?? '[]') as readonly LedgerFile[];
+      } catch (error) {
+        // A damaged ledger is begun anew. The app then deletes none of its older files, which is safe.
+        if (error instanceof SyntaxError) return [];
+        throw error;
+      }
+    },
+    write: (app, files) => writePrivately(pathOf(app), JSON.stringify(files)),
   };
 }
 

@@ -5,7 +5,7 @@ import { chmod, type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/p
 import { basename, dirname, join } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
-import type { ActionOutcome } from '../ports/index.ts';
+import type { ActionOutcome, FoundFile } from '../ports/index.ts';
 import { denied, type Failed, failed, failedFile } from './action-failure.ts';
 import { copyAttributes } from './copy-attributes.ts';
 import { hasOwner } from './file-owner.ts';
@@ -98,6 +98,15 @@ export async function removeFile({
 /** Identifies a version of a file without reading it: every write, chmod, chown and rename changes the seal. */
 export function sealOf({ ino, size, mtimeNs, ctimeNs, mode, uid, gid }: BigIntStats): string {
   return [ino, size, mtimeNs, ctimeNs, mode, uid, gid].join(' ');
+}
+
+/** `readHeld` in the form of the port. */
+export async function readFile(path: string): Promise<ActionOutcome<FoundFile | null>> {
+  const held = await readHeld(path);
+  if (held === null) return { ok: true, result: null };
+  if ('ok' in held) return held;
+  const { seal, ...content } = held;
+  return { ok: true, result: { content, seal } };
 }
 
 /** Reads the current file; null when it is missing. */

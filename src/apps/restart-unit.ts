@@ -1,43 +1,40 @@
-/** Restarting or reloading a systemd unit: one run of `systemctl`. */
-import type { ActionFailure, ActionOutcome, HookEnd, HookRunner, RestartRequest } from '../ports/index.ts';
-import { denied, failed } from './action-failure.ts';
-import { reportsDeniedRights } from './rules/index.ts';
+/** Puts a systemd unit in force: has systemd read the unit's files again, and restarts or reloads the unit. */
+import type { ActionOutcome, HookEnd, HookRunner, ReloadRequest, RestartRequest } from '../ports/index.ts';
+import { runSystemProgram } from './system-program.ts';
+import { showCommand } from './unit-standing.ts';
+
+/** As long as systemd gives its generators. */
+const reloadTimeoutMs = 90_000;
+/** Every systemd has this unit, so an answer about it shows that systemd runs. */
+const unitOfSystemd = 'init.scope';
+/** Nobody is there to type a password. */
+const systemctl = ['systemctl', '--no-ask-password'];
 
 // i[impl app.restart]
 export function restartUnit(
   runner: HookRunner,
-  { id, restart }: RestartRequest,
+  { id, restart: { action, unit, timeout_ms } }: RestartRequest,
   done: (outcome: ActionOutcome<HookEnd>) => void,
 ): () => void {
-  const { action, unit, timeout_ms } = restart;
-  const words = `systemctl ${action} ${unit}`;
-  const run = {
-    id,
-    // What follows `--` is no option, and nobody is there to type a password.
-    command: ['systemctl', '--no-ask-password', action, '--', unit],
-    environment: {},
-    stdin: new Uint8Array(),
-    timeoutMs: timeout_ms,
-    workingDirectory: null,
-    secrets: [],
-  };
-  return runner.run(run, {
-    started: () => undefined,
-    cannotStart: ({ kind, message }) =>
-      done(failed(kind === 'shutting_down' ? kind : 'cannot_start', message)),
-    ended: (end) => {
-      const failure = failureOf(end, timeout_ms);
-      const fail = reportsDeniedRights(end.output) ? denied : failed;
-      done(failure === null ? { ok: true, result: end } : fail(failure.kind, `${words} ${failure.message}`));
-    },
-  });
+  // What follows `--` is no option.
+  const command = [...systemctl, action, '--', unit];
+  return runSystemProgram(runner, { id, command, timeoutMs: timeout_ms }, done);
 }
 
-function failureOf(end: HookEnd, timeoutMs: number): ActionFailure | null {
-  if (end.timedOut) return { kind: 'timeout', message: `took longer than ${timeoutMs} ms` };
-  if (end.exitCode === 0) return null;
-  const how =
-    end.exitCode === null ? `was ended by ${end.signal ?? 'nothing'}` : `exited with ${end.exitCode}`;
-  const said = end.output.trim().split('\n', 1)[0] ?? '';
-  return { kind: 'exit', message: said === '' ? how : `${how}: ${said}` };
+// i[impl app.daemon-reload]
+/** Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first runs at the next boot. */
+export function reloadUnits(
+  runner: HookRunner,
+  { id, unit }: ReloadRequest,
+  done: (outcome: ActionOutcome<null>) => void,
+): () => void {
+  const run = (command: readonly string[], next: (outcome: ActionOutcome<HookEnd>) => void) =>
+    runSystemProgram(runner, { id, command, timeoutMs: reloadTimeoutMs }, next);
+  let cancel = run(showCommand(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
+    if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
+    const answer = shown.ok ? /^NeedDaemonReload=(yes|no)$/m.exec(shown.result.output)?.[1] : undefined;
+    if (answer === undefined || (answer === 'no' && unit !== null)) return done({ ok: true, result: null });
+    cancel = run([...systemctl, 'daemon-reload'], (end) => done(end.ok ? { ok: true, result: null } : end));
+  });
+  return () => cancel();
 }

@@ -1,7 +1,8 @@
 /** Whether the systemd unit of an app runs, and whether it was started again. */
 import { access, constants, lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ActionOutcome, HookRunner, UnitRequest, UnitStanding } from '../ports/index.ts';
+import type { ActionOutcome, HookEnd, HookRunner, UnitRequest, UnitStanding } from '../ports/index.ts';
+import { runSystemProgram } from './system-program.ts';
 
 /** systemd keeps a link here for each unit that is active, so that looking at one costs no process. */
 export const activeUnitsDirectory = '/run/systemd/units';
@@ -49,21 +50,13 @@ async function show(
   { id, unit }: Pick<UnitRequest, 'id' | 'unit'>,
   properties: readonly string[],
 ): Promise<readonly string[]> {
-  const run = {
-    id,
-    command: ['systemctl', 'show', ...properties.map((name) => `--property=${name}`), '--', unit],
-    environment: {},
-    stdin: new Uint8Array(),
-    timeoutMs: showTimeoutMs,
-    workingDirectory: null,
-    secrets: [],
-  };
-  const shown = await new Promise<string>((resolve) => {
-    runner.run(run, {
-      started: () => undefined,
-      cannotStart: () => resolve(''),
-      ended: ({ exitCode, output }) => resolve(exitCode === 0 ? output : ''),
-    });
-  });
-  return shown.split('\n');
+  const program = { id, command: showCommand(unit, properties), timeoutMs: showTimeoutMs };
+  const shown = await new Promise<ActionOutcome<HookEnd>>((resolve) =>
+    runSystemProgram(runner, program, resolve),
+  );
+  return shown.ok ? shown.result.output.split('\n') : [];
+}
+
+export function showCommand(unit: string, properties: readonly string[]): readonly string[] {
+  return ['systemctl', 'show', ...properties.map((name) => `--property=${name}`), '--', unit];
 }

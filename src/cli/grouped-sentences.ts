@@ -17,7 +17,7 @@ export function groupedSentences(
   return sentences.flatMap((sentence) => {
     const member = troubled.find(({ fingerprint }) => fingerprint === sentence.fingerprint);
     if (member === undefined) {
-      if (!hasGroup || sentence !== sentences.at(-1) || sentence.mood !== 'bad') return sentence;
+      if (!hasGroup || sentence !== sentences.findLast(({ mood }) => mood === 'bad')) return sentence;
       return untold.size === 0 ? [] : { ...sentence, text: `And ${untold.size} more.` };
     }
     const alike = troubled.filter(({ text }) => text === member.text);

@@ -123,7 +123,7 @@ function failedOutcome(step: AppStepName, answer: Answer): ChangeOutcome {
 
 /** One entry for each file that was asked about: the helper's definition may have other files. */
 function comparisonOf({ definition }: CompareRequest, answer: Answer): Comparison {
-  const { files, unit } = answer.type === 'compared' ? answer.comparison : { files: [], unit: null };
+  const { files, ...rest } = answer.type === 'compared' ? answer.comparison : { files: [], unit: null };
   const unknown = (target: string) => {
     const message =
       answer.type === 'compared'
@@ -132,7 +132,7 @@ function comparisonOf({ definition }: CompareRequest, answer: Answer): Compariso
     return { target, isKnown: false, outcome: { ok: false, failure: { kind: 'file', message } } } as const;
   };
   return {
-    unit,
+    ...rest,
     files: definition.render.map(
       ({ target }) => files.find((file) => file.target === target) ?? unknown(target),
     ),

@@ -273,9 +273,9 @@ export class Helper {
 }
 
 // i[impl helper.no-contents]
-function withoutContents({ files, unit }: Comparison): Comparison {
+function withoutContents({ files, ...rest }: Comparison): Comparison {
   return {
-    unit,
+    ...rest,
     files: files.map((file) => {
       const { outcome } = file;
       if (!outcome.ok || outcome.result.state === 'same') return file;

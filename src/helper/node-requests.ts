@@ -2,7 +2,8 @@
  * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
  * a template, a command or a variable. The helper makes a call of it with a definition that root installed: the present
  * one, or for an undo, a health check and a comparison the last good one, which the request names by its digest. A request for a
- * signed app brings the signed text instead, which the helper verifies.
+ * signed app brings the signed text instead, which the helper verifies. It also names the files of the other apps: those paths
+ * are never opened, and only keep a file from being deleted, or from being put back over another app's content.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -11,11 +12,14 @@ import {
   type AppDefinition,
   type AppValues,
   appParamsMax,
+  appsMax,
   appValueProblem,
   definitionFileBytesMax,
   definitionText,
   type HookReason,
   leftSecretsMax,
+  pathBytesMax,
+  rendersMax,
   replacedSecretsMax,
 } from '../apps/rules/index.ts';
 import type { ChangeNews, Offer } from '../ports/index.ts';
@@ -44,6 +48,10 @@ export function nodeRequestSchema() {
       .array(z.string())
       .max(2 * appParamsMax + replacedSecretsMax + leftSecretsMax)
       .default([]),
+    filesOfOthers: z
+      .array(z.string().max(pathBytesMax))
+      .max(appsMax * rendersMax)
+      .optional(),
   };
   const values = z.record(nameField, z.string().nullable());
   const digest = z
@@ -103,12 +111,13 @@ export function digestOf(definition: AppDefinition): string {
 // g[impl signed.restore]
 /** In the node: leaves out what the helper does not take. */
 export function requestOf(call: Call): AppRequest {
-  const { id, definition, knownSecrets = [] } = call.request;
+  const { id, definition, knownSecrets = [], filesOfOthers } = call.request;
   const task = {
     id,
     app: definition.name,
     knownSecrets: [...knownSecrets],
     ...(definition.signed && { signed: definition.signed.value }),
+    ...(filesOfOthers && { filesOfOthers: [...filesOfOthers] }),
   };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
   const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
@@ -150,7 +159,9 @@ export function requestOf(call: Call): AppRequest {
 /** In the helper. A text says why the request is refused, and shows no value. */
 export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
   const earlier = 'digest' in request ? { isEarlierDefinition: true } : {};
-  const task = { id: request.id, definition, knownSecrets: request.knownSecrets, ...earlier };
+  const { id, knownSecrets, filesOfOthers } = request;
+  const others = request.signed !== undefined && filesOfOthers !== undefined ? { filesOfOthers } : {};
+  const task = { id, definition, knownSecrets, ...others, ...earlier };
   if (!('values' in request)) return { method: request.method, request: task };
   const given = request.values ?? {};
   const values = Object.fromEntries(

@@ -56,6 +56,7 @@ interface SignedRecord {
 interface Admitted {
   readonly definition: AppDefinition;
   readonly verified: Verified;
+  readonly signed: NonNullable<AppDefinition['signed']>;
 }
 
 const messageCharactersMax = 512;
@@ -156,7 +157,11 @@ export class SignedApps {
     return (
       (isExempt ? null : machineRefusal(definition)) ?? {
         ok: true,
-        value: { definition, verified: exempt ?? { digest, signature } },
+        value: {
+          definition,
+          verified: exempt ?? { digest, signature },
+          signed: { value: signed, digest, signer },
+        },
       }
     );
   }
@@ -218,7 +223,7 @@ export class SignedApps {
     const isWayBack =
       request.method !== 'change' && this.#read(app)?.lastGood?.digest === admitted.value.verified.digest;
     if (local !== null && !isWayBack) return refused(localAppWins);
-    const call = callOf(request, admitted.value.definition);
+    const call = callOf(request, { ...admitted.value.definition, signed: admitted.value.signed });
     if (typeof call === 'string') return this.#refuse(hear, call);
     if (call.method === 'change') this.#note(admitted.value, ['running']);
     if (call.method === 'confirm' && call.request.step === 'accept') this.#note(admitted.value, ['lastGood']);
@@ -241,7 +246,7 @@ export class SignedApps {
   }
 
   #note(
-    { definition: { name, user = '' }, verified }: Admitted,
+    { definition: { name, user = '' }, verified }: Omit<Admitted, 'signed'>,
     roles: readonly ('running' | 'lastGood')[],
   ): void {
     const record = this.#read(name);

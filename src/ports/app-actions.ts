@@ -73,6 +73,12 @@ export interface FileDraft {
   readonly madeFrom: string;
 }
 
+/** A file as it is on the disk, with its owner. */
+export interface FoundFile {
+  readonly content: FileContent;
+  readonly seal: string;
+}
+
 export interface PutRequest extends Pick<RenderRequest, 'app' | 'known'> {
   readonly target: string;
   /** Null deletes the file. */
@@ -119,6 +125,19 @@ export interface RestartRequest {
   readonly restart: AppRestart;
 }
 
+export interface ReloadRequest {
+  /** Unique, as the id of a hook run. */
+  readonly id: string;
+  /** The unit about which systemd is asked whether its files have changed. Null: reload without that question. */
+  readonly unit: string | null;
+}
+
+export interface FlushRequest {
+  /** Unique, as the id of a hook run. */
+  readonly id: string;
+  readonly timeoutMs: number;
+}
+
 export interface UnitRequest {
   /** Unique, as the id of a hook run. */
   readonly id: string;
@@ -134,6 +153,8 @@ export type UnitStanding = 'runs' | 'stopped' | 'unknown';
 export interface AppActions {
   /** Renders the template and reads the target. Writes nothing. */
   draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void;
+  /** Null: there is no such file. A port that was written for 0.3.0 lacks it. */
+  readFile?(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void;
   /** Writes a private copy with the target's file name for a check to read, and answers with its path. */
   stageFile(request: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void;
   /**
@@ -166,6 +187,10 @@ export interface AppActions {
   ): () => void;
   /** Whether the command asks for a restart of this node. One synchronous step. */
   restartsNode(command: readonly string[]): boolean;
+  /** Has systemd read its unit files again. Succeeds on a machine without systemd. A port that was written for 0.3.0 lacks it. */
+  reloadUnits?(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  /** `ok` when all that programs have written so far is on the disks. A port that was written for 0.3.0 lacks it. */
+  flushDisks?(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void;
 }

@@ -25,6 +25,8 @@ export interface AppTask {
   readonly isEarlierDefinition?: boolean;
   /** Hidden in the output of commands and in copies of files, besides the secrets among the values of the task. */
   readonly knownSecrets?: readonly string[];
+  /** For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that they have rewritten. */
+  readonly filesOfOthers?: readonly string[];
 }
 
 /** What the commands of a change are told besides the values. */
@@ -87,6 +89,8 @@ export interface ChangeOutcome {
   readonly checks?: readonly CheckResult[];
   /** The last good values gave other files than the last good ones, so a template has changed. */
   readonly hasNewFiles?: boolean;
+  /** Of a signed app's change or undo that succeeded: as in `Comparison`. */
+  readonly leftFiles?: readonly string[];
   /** Of the last command or check. */
   readonly exitCode: number | null;
   readonly signal: string | null;
@@ -109,6 +113,8 @@ export interface Comparison {
   }[];
   /** Null for an app that keeps no unit running. */
   readonly unit: { readonly name: string; readonly standing: UnitStanding } | null;
+  /** Of a signed app: the files that an earlier definition wrote, that no app has now, and that are still there. */
+  readonly leftFiles?: readonly string[];
 }
 
 export interface RunningTask {
@@ -174,4 +180,20 @@ export interface AppJournal {
 export interface FileSeals {
   files(app: string): readonly AppFileRow[];
   saveFile(app: string, file: AppFileRow): void;
+}
+
+/** A file that a signed app has written. */
+export interface LedgerFile {
+  readonly target: string;
+  /** No file was there before a signed app wrote this one. */
+  readonly isCreated: boolean;
+  /** Of the content that the app wrote last; null when that is unknown, or no longer in place. */
+  readonly digest: string | null;
+}
+
+/** The files that each signed app has written. Each call is one synchronous step and may throw. A write is flushed. */
+export interface FileLedger {
+  apps(): readonly string[];
+  read(app: string): readonly LedgerFile[];
+  write(app: string, files: readonly LedgerFile[]): void;
 }

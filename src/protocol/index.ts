@@ -31,6 +31,7 @@ export * from './gossip/member-standing.ts';
 export * from './gossip/report.ts';
 export * from './gossip/report-apps.ts';
 export * from './gossip/report-details.ts';
+export * from './gossip/report-left-files.ts';
 export * from './gossip/report-reasons.ts';
 export * from './gossip/report-relay.ts';
 export * from './gossip/retry-progress.ts';

@@ -47,6 +47,19 @@ describe('apps sign', () => {
     expect((await sign()).stdout).toMatch(/\+app: shop\n.*\+ +debug: on/s);
   });
 
+  // i[verify signing.dropped-files]
+  it('names the files that a definition drops, and the app to which one moves', async () => {
+    await sign();
+    write('apps/shop.yaml', definition.replace('/etc/shop.conf', '/etc/store.conf'));
+    expect((await sign('--dry-run')).stdout).toContain('dropped /etc/shop.conf: members delete it');
+    write('apps/till.yaml', definition.replace('app: shop', 'app: till'));
+    expect((await sign('--dry-run')).stdout).toContain('dropped /etc/shop.conf: it moves to till');
+    expect(JSON.parse((await sign('--json')).stdout).apps).toMatchObject([
+      { dropped_files: ['/etc/shop.conf'] },
+      { dropped_files: [] },
+    ]);
+  });
+
   it('signs nothing when the person at the terminal declines', async () => {
     const run = await ctl(['apps', 'sign', at('apps'), '--key', key.file], { terminal: true, stdin: 'n\n' });
     expect(run).toMatchObject(refused('nothing was signed'));

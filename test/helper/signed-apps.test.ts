@@ -39,6 +39,10 @@ function web(word: string, more: object = {}) {
 }
 const textOf = (definition: object) => `${JSON.stringify(definition)}\n`;
 const signed = (word: string, more: object = {}) => key.sign(textOf(web(word, more)));
+const writing = (template: string, ...names: string[]) => ({
+  render: names.map((name) => ({ target: path(name), template })),
+  on_change: shell('true'),
+});
 
 beforeEach(() => {
   place = helperPlace();
@@ -194,6 +198,38 @@ describe.each([
     await fails('app-rolled-back');
     expect(runs()).toEqual(['prepare', 'one 1', 'two 2', 'two 3', 'two 3']);
     expect(await run('apps', 'show', 'web', '--json')).toContain('SHA256:');
+  });
+
+  // g[verify signed.dropped-files] g[verify report.left-files]
+  it('deletes a dropped file that it created and nobody changed, brings it back in an undo, and names the others', async () => {
+    trust(key);
+    const names = ['created', 'edited', 'shipped', 'renamed'];
+    const texts = () => names.map(read);
+    const dropping = (more: object) => signed('two', { ...writing('two', 'renamed'), ...more });
+    const { assign, followed, fails, run } = await start({ hasHelper });
+    writeFileSync(path('shipped'), 'of the distribution');
+    await assign(signed('one', { ...writing('one', 'created', 'edited', 'shipped'), on_drift: 'report' }));
+    await followed();
+    await assign(dropping({ check: shell('test -e created') }));
+    await fails('app-failing');
+    await soon(texts).toEqual(['one', 'one', 'one', '']);
+    await assign(dropping({ on_change: shell('cat created') }));
+    await fails('app-rolled-back');
+    expect(texts()).toEqual(['one', 'one', 'one', '']);
+    await assign(
+      signed('one', { ...writing('one', 'created', 'edited', 'shipped'), on_drift: 'report', rest: '1ms' }),
+    );
+    await followed();
+    writeFileSync(path('edited'), 'by hand');
+    await assign(dropping({}));
+    await followed();
+    expect(texts()).toEqual(['', 'by hand', 'one', 'two']);
+    await soon(() => run('rollout', '--json')).toContain(
+      `${path('shipped')}, which the app web has dropped, is still on`,
+    );
+    await soon(() => run('apps', 'fleet', 'web', '--json')).toContain(path('edited'));
+    await assign(dropping({ on_change: shell('rm edited shipped') }));
+    await soon(() => run('rollout', '--json')).not.toContain('dropped');
   });
 
   // g[verify signed.local-wins]
@@ -385,5 +421,54 @@ describe('a signed app', () => {
     expect(await ctl(['--data-dir', dataDir, 'restore', path('backup')])).toMatchObject({ exitCode: 0 });
     await start({ dataDir, isNew: false });
     await soon(runs).toEqual(['one 0']);
+  });
+});
+
+// g[verify signed.moved-files]
+describe('one version', () => {
+  const app = (name: string, files: string[], more: object = {}, signer = key) =>
+    signer.sign(textOf({ app: name, user: ownUser, confirm: true, ...writing(name, ...files), ...more }));
+  const texts = () => ['left', 'right'].map(read);
+
+  async function startWithTwoApps() {
+    trust(key);
+    const node = await start();
+    const publish = async (web: string, shop: string, troubles: object[] = []) => {
+      await node.assign(web, { 'app-shop': { kind: 'app', value: shop } });
+      await soon(node.report).toMatchObject({ apps: { waiting: 0, failing: troubles.length }, troubles });
+    };
+    await publish(app('web', ['left']), app('shop', ['right']));
+    return { ...node, publish };
+  }
+
+  it('swaps the files of two apps, and moves a file, which its new owner deletes when it drops it', async () => {
+    const { publish, run } = await startWithTwoApps();
+    await publish(app('web', ['right']), app('shop', ['left']));
+    expect(texts()).toEqual(['shop', 'web']);
+    await publish(app('web', []), app('shop', ['left', 'right']));
+    expect(texts()).toEqual(['shop', 'shop']);
+    expect(await run('rollout', '--json')).not.toContain('dropped');
+    await publish(app('web', []), app('shop', []));
+    expect(texts()).toEqual(['', '']);
+  });
+
+  it('leaves a moved file to its new owner when the earlier one undoes its change', async () => {
+    const { publish } = await startWithTwoApps();
+    const failsLate = shell('until grep -q shop left; do sleep 0.05; done; exit 1');
+    await publish(
+      app('web', [], { on_change: failsLate }),
+      app('shop', ['left', 'right'], { on_drift: 'report' }),
+      [{ app: 'web', code: 'app-rolled-back' }],
+    );
+    expect(texts()).toEqual(['shop', 'shop']);
+  });
+
+  it('moves no file away from an app whose new definition is refused', async () => {
+    const { publish } = await startWithTwoApps();
+    await publish(app('web', ['right'], {}, other), app('shop', ['left']), [
+      { app: 'shop', code: 'app-refused' },
+      { app: 'web', code: 'app-untrusted-key' },
+    ]);
+    expect(texts()).toEqual(['web', 'shop']);
   });
 });

@@ -228,7 +228,7 @@ it('an app that restarts its own node does so once, and a command reaches the no
   const [programs, restarts] = [place.directory('programs'), join(place.path, 'restarts')];
   mkdirSync(programs);
   // Stands in for systemd: the unit is stopped, and started again by whoever looks after it.
-  const script = `#!/bin/sh\necho once >> ${restarts}\nkill $(cat ${place.path}/pid)\nsleep 9\n`;
+  const script = `#!/bin/sh\ntest $1 != show || exit 0\necho once >> ${restarts}\nkill $(cat ${place.path}/pid)\nsleep 9\n`;
   writeFileSync(join(programs, 'systemctl'), script, { mode: 0o755 });
   const env = { PATH: `${programs}:${process.env.PATH}` };
   const start = async (): Promise<Daemon> => {

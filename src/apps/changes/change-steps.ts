@@ -29,6 +29,17 @@ import {
   runningUnit,
   type StepProgress,
 } from '../rules/index.ts';
+import {
+  droppedFiles,
+  isTakenOver,
+  noteDeleted,
+  notePutBack,
+  noteWritten,
+  originOf,
+  putBackForOthers,
+  type RemovableFile,
+  takenAway,
+} from './dropped-files.ts';
 import { failedStep, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
@@ -37,17 +48,16 @@ interface Drafted extends FileDraft {
   readonly render: AppRender;
 }
 
-/** The seal of a new file that was taken away again: its absence is no drift. */
-const takenAway = 'taken away';
-/** The `madeFrom` of a file that somebody else wrote and an undo restored. The mark keeps the node from taking the file for its own. */
-const putBackForOthers = 'put back';
-
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun): Ending {
   const { prepare: command } = run.definition;
   if (command === undefined) return null;
   const news = { app: run.app, groveSeq: null, values: {}, changes: [] };
-  return yield* run.command('prepare', command, { ...news, operation: 'prepare', reason: 'definition' });
+  return yield* run.changeMachine('prepare', command, {
+    ...news,
+    operation: 'prepare',
+    reason: 'definition',
+  });
 }
 
 // i[impl app.all-or-none] i[impl app.journal]
@@ -59,7 +69,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const news = newsOf(run, { ...request, operation }, open);
   const files = drafts.map(fileOf);
   run.hasNewFiles = goodFiles(open, values).some((good) => !files.some((file) => isSameFile(file, good)));
-  const differing = drafts.filter(({ isSame }) => !isSame);
+  const { removable } = yield* droppedFiles(run);
+  const differing = [...drafts.filter(({ isSame }) => !isSame), ...removable];
   const progress = {
     reason,
     anyRendered: drafts.length > 0,
@@ -70,7 +81,9 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     // No probation follows, so these files become the good ones without being accepted.
     const isOutdated = run.hasNewFiles || !hasSameValues(open?.good?.values ?? values, values);
     const stale = isOutdated && open?.tried === null ? closeJournal(run, undefined) : null;
-    return stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress));
+    return (
+      stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress)) ?? (yield* nameLeft(run))
+    );
   }
   const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
   if (refusal !== null) return refusal;
@@ -82,13 +95,14 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const entry: JournalEntry = {
     phase: 'replacing',
     good: open?.good,
-    earlier: earlierFiles(run, drafts, open),
+    earlier: earlierFiles(run, drafts, removable, open),
     tried: open?.tried ?? null,
   };
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
   const failure =
     (yield* placeAll(run, drafts)) ??
+    (yield* removeAll(run, removable)) ??
     (yield* checkApp(run, news)) ??
     (isJournalled
       ? writeJournal(
@@ -98,7 +112,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       : null);
   if (failure === null) {
     run.isTouched ||= progress.anyChanged;
-    return yield* run.tell(news, progress);
+    return (yield* run.tell(news, progress)) ?? (yield* nameLeft(run));
   }
   if (!isJournalled) return failure;
   const stuck = yield* putBack(run, entry);
@@ -161,7 +175,16 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     tried: failure === null ? null : entry.tried,
   });
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
-  return failure;
+  return failure ?? (yield* nameLeft(run));
+}
+
+// g[impl signed.dropped-files]
+/** The last step of a task that succeeds, because the app's command may delete such a file. */
+function* nameLeft(run: TaskRun): Steps<null> {
+  const { left } = yield* droppedFiles(run);
+  if (run.definition.signed !== undefined) run.leftFiles = left;
+  if (left.length > 0) run.remarks.push(`dropped, and still there: ${left.join(', ')}`);
+  return null;
 }
 
 // g[impl change.last-good]
@@ -256,7 +279,10 @@ export function* compare(
     files.push({ target: render.target, isKnown: isWritten(request.known), outcome });
   }
   const name = runningUnit(definition);
-  return { files, unit: name === null ? null : { name, standing: yield* run.unit(mayRemember()) } };
+  const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
+  if (definition.signed === undefined) return { files, unit };
+  const { removable, left } = yield* droppedFiles(run, mayRemember);
+  return { files, unit, leftFiles: [...left, ...removable.map(({ target }) => target)] };
 }
 
 /** The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has replaced. */
@@ -349,10 +375,14 @@ function isAnyStepDue(run: TaskRun, operation: ChangeRequest['operation'], progr
 }
 
 /** The files on the disk are not the last good ones while an unconfirmed change has replaced them. */
-function earlierFiles(run: TaskRun, drafts: readonly Drafted[], open: JournalEntry | null): EarlierFile[] {
+function earlierFiles(
+  run: TaskRun,
+  drafts: readonly Drafted[],
+  removable: readonly RemovableFile[],
+  open: JournalEntry | null,
+): EarlierFile[] {
   const inherited = open === null || (open.phase === 'undone' && open.tried === null) ? [] : open.earlier;
   const found = drafts.flatMap(({ render: { target }, found: content, seal }): EarlierFile[] => {
-    if (inherited.some((file) => file.target === target)) return [];
     const known = run.known(target);
     return content === null
       ? [{ target, content, isLost: isWritten(known) }]
@@ -365,17 +395,29 @@ function earlierFiles(run: TaskRun, drafts: readonly Drafted[], open: JournalEnt
           },
         ];
   });
-  return [...inherited, ...found];
+  const removed = removable.map(({ target, content }) => ({ target, content, isLost: false }));
+  const isNew = ({ target }: EarlierFile) => !inherited.some((file) => file.target === target);
+  return [...inherited, ...[...found, ...removed].filter(isNew)];
 }
 
 function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
   for (const { render, content, madeFrom, isSame, seal } of drafts) {
     if (isSame && seal !== null) {
       run.remember({ target: render.target, seal, madeFrom });
+      noteWritten(run, render.target, content, (yield* originOf(run, render.target)).isCreated);
       continue;
     }
     const placed = yield* place(run, render.target, content, madeFrom);
     if (!placed.ok) return failureOf('render', placed);
+  }
+  return null;
+}
+
+function* removeAll(run: TaskRun, files: readonly RemovableFile[]): Ending {
+  for (const { target } of files) {
+    const removed = yield* place(run, target, null, '');
+    if (!removed.ok) return failureOf('render', removed);
+    noteDeleted(run, target);
   }
   return null;
 }
@@ -388,13 +430,16 @@ function* restoreAll(
   let anyChanged = false;
   let failure: ChangeFailure | null = null;
   for (const { target, content, isLost, isForeign } of earlier) {
+    if (yield* isTakenOver(run, target)) continue;
     const placed = yield* place(run, target, content, '');
     // Somebody's edit does not become the node's own file by being put back.
-    if (placed.ok && isForeign === true) run.remember({ ...placed.result.file, madeFrom: putBackForOthers });
+    if (placed.ok && isForeign === true) {
+      run.remember({ ...placed.result.file, madeFrom: putBackForOthers });
+      notePutBack(run, target);
+    }
     failure ??= failureOf('render', placed);
     anyChanged ||= placed.ok && placed.result.changed;
-    if (placed.ok && content === null && !isLost && run.known(target) !== null)
-      run.remember({ target, seal: takenAway, madeFrom: '' });
+    if (placed.ok && content === null && !isLost) noteDeleted(run, target);
   }
   return { anyChanged, failure };
 }
@@ -414,12 +459,19 @@ function* place(
   content: FileContent | null,
   madeFrom: string,
 ): Steps<ActionOutcome<RenderResult>> {
-  const request = { app: run.app, target, content, madeFrom, known: run.known(target), secrets: run.secrets };
+  const { isCreated, seal } = yield* originOf(run, target);
+  const own = run.known(target);
+  const known = seal === undefined ? own : { target, madeFrom, ...own, seal };
+  const request = { app: run.app, target, content, madeFrom, known, secrets: run.secrets };
   const placed = yield* wait<ActionOutcome<RenderResult>>((resume) =>
     run.parts.actions.putFile(request, resume),
   );
   if (!placed.ok) return placed;
-  if (content !== null) run.remember(placed.result.file);
+  if (placed.result.changed) run.changedFiles.push(target);
+  if (content !== null) {
+    run.remember(placed.result.file);
+    noteWritten(run, target, content, isCreated);
+  }
   if (placed.result.kept !== null)
     run.remarks.push(`what was in ${target} is kept: see \`apps overwritten ${run.app}\``);
   return placed;
@@ -444,8 +496,8 @@ function newsOf(
 }
 
 function readJournal(run: TaskRun): JournalEntry | null {
-  const { render, confirm: judged } = run.definition;
-  return render.length === 0 && judged === undefined ? null : readEntry(run);
+  const { render, confirm: judged, signed } = run.definition;
+  return render.length === 0 && judged === undefined && signed === undefined ? null : readEntry(run);
 }
 
 /** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */

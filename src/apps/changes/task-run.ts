@@ -13,6 +13,7 @@ import type {
   ChangeHandler,
   ChangeOutcome,
   CheckResult,
+  FileLedger,
   FileSeals,
   HookEnd,
   HookRunner,
@@ -28,6 +29,7 @@ import {
   hookEnvironment,
   hookInput,
   isStepDue,
+  isUnitFile,
   operationSteps,
   runningUnit,
   type StepProgress,
@@ -38,6 +40,8 @@ export interface AppChangesParts {
   readonly actions: AppActions;
   readonly journal: AppJournal;
   readonly seals: FileSeals;
+  /** Without it, the files that a signed definition drops are neither deleted nor named. */
+  readonly ledger?: FileLedger;
   readonly warn: (message: string, details: { readonly [key: string]: unknown }) => void;
 }
 
@@ -66,12 +70,18 @@ export function drive<Result>(steps: Steps<Result>, done: (result: Result) => vo
 // i[impl app.umask]
 /** Commands of an app with `user` create files that services can read, whatever the umask of the process is. */
 const systemUmask = 0o022;
+/** A slow card may need minutes for the packages of one `prepare`. */
+const flushTimeoutMs = 600_000;
 const stoppedMessage = 'it was stopped';
 
 export class TaskRun {
   readonly parts: AppChangesParts;
   readonly definition: AppDefinition;
+  readonly filesOfOthers: readonly string[];
   readonly remarks: string[] = [];
+  /** The files that this task has written or deleted. */
+  readonly changedFiles: string[] = [];
+  leftFiles: readonly string[] | null = null;
   isTouched = false;
   hasNewFiles = false;
   /** The secret values that the task was told of; null before it was told any values, as in a recovery. */
@@ -91,6 +101,7 @@ export class TaskRun {
     const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
+    this.filesOfOthers = task.filesOfOthers ?? [];
     this.secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
     this.#id = id;
     this.#knownSecrets = knownSecrets;
@@ -138,6 +149,7 @@ export class TaskRun {
       ...this.#probed,
       ...(this.#checks.length === 0 ? {} : { checks: this.#checks }),
       ...(this.hasNewFiles ? { hasNewFiles: true } : {}),
+      ...(this.leftFiles === null ? {} : { leftFiles: this.leftFiles }),
     };
   }
 
@@ -145,19 +157,25 @@ export class TaskRun {
   /** Runs the command, then the signal or the restart, as far as each is due. */
   *tell(news: HookNews, progress: StepProgress): Steps<ChangeFailure | null> {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
+    const hasNewUnit = this.#hasNewUnit(progress);
+    const unloaded = hasNewUnit ? yield* this.#reloadUnits(null) : null;
+    if (unloaded !== null) return unloaded;
     for (const step of operationSteps(this.definition, operation)) {
       if (step.kind === 'render') continue;
       const name = step.kind === 'command' ? operation : step.kind;
       const isDue =
         isStepDue(step, progress) || (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
       if (!isDue) continue;
+      // Before `begins`, from which on the end of the node counts as a restart that succeeded.
+      const stale = step.kind === 'restart' ? yield* this.#reloadUnits(step.restart.unit) : null;
+      if (stale !== null) return stale;
       const refusal =
         this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins?.(step.kind));
       if (typeof refusal === 'string') return { step: name, message: refusal };
       this.isTouched = true;
       let failure: ChangeFailure | null;
-      if (step.kind === 'command') failure = yield* this.command(name, step.command, news);
-      else if (step.kind === 'restart') failure = yield* this.#restart(step.restart);
+      if (step.kind === 'command') failure = yield* this.changeMachine(name, step.command, news);
+      else if (step.kind === 'restart') failure = yield* this.#restart(step.restart, hasNewUnit);
       else
         failure = failureOf(
           name,
@@ -170,10 +188,47 @@ export class TaskRun {
 
   // i[impl app.first-undo]
   *tellFirstUndo(command: AppCommand, news: HookNews): Steps<ChangeFailure | null> {
+    const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
+    if (unloaded !== null) return unloaded;
     const refusal = this.#begins?.('command');
     if (typeof refusal === 'string') return { step: 'undo', message: refusal };
     this.isTouched = true;
-    return yield* this.command('undo', command, { ...news, operation: 'on_first_undo' }, 'on_first_undo');
+    return yield* this.changeMachine(
+      'undo',
+      command,
+      { ...news, operation: 'on_first_undo' },
+      'on_first_undo',
+    );
+  }
+
+  // i[impl app.flushed]
+  /**
+   * Runs a command that may write anywhere, and waits until the disks have its work. Otherwise a power cut could keep the
+   * record that the command has run, and leave its files empty.
+   */
+  *changeMachine(
+    step: AppStepName,
+    command: AppCommand,
+    news: HookNews,
+    what: string = step,
+  ): Steps<ChangeFailure | null> {
+    const failure = yield* this.command(step, command, news, what);
+    const flush = this.parts.actions.flushDisks?.bind(this.parts.actions);
+    const runsOnce = step === 'prepare' || step === 'install';
+    if (failure !== null || flush === undefined || (!runsOnce && this.definition.user === undefined))
+      return failure;
+    const timeoutMs = runsOnce ? flushTimeoutMs : command.timeout_ms;
+    // Also after a stop: a command that has succeeded all the same must not run again.
+    const flushed = yield* this.#cancellable<ActionOutcome<null>>((resume) =>
+      flush({ id: this.#id, timeoutMs }, resume),
+    );
+    if (flushed === null) return { step, message: stoppedMessage };
+    if (flushed.ok) return null;
+    const message = `the work of ${what} may not be on the disk: ${flushed.failure.message}`;
+    if (runsOnce) return { step, message };
+    // A mount that hangs must not keep every app from changing, least of all the one that would mend it.
+    this.remarks.push(message);
+    return null;
   }
 
   // i[impl app.checks-shown]
@@ -258,17 +313,19 @@ export class TaskRun {
   }
 
   known(target: string): AppFileRow | null {
-    return this.#withSeals((seals) => seals.files(this.app).find((file) => file.target === target)) ?? null;
+    return (
+      this.withNotes(() => this.parts.seals.files(this.app).find((file) => file.target === target)) ?? null
+    );
   }
 
   remember(file: AppFileRow): void {
-    this.#withSeals((seals) => seals.saveFile(this.app, file));
+    this.withNotes(() => this.parts.seals.saveFile(this.app, file));
   }
 
-  /** A failure stops no change: without its seal a file is read again at the next comparison. */
-  #withSeals<Result>(use: (seals: FileSeals) => Result): Result | undefined {
+  /** A failure of the seals or the ledger stops no change: a file without a note is only read again, or not deleted. */
+  withNotes<Result>(use: () => Result): Result | undefined {
     try {
-      return use(this.parts.seals);
+      return use();
     } catch (error) {
       const detail = error instanceof Error ? error.message : String(error);
       this.parts.warn('a file of an app could not be noted', { app: this.app, detail });
@@ -276,7 +333,32 @@ export class TaskRun {
     }
   }
 
-  *#restart(restart: AppRestart): Steps<ChangeFailure | null> {
+  /** After a failure, the attempt before may have written the unit's file and got no further. */
+  #hasNewUnit({ isAfterFailure }: Pick<StepProgress, 'isAfterFailure'>): boolean {
+    const written = isAfterFailure ? this.definition.render.map(({ target }) => target) : [];
+    return [...this.changedFiles, ...written].some(isUnitFile);
+  }
+
+  // i[impl app.daemon-reload]
+  /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
+  *#reloadUnits(unit: string | null): Steps<ChangeFailure | null> {
+    const reload = this.parts.actions.reloadUnits?.bind(this.parts.actions);
+    if (reload === undefined) return null;
+    const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>
+      reload({ id: `${this.#id}-restart`, unit }, resume),
+    );
+    if (outcome === null) return { step: 'restart', message: stoppedMessage };
+    if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
+      return failureOf('restart', outcome);
+    // Somebody else changed the unit, and the app's user may only restart it.
+    this.remarks.push(outcome.failure.message);
+    return null;
+  }
+
+  *#restart(asked: AppRestart, hasNewUnit: boolean): Steps<ChangeFailure | null> {
+    // A process that only reloads keeps the command line and the variables of its earlier unit.
+    const restart =
+      hasNewUnit && asked.action === 'reload-or-restart' ? { ...asked, action: 'restart' as const } : asked;
     const outcome = yield* this.#program<ActionOutcome<HookEnd>>((resume) =>
       this.parts.actions.restartUnit({ id: `${this.#id}-restart`, restart }, resume),
     );
@@ -289,7 +371,10 @@ export class TaskRun {
 
   /** Null: the task was stopped before the program began, or cancelled while it ran. */
   *#program<End>(start: (resume: (end: End) => void) => () => void): Steps<End | null> {
-    if (this.#isStopped) return null;
+    return this.#isStopped ? null : yield* this.#cancellable(start);
+  }
+
+  *#cancellable<End>(start: (resume: (end: End) => void) => () => void): Steps<End | null> {
     const end = yield* wait<End | null>((resume) => {
       const cancel = start(resume);
       this.#abandon = () => {

@@ -1,5 +1,5 @@
 /** The rules of a safe change: which values a param takes, how long a change waits, and how times are written. */
-import { paramValueProblem } from '../../protocol/index.ts';
+import { paramValueProblem, sha256Hex } from '../../protocol/index.ts';
 import { restAfterRestartMs } from './app-limits.ts';
 import type { AppDefinition, AppParam } from './app-types.ts';
 
@@ -15,6 +15,11 @@ export function appValueProblem(
   const problem = paramValueProblem(kind, value);
   if (problem !== null || pattern === undefined) return problem;
   return new RegExp(`^(?:${pattern})$`).test(value) ? null : `does not match the pattern ${pattern}`;
+}
+
+/** Tells whether a file still has the content that an app gave it. */
+export function contentDigest(bytes: Uint8Array): string {
+  return sha256Hex(bytes);
 }
 
 export function restMs({ rest_ms, restart }: Pick<AppDefinition, 'rest_ms' | 'restart'>): number {

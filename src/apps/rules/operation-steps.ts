@@ -35,6 +35,11 @@ export function runningUnit({ restart }: AppDefinition): string | null {
   return /\.[a-z]+$/.test(restart.unit) ? restart.unit : `${restart.unit}.service`;
 }
 
+/** Whether systemd reads this file as a unit of the system, or as a drop-in of one. */
+export function isUnitFile(target: string): boolean {
+  return /\/systemd\/system\/([^/]+\.d\/[^/]+\.conf|[^/]+\.[a-z]+)$/.test(target);
+}
+
 export interface StepProgress {
   readonly reason: HookReason;
   /** The definition has files. */

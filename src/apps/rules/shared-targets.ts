@@ -32,6 +32,10 @@ export function sharedTargets(
   return [...owners.values()].filter(({ apps }) => apps.length > 1);
 }
 
+export function isSamePlace(one: string, other: string, placeOf: (target: string) => string): boolean {
+  return one === other || (fileNameOf(one) === fileNameOf(other) && placeOf(one) === placeOf(other));
+}
+
 function fileNameOf(target: string): string {
   return target.slice(target.lastIndexOf('/') + 1);
 }

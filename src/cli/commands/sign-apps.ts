@@ -15,6 +15,7 @@ import {
   utf8Bytes,
 } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
+import { tellDroppedFiles } from '../dropped-files.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showWarnings, terminalText } from '../output.ts';
@@ -60,7 +61,10 @@ async function signApps(
   for (const source of sources) {
     const last = await lastSigned(context, source, signer);
     const { text } = last !== null && isUnchangedSince(last.text, source) ? last : source;
-    reviews.push(review(context, { ...source, text }, last));
+    const reviewed = review(context, { ...source, text }, last);
+    const definitions = sources.map(({ definition }) => definition);
+    const dropped = await tellDroppedFiles(context, reviewed.file, source.definition, definitions);
+    reviews.push({ ...reviewed, dropped_files: dropped });
   }
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);

@@ -14,6 +14,7 @@ import {
 import type { Payload } from '../../protocol/types.ts';
 import type { FleetState } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
+import { withLeftFiles } from './left-file-words.ts';
 import type { RunningApp } from './running-values.ts';
 
 export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state'> {
@@ -39,7 +40,7 @@ export function appsOf(member: JudgedMember, payload: Payload) {
   const apps = (list?.apps ?? []).map((listed): CountedApp => {
     const { app, seq, follows, sealedReason } = listed;
     const state = stateOf(listed, member);
-    const reason = () => reasonOf(listed, state, member);
+    const reason = () => withLeftFiles(reasonOf(listed, state, member), app, member);
     return {
       fingerprint,
       label,

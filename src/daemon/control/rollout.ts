@@ -24,6 +24,7 @@ import { momentText } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
+import { leftFileSentences } from './left-file-words.ts';
 import { describeMember, type LostAfter } from './member-words.ts';
 import {
   doubtSentence,
@@ -145,7 +146,7 @@ export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
   return {
     is_member: true,
     sentences: leads
-      ? leaderSentences(current, members, trialSentences(parts))
+      ? [...leaderSentences(current, members, trialSentences(parts)), ...leftFileSentences(verdicts.members)]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
     seq: leads ? standing.version.seq : Math.max(standing.version.seq, leaderSaid),
     published_at: standing.createdAt,

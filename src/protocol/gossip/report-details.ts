@@ -9,6 +9,7 @@ import { isObject } from '../payload/payload.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
+import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
 /** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
 export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry'];
@@ -83,6 +84,7 @@ export interface OwnDetails {
   /** Absent unless the node is a member of a trial. */
   readonly trial?: TriedApps;
   readonly listed?: OwnApps;
+  readonly leftFiles?: readonly LeftFile[];
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -109,6 +111,7 @@ export interface ReportDetails {
   readonly required?: string;
   readonly takesSeconds: number;
   readonly trial: TriedApps | null;
+  readonly leftFiles?: LeftFiles;
 }
 
 export type DetailFields = { readonly [field: string]: Json };
@@ -142,7 +145,9 @@ function stateFields(own: OwnDetails, bytesMax: number): DetailFields {
   // The apps in trouble keep up to half of the room, however many params the node follows.
   const urgentMax = Math.min(bytesMax / 2, bytesMax - judgedBytesMin);
   const urgent = appFields({ ...listed, apps: listed.apps.filter(isInTrouble) }, urgentMax);
-  const fields = judgedFields(own, bytesMax - bytesOf(urgent) - appFieldsBytesMin);
+  const room = bytesMax - bytesOf(urgent) - appFieldsBytesMin;
+  const judged = judgedFields(own, room);
+  const fields = { ...judged, ...leftFields(own.leftFiles ?? [], room - bytesOf(judged)) };
   return { ...fields, ...appFields(listed, bytesMax - bytesOf(fields)) };
 }
 
@@ -210,6 +215,7 @@ function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const waiting = fields['waiting_follows'];
   const signers = readReportedSigners(fields.signers);
+  const leftFiles = readLeftFiles(fields);
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
   const { failing_follows: failing, checked, required } = fields;
   return {
@@ -228,6 +234,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     ...(isDigests(required) && { required }),
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
+    ...(leftFiles && { leftFiles }),
   };
 }
 

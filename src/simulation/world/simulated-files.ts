@@ -1,5 +1,5 @@
 /** The files that apps write on a simulated machine, and their journal. Both are flushed, so they outlive a power cut. */
-import type { FileContent, JournalEntry, RenderRequest } from '../../ports/index.ts';
+import type { FileContent, JournalEntry, LedgerFile, RenderRequest } from '../../ports/index.ts';
 
 export interface SimulatedFile extends FileContent {
   readonly seal: string;
@@ -7,6 +7,7 @@ export interface SimulatedFile extends FileContent {
 
 export class SimulatedFiles {
   readonly journal = new Map<string, JournalEntry>();
+  readonly ledger = new Map<string, readonly LedgerFile[]>();
   /** While it says so, the node can write neither a file nor the journal. */
   isFull: () => boolean = () => false;
   readonly #files = new Map<string, SimulatedFile>();

@@ -11,8 +11,10 @@ import type {
   AppChanges,
   AppJournal,
   FileDraft,
+  FileLedger,
   FileSeals,
   FileStanding,
+  FoundFile,
   HookEnd,
   HookHandler,
   HookRun,
@@ -133,7 +135,14 @@ export class SimulatedHooks implements HookRunner, AppActions {
       },
     };
     // Seals fail only with the simulated disk, whose failure the node's own next write reports.
-    return createAppChanges({ runner: this, actions: this, journal, seals, warn: () => {} });
+    const ledger: FileLedger = {
+      apps: () => [...this.files.ledger.keys()],
+      read: (app) => this.files.ledger.get(app) ?? [],
+      write: (app, files) => {
+        if (!isDead() && !this.files.isFull()) this.files.ledger.set(app, files);
+      },
+    };
+    return createAppChanges({ runner: this, actions: this, journal, seals, ledger, warn: () => {} });
   }
 
   get running(): number {
@@ -232,6 +241,12 @@ export class SimulatedHooks implements HookRunner, AppActions {
       isSame: this.files.text(request.render.target) === text,
       madeFrom: request.stamp,
     };
+    return this.#soon(() => done({ ok: true, result }));
+  }
+
+  readFile(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void {
+    const file = this.files.file(target);
+    const result = file && { content: { bytes: file.bytes, mode: file.mode }, seal: file.seal };
     return this.#soon(() => done({ ok: true, result }));
   }
 

@@ -1,0 +1,51 @@
+/**
+ * The files that a member still has although their signed definitions have dropped them. A report names the first ones as
+ * `APP:PATH`, and counts the others. The paths are no secret, because every member can read every signed definition.
+ */
+import { utf8Length } from '../encoding/bytes.ts';
+import { isName } from '../payload/names.ts';
+import type { Json } from '../types.ts';
+
+export interface LeftFile {
+  readonly app: string;
+  readonly path: string;
+}
+
+export interface LeftFiles {
+  readonly named: readonly LeftFile[];
+  /** Further files, for which the report had no room. */
+  readonly cutCount: number;
+}
+
+/** The leader judges by the other fields, so these names get only a part of a report. */
+const leftBytesMax = 400;
+const pathCharactersMax = 200;
+
+// g[impl report.left-files]
+export function leftFields(files: readonly LeftFile[], bytesMax: number): { readonly [field: string]: Json } {
+  const fieldsOf = (left: readonly string[]) => ({
+    left: [...left],
+    ...(left.length < files.length && { left_cut: files.length - left.length }),
+  });
+  const fits = (left: readonly string[]) =>
+    utf8Length(JSON.stringify(fieldsOf(left))) <= Math.min(bytesMax, leftBytesMax);
+  if (files.length === 0 || !fits([])) return {};
+  const left: string[] = [];
+  for (const { app, path } of files) {
+    const characters = [...path];
+    const entry = `${app}:${characters.length > pathCharactersMax ? '…' : ''}${characters.slice(-pathCharactersMax).join('')}`;
+    if (fits([...left, entry])) left.push(entry);
+  }
+  return fieldsOf(left);
+}
+
+/** Null when the report has none. An entry of another form counts as cut. */
+export function readLeftFiles({ left, left_cut: cut }: { readonly [field: string]: Json }): LeftFiles | null {
+  if (!Array.isArray(left)) return null;
+  const named = left.flatMap((entry): LeftFile[] => {
+    const [, app = '', path = ''] = /^([^:]+):(\P{C}+)$/u.exec(typeof entry === 'string' ? entry : '') ?? [];
+    return isName(app) ? [{ app, path }] : [];
+  });
+  const counted = typeof cut === 'number' && Number.isSafeInteger(cut) ? Math.max(0, cut) : 0;
+  return { named, cutCount: counted + left.length - named.length };
+}
