@@ -1,7 +1,8 @@
 /** Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails. */
-import { runningDefinition } from '../../src/apps/rules/index.ts';
-import type { AppRow, Assignment, CompleteAppStore, ListingRow } from '../../src/ports/index.ts';
+import { type HealthRecord, recentFailures, runningDefinition } from '../../src/apps/rules/index.ts';
+import type { Assignment, CompleteAppStore, ListingRow } from '../../src/ports/index.ts';
 import {
+  type AppReason,
   type AppTrouble,
   isName,
   type ListedApp,
@@ -12,6 +13,7 @@ import {
   troubleParamsMax,
   troublesMax,
 } from '../../src/protocol/index.ts';
+import { reasonOf } from './app-reasons.ts';
 import type { HealthReader } from './health-records.ts';
 
 /** A definition file that was not applied. */
@@ -19,8 +21,10 @@ export interface RefusedFile {
   readonly app: string;
   /** The words of the file that could name a param. Null when the file cannot be read. */
   readonly words: readonly string[] | null;
-  /** Null unless the file says `tell_leader: true`. */
+  /** Why it was refused. */
   readonly reason: string | null;
+  /** False unless the file says `tell_leader: true`. */
+  readonly tellsLeader?: boolean;
 }
 
 /** The facts about apps that come from the running node, not from the store. */
@@ -31,7 +35,9 @@ export interface LiveApps {
   readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
   readonly checks: HealthReader;
-  seal(app: string, reason: string): string | null;
+  /** By the wall clock. */
+  readonly nowMs: number;
+  seal(app: string, reason: AppReason): string | null;
 }
 
 interface Findings {
@@ -78,9 +84,11 @@ export function listApps(
       state,
       health: live.checks.healthOf(app),
       seq: isCurrent ? live.seq : earlierSeq(row, trouble),
-      follows: (row?.follows ?? []).filter(isName).slice(0, troubleParamsMax).map(nameDigest).join(''),
+      ...followsOf(row),
+      ...failuresOf(live.checks.recordOf(app), live.nowMs),
       ...(digest !== undefined && { digest }),
-      ...(sealedReason ? { sealedReason } : {}),
+      ...(sealedReason ? { sealedReason, hasOwnReason: true } : {}),
+      ...(sealedReason && reason?.output !== null ? { tellsLeader: true } : {}),
     };
   });
   return { apps: listed, cutCount: apps.appsCount() - rows.size };
@@ -95,6 +103,29 @@ function stateOf(
   return stateByCode[trouble.code] ?? (assignment?.is === 'refused' ? 'refused' : 'failing');
 }
 
+/** Of one app. More would crowd other apps out of the list. */
+const followsMax = 24;
+
+function followsOf(row: ListingRow | undefined): Pick<ListedApp, 'follows' | 'alsoFollows'> {
+  const digests = (row?.follows ?? []).filter(isName).map(nameDigest);
+  const follows = digests.slice(0, troubleParamsMax).join('');
+  const hasOthers = digests.length >= troubleParamsMax && digests.length <= followsMax;
+  return hasOthers ? { follows, alsoFollows: digests.slice(troubleParamsMax).join('') } : { follows };
+}
+
+const rememberedMs = 24 * 60 * 60_000;
+
+// g[impl trial.choice]
+/** A probation begins the last ten checks anew, so the time of the last failure counts too. */
+function failuresOf(
+  record: HealthRecord | null,
+  nowMs: number,
+): Pick<ListedApp, 'failsChecks' | 'failedChecks'> {
+  if (record === null || record.failedMs === null) return {};
+  if (recentFailures(record) > 0) return { failsChecks: true };
+  return nowMs - record.failedMs < rememberedMs ? { failedChecks: true } : {};
+}
+
 function earlierSeq(row: ListingRow | undefined, trouble: AppTrouble | undefined): number | null {
   return (trouble?.code === 'on-probation' ? row?.takenSeq : row?.runsSeq) ?? null;
 }
@@ -105,38 +136,4 @@ function otherDigest(apps: CompleteAppStore, assignment: Assignment | undefined)
   if (!assignment || !row) return undefined;
   const { signed } = runningDefinition(row);
   return assignment.is !== 'withdrawn' && signed?.value === assignment.value ? undefined : signed?.digest;
-}
-
-// g[impl report.reason]
-function reasonOf(
-  apps: CompleteAppStore,
-  { app, code }: AppTrouble,
-  assignment: Assignment | undefined,
-  live: LiveApps,
-): string | null {
-  if (assignment?.is === 'refused') return assignment.refusal.message;
-  if (code === 'definition-refused')
-    return live.refusedFiles.find((file) => file.app === app)?.reason ?? null;
-  const row = apps.app(app);
-  if (row?.definition.tell_leader !== true) return null;
-  if (code !== 'app-unhealthy') return row.lastError && (failedOutput(apps, row).trim() || row.lastError);
-  const found = live.checks.unhealthy().find((one) => one.app === app);
-  return found === undefined ? null : found.output.trim() || found.message;
-}
-
-/** The failed run is followed by its undo, and perhaps by some repairs of files. */
-const operationsLooked = 8;
-
-/** These steps run no command of the app, and the output of their operation is that of a command that succeeded. */
-const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
-
-/** Empty when the failure was that of no command. */
-function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow): string {
-  if (stepsWithoutOutput.includes(failedStep)) return '';
-  const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
-  const last = apps
-    .operations(definition.name, operationsLooked)
-    .find(({ state, reason }) => state !== 'running' && kindOf(reason) === kindOf(failedStep));
-  if (failedStep === 'confirm') return last?.checks?.findLast(({ passed }) => !passed)?.output ?? '';
-  return last?.state === 'failed' ? (last.output ?? '') : '';
 }

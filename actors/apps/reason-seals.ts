@@ -1,10 +1,10 @@
 /** Seals the reasons of this node's failing apps for the leader. */
 import { hideSecrets, secretValuesOf } from '../../src/apps/rules/index.ts';
-import { sealReason } from '../../src/protocol/index.ts';
+import { type AppReason, reasonText, sealReason } from '../../src/protocol/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { readApp } from './app-values.ts';
 
-export type SealReason = (app: string, reason: string, leaderKey: string) => string | null;
+export type SealReason = (app: string, reason: AppReason, leaderKey: string) => string | null;
 
 const keptMax = 32;
 
@@ -16,7 +16,8 @@ export function reasonSeals(ports: Pick<NodePorts, 'store' | 'secrets' | 'signer
     string,
     { readonly reason: string; readonly leaderKey: string; readonly sealed: string | null }
   >();
-  return (app, reason, leaderKey) => {
+  return (app, { own, output }, leaderKey) => {
+    const reason = JSON.stringify([own, output]);
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
     // The app's own secrets are hidden already, but its command may have printed the file of another app.
@@ -26,7 +27,7 @@ export function reasonSeals(ports: Pick<NodePorts, 'store' | 'secrets' | 'signer
       .flatMap((row) => secretValuesOf(readApp({ ports }, row)));
     const place = { author: signer.fingerprint, app };
     const sealed = sealReason(
-      hideSecrets(reason, secrets),
+      reasonText({ own: hideSecrets(own, secrets), output: output && hideSecrets(output, secrets) }),
       place,
       leaderKey,
       signer.sealing ?? random.bytes(32),

@@ -5,14 +5,16 @@
 import type { Standing } from '../../machines/events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
 import {
+  type AppReason,
   identityConflictMs,
   type LeftFile,
-  type ListedApp,
   type OwnDetails,
   openReason,
   type PublishedVersion,
   parseTimestamp,
+  readReason,
   reportProblemsMax,
+  type SealedReason,
   type TriedApps,
   unknownParts,
 } from '../../src/protocol/index.ts';
@@ -57,6 +59,10 @@ export class Reporter {
   refusedFiles: readonly RefusedFile[] | null = [];
   readonly #sources: ReporterSources;
   readonly #startedWallMs: number;
+  readonly #opened = new WeakMap<
+    SealedReason,
+    { readonly author: string; readonly reason: AppReason | null }
+  >();
   #standing: Standing | null = null;
   #conflictDates: SupervisorContext['conflicts'] = {};
   /** When the two processes of each conflict last met. */
@@ -148,10 +154,25 @@ export class Reporter {
   }
 
   /** On the leader: why an app of a member fails. Null without a reason, and for one that is sealed for another key. */
-  openReason(author: string, { app, sealedReason }: Pick<ListedApp, 'app' | 'sealedReason'>): string | null {
-    return sealedReason === undefined
-      ? null
-      : openReason(sealedReason, { author, app }, this.#sources.ports.signer);
+  reasonOf(author: string, listed: SealedReason): AppReason | null {
+    const { app, sealedReason } = listed;
+    if (sealedReason === undefined) return null;
+    const known = this.#opened.get(listed);
+    if (known?.author === author) return known.reason;
+    const text = openReason(sealedReason, { author, app }, this.#sources.ports.signer);
+    const reason = text === null ? null : readReason(text, listed);
+    this.#opened.set(listed, { author, reason });
+    return reason;
+  }
+
+  /** The part of `reasonOf` that a command printed. */
+  openReason(author: string, listed: SealedReason): string | null {
+    return this.reasonOf(author, listed)?.output ?? null;
+  }
+
+  /** Whether `reasonOf` has the answer already. Opening a seal takes about a millisecond. */
+  hasOpened(listed: SealedReason): boolean {
+    return this.#opened.has(listed);
   }
 
   #summary({ seq }: Version, trial: OwnTrial | null): AppsSummary {
@@ -162,6 +183,7 @@ export class Reporter {
       tried: trial?.apps,
       refusedFiles: this.refusedFiles ?? [],
       checks: healthRecords,
+      nowMs: ports.clock.now(),
       seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),
     });
     if (this.refusedFiles !== null) return summary;

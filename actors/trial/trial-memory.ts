@@ -10,7 +10,7 @@ import {
   isSameFailure,
   isSealed,
   type KnownReport,
-  listedAppsOf,
+  listedApp,
   nextTrialNotes,
   noTrialNotes,
   type TesterReason,
@@ -49,8 +49,9 @@ function reasonsIn({ id, members }: Trial, reportOf: ReportOf): readonly TesterR
     const report = reportOf(fingerprint)?.report;
     const app = report && detailsOf(report).trial?.trouble?.app;
     if (report === undefined || app === undefined) return [];
-    const sealedReason = listedAppsOf(report)?.apps.find((one) => one.app === app)?.sealedReason;
-    return sealedReason === undefined ? [] : [{ trial: id, fingerprint, app, sealedReason }];
+    const listed = listedApp(report, app);
+    const hasOutput = listed?.sealedReason !== undefined && (listed.tellsLeader || !listed.hasOwnReason);
+    return hasOutput ? [{ ...listed, trial: id, fingerprint }] : [];
   });
   return reasons.slice(0, reasonsMax);
 }

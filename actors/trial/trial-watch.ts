@@ -46,7 +46,11 @@ export function watchTrialActor({
       const running = runningTrialOf(node, clock);
       if (running === null) return;
       const judged = judgeWatchedTrial(
-        { ...running, plan: planOf(store.notes().trials, running.trial) },
+        {
+          ...running,
+          ownReasonOf: (fp, listed) => reporter.reasonOf(fp, listed)?.own ?? '',
+          plan: planOf(store.notes().trials, running.trial),
+        },
         bake,
       );
       const { judgement } = judged;

@@ -20,7 +20,7 @@ export function groupedSentences(
       if (!hasGroup || sentence !== sentences.findLast(({ mood }) => mood === 'bad')) return sentence;
       return untold.size === 0 ? [] : { ...sentence, text: `And ${untold.size} more.` };
     }
-    const alike = troubled.filter(({ text }) => text === member.text);
+    const alike = troubled.filter((other) => likenessOf(other) === likenessOf(member));
     const isFirst = untold.delete(member);
     if (alike.length < groupedMin) return sentence;
     if (!isFirst) return [];
@@ -33,4 +33,11 @@ export function groupedSentences(
       next: isShared ? sentence.next : `for each, as for ${member.label}: ${sentence.next}`,
     };
   });
+}
+
+/** Members that came into one state a minute apart still share a sentence. */
+function likenessOf({ state, text, reason, apps, is_older }: Member): string {
+  return ['failing', 'applying', 'invited'].includes(state) && reason != null
+    ? [reason, apps?.failing, is_older].join()
+    : text;
 }

@@ -15,7 +15,8 @@ export function refusedFile(path: string, why: string): RefusedFile {
   return {
     app: [fieldOf(text, 'app'), parse(path).name.replaceAll(/[_.]/g, '-')].find(isName) ?? 'unnamed-app',
     words: words.length === 0 || words.length > wordsMax ? null : words,
-    reason: /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader')) ? why : null,
+    reason: why,
+    tellsLeader: /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader')),
   };
 }
 

@@ -394,7 +394,8 @@ export interface GroveStanding {
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;
 }
 
-export interface SharedTrouble extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint'>> {
+export interface SharedTrouble
+  extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint' | 'cause_seq'>> {
   readonly stand: Stand;
   readonly app: string | null;
   /** Follows the label of a member. */
@@ -437,7 +438,16 @@ export interface MembersPage {
 export interface MemberRow
   extends Pick<
     MemberStanding,
-    'fingerprint' | 'label' | 'text' | 'text_form' | 'reason' | 'next' | 'actions' | 'seq' | 'heard_at'
+    | 'fingerprint'
+    | 'label'
+    | 'text'
+    | 'text_form'
+    | 'reason'
+    | 'next'
+    | 'actions'
+    | 'seq'
+    | 'heard_at'
+    | 'cause_seq'
   > {
   readonly stand: Stand;
   /** The version of its program; null when the member has not reported. */

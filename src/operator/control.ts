@@ -192,7 +192,7 @@ export interface MemberStanding extends NextSteps {
   readonly lost?: boolean;
   /** The version after which it was lost, also an earlier one; null if it was not. */
   readonly lost_after?: number | null;
-  /** That version if it is the likely cause of the loss, and else null. */
+  /** The version that is the likely cause of its loss or its failure; null when no version is to blame. */
   readonly cause_seq?: number | null;
   /** Why apps of the member are not up to date, each with a sentence. */
   readonly troubles?: readonly (AppTrouble & { readonly text: string })[];

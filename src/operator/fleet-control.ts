@@ -26,6 +26,8 @@ export interface SignedDefinition {
 export interface MemberApp {
   readonly app: string;
   readonly state: FleetState;
+  /** When the leader first heard of this state; null when that is unknown. */
+  readonly since?: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
   /** Of the first three params that the app follows. Empty when the report or the history does not have them. */
@@ -36,6 +38,8 @@ export interface MemberApp {
   readonly reason: string | null;
   /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
   readonly output?: string;
+  /** The output of the failed command stays on the member, because the definition lacks `tell_leader`. */
+  readonly needs_tell_leader?: true;
   /** The signed definition that the grove assigns to the member. */
   readonly definition?: SignedDefinition;
 }

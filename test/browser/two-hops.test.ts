@@ -60,7 +60,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
       /^far-2: behind since \d\d:\d\d, because it cannot store the new version: its disk is full/m,
       /^far-3: sign failed (once|\d+ times), on_change exited with \d+\./m,
       /^far-4: revoked since \d\d:\d\d\./m,
-      /^laptop: invited, has not joined\./m,
+      /^laptop: invited, has not joined, since /m,
     ];
     for (const command of [['status'], ['grove', 'rollout']]) {
       const { stdout } = await grove.leader.ctl(...command);

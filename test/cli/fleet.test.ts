@@ -69,7 +69,7 @@ it('apps fleet counts by state and running value, worst first, and a member that
 // i[verify fleet.member] i[verify fleet.output]
 it('the output of a failed command is shown as harmless text, and never to a key that only reads', async () => {
   expect(await json('members westport')).toMatchObject({
-    actions: [{ command: 'retry' }, { command: 'apps fleet' }],
+    actions: [{ command: 'undo' }, { command: 'retry' }, { command: 'apps fleet' }],
     addresses: [expect.any(String)],
     apps: [{ app: 'web', state: 'undone' }],
   });

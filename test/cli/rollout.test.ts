@@ -257,3 +257,27 @@ it('a wait blames no version for a member that was not heard after the version b
   expect(error.details.lost).toEqual(['Westport']);
   expect(error.message).not.toContain('likely cause');
 });
+
+// i[verify ctl.wait]
+it('prints a failure when it is reported, and goes on waiting for the next try', async () => {
+  await follow(westport);
+  const interrupt = new AbortController();
+  const waiting = run('set greeting bad --wait', { signal: interrupt.signal });
+  await expect.poll(() => node.own.param('greeting')).toBe('bad');
+  node.grove.advance(5_000);
+  const looks = vi.spyOn(node.control, 'rollout');
+  await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(2);
+  interrupt.abort();
+  expect((await waiting).stderr.match(/Westport: greeting failed .*exited with 3/g)).toHaveLength(1);
+});
+
+// i[verify ctl.wait-change] g[verify report.reason]
+it('ends the wait at once with the pattern that a value breaks, and sends nobody to the site', async () => {
+  await follow(westport, 'greeting', { params: [{ name: 'value', pattern: '[a-z]+' }] });
+  const waiting = run('set greeting 42 --wait');
+  await expect.poll(() => node.own.param('greeting')).toBe('42');
+  node.grove.advance(5_000);
+  const { exitCode, stdout } = await waiting;
+  expect([exitCode, stdout]).toEqual([4, expect.stringContaining('does not match the pattern [a-z]+')]);
+  expect(stdout).not.toContain(' on it');
+});

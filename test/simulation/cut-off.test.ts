@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { verdictsOf } from '../../actors/index.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
-import { assert, isLikelyCause } from '../../src/protocol/index.ts';
+import { assert, lossSuspects } from '../../src/protocol/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { World } from '../../src/simulation/world/world.ts';
 
@@ -24,7 +24,7 @@ function seen(world: World, node: number): string {
   const member = verdicts?.members.find(({ fp }) => fp === world.node(node).fingerprint);
   assert(verdicts !== null && member !== undefined, 'the leader judges every member');
   const { evidence, verdict } = member;
-  const isBlamed = isLikelyCause(evidence, verdict, verdicts.wanted);
+  const isBlamed = lossSuspects({ evidence, verdict }, verdicts.wanted).length > 0;
   return [verdict.state, verdict.cause, isBlamed && 'blamed'].filter(Boolean).join(' ');
 }
 

@@ -2,12 +2,13 @@
 import type { Command } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { membersMax, shortDigest, signersText } from '../../protocol/index.ts';
-import { fleetStateWord, isRetriable } from '../../text/index.ts';
+import { fleetStateWord, isRetriable, momentText } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
   count,
   fields,
+  labelList,
   memberTable,
   type Output,
   safe,
@@ -49,6 +50,10 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
   }
   if (fleet.apps.some(({ states }) => Object.keys(states).some(isRetriable)))
     output.note('next: mend the cause, then run `seedling-ctl retry --wait`');
+  adviseTellLeader(
+    output,
+    fleet.apps.flatMap(({ members }) => members),
+  );
 }
 
 /** One request for each large app, so that no answer keeps the leader busy for long. */
@@ -87,8 +92,8 @@ function showApp(
     output.line(
       memberTable(
         output.style,
-        ['MEMBER', ...columns],
-        members.map((one) => [one.label, ...cellsOf(one)]),
+        ['MEMBER', ...columnsOf(output)],
+        members.map((one) => [one.label, ...cellsOf(output, one)]),
       ),
     );
   }
@@ -114,6 +119,7 @@ export async function showMember({ request, output }: CommandContext, name: stri
       ['fingerprint', member.fingerprint],
       ['state', member.text],
       ...(next === null ? [] : [['next', next] as const]),
+      ['since', member.since ?? '-'],
       ['version', member.seq ?? '-'],
       ['last heard', member.heard_at ?? '-'],
       ['groups', member.groups?.join(', ') ?? '-'],
@@ -130,8 +136,8 @@ export async function showMember({ request, output }: CommandContext, name: stri
   output.line(
     table(
       output.style,
-      ['APP', ...columns],
-      apps.map((one) => [one.app, ...cellsOf(one)]),
+      ['APP', ...columnsOf(output)],
+      apps.map((one) => [one.app, ...cellsOf(output, one)]),
     ),
   );
   if (apps.some(({ reason, definition }) => reason !== null || definition !== undefined)) output.line();
@@ -141,15 +147,34 @@ export async function showMember({ request, output }: CommandContext, name: stri
   }
 }
 
-const columns = ['STATE', 'VERSION', 'RUNS'];
-
-function cellsOf({ state, seq, runs }: MemberApp): readonly string[] {
-  return [fleetStateWord(state), String(seq ?? '-'), runs];
+/** Scripts read the last column of a pipe, so only a terminal gets the one for the time. */
+function columnsOf({ style }: Output): readonly string[] {
+  return ['STATE', ...(style.terminal === undefined ? [] : ['SINCE']), 'VERSION', 'RUNS'];
 }
 
-function showReason({ line }: Output, subject: string, { reason, output }: MemberApp): void {
-  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}`);
-  if (output !== undefined) for (const text of terminalText(output.trim()).split('\n')) line(`    | ${text}`);
+function cellsOf({ style }: Output, { state, since, seq, runs }: MemberApp): readonly string[] {
+  const dated = style.terminal === undefined ? [] : [sinceText(since)];
+  return [fleetStateWord(state), ...dated, String(seq ?? '-'), runs];
+}
+
+function sinceText(since: string | null | undefined): string {
+  return since == null ? '-' : momentText(Date.parse(since), Date.now());
+}
+
+function adviseTellLeader(output: Output, apps: readonly MemberApp[]): void {
+  const names = [...new Set(apps.flatMap(({ app, needs_tell_leader }) => (needs_tell_leader ? [app] : [])))];
+  if (names.length > 0)
+    output.note(
+      `to see a failed command's output here, put \`tell_leader: true\` into the definition of ${labelList(names)}`,
+    );
+}
+
+function showReason({ line }: Output, subject: string, { reason, since, output }: MemberApp): void {
+  const dated = since == null ? '' : `, since ${sinceText(since)}`;
+  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}${dated}`);
+  // Of a command that printed nothing, the output is Grove's own reason again.
+  if (output !== undefined && reason?.includes(output) !== true)
+    for (const text of terminalText(output.trim()).split('\n')) line(`    | ${text}`);
 }
 
 function definitionText({ digest, signer }: NonNullable<MemberApp['definition']>): string {

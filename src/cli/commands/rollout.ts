@@ -187,6 +187,7 @@ export async function awaitRollout(
   let wanted = seq;
   let appsSeconds = 0;
   let told = '';
+  const toldFailures = new Set<string>();
   for (;;) {
     let answer: RolloutAnswer;
     let progress: ChangeProgress | null;
@@ -218,8 +219,24 @@ export async function awaitRollout(
     const headline = answer.sentences[0]?.text ?? '';
     if (headline !== told) context.output.note(safe(headline, 2_000));
     told = headline;
+    showFailures(context.output, awaited, toldFailures);
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
+}
+
+// i[impl ctl.wait]
+/** Prints each failure once, with the members that first reported it. A further failed attempt of the same step is no news. */
+function showFailures(output: Output, awaited: readonly RolloutMember[], told: Set<string>): void {
+  const failures = new Map<string, RolloutMember[]>();
+  for (const member of awaited.filter(({ state }) => state === 'failing')) {
+    const { app, code, step, exit } = member.troubles?.[0] ?? {};
+    const failure = [app, code, step, exit, member.problems].join();
+    if (told.has(`${member.label} ${failure}`)) continue;
+    told.add(`${member.label} ${failure}`);
+    failures.set(failure, [...(failures.get(failure) ?? []), member]);
+  }
+  for (const members of failures.values())
+    output.note(`${labelList(labelsOf(members))}: ${safe(members[0]?.text ?? '', 2_000)}`);
 }
 
 // i[impl ctl.wait-change]
@@ -418,7 +435,9 @@ function failUnlessThrough(ended: EndedRollout | null): void {
   }
   // A leader of version 0.2.0 sends no `cause_seq`, and takes the version for the cause of every such loss.
   const blamed = labelsOf(
-    ended.answer.members.filter(({ label, cause_seq }) => cause_seq !== null && lost.includes(label)),
+    ended.answer.members.filter(
+      ({ label, cause_seq }) => (cause_seq === undefined || cause_seq === seq) && lost.includes(label),
+    ),
   );
   const ofLost =
     blamed.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(blamed)}.`;

@@ -7,13 +7,13 @@ import {
   appObstacle,
   arrivingApps,
   type Concern,
-  changedNames,
   concernsOf,
   countFollowers,
   detailsOf,
   type GroveNow,
   judgeChange,
   judgeRetry,
+  likelyCause,
   listsName,
   payloadView,
   placeKey,
@@ -29,6 +29,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { readHistory } from './read-history.ts';
 import { retriedMembers } from './retry-control.ts';
+import { effectReader } from './version-effects.ts';
 
 /** The number of versions that a node keeps, and how many of them are read at a time. */
 const versionsMax = 200;
@@ -49,7 +50,7 @@ export function changeControl(parts: ControlSources): Required<ChangeControl> {
     unfollowed: (names) => unfollowed(parts, names),
     emptyRequired: (payload, names) =>
       requiredOnMembers(parts, payload, (name) => names.includes(name)).map(({ message }) => message),
-    failedOn: (fingerprint) => failedOn(sources, fingerprint),
+    failedOn: async (fingerprint) => failedOn(parts, fingerprint),
     revokedNames: () => revokedNames(parts),
   };
 }
@@ -177,38 +178,11 @@ function unfollowed(parts: ControlSources, names: readonly string[]): readonly U
     .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
 }
 
-// i[impl settings.undo-failed]
-/**
- * A report names the params whose present values an app could not take. The oldest of those values began the failure, and the others
- * came on top. Of a report without such names, the newest change of anything that a failing app follows is taken.
- */
-async function failedOn(sources: Sources, fingerprint: string): Promise<number | null> {
-  const member = verdictsOf(sources.system, sources.clock)?.members.find(({ fp }) => fp === fingerprint);
-  const report = member?.evidence.heard?.report;
-  if (report === undefined || report.apps.failing === 0) return null;
-  const { troubles, failingFollows } = detailsOf(report);
-  if (troubles.length > 0 && troubles.every(({ code }) => code === 'on-hold')) return null;
-  const open = new Set(troubles.flatMap(({ params = [] }) => params));
-  const isSuspect = (name: string) =>
-    open.size > 0 ? open.has(name) : failingFollows === null || listsName(failingFollows, name);
-  let found: number | null = null;
-  for await (const { seq, changes } of entriesDown(sources, report.seq)) {
-    const mayConcern = (change: HistoryChange) =>
-      'name' in change
-        ? isSuspect(change.name)
-        : 'trial' in change || ('fingerprint' in change && change.fingerprint === fingerprint);
-    if (!changes.some(mayConcern)) continue;
-    const [before, after] = [sources.newestUpTo(seq - 1), sources.newestUpTo(seq)];
-    const names =
-      before === null || after === null
-        ? []
-        : changedNames(before.payload, after.payload, fingerprint).filter(isSuspect);
-    if (names.length === 0) continue;
-    found = seq;
-    for (const name of names) open.delete(name);
-    if (open.size === 0) break;
-  }
-  return found;
+function failedOn({ system, clock, store }: ControlSources, fingerprint: string): number | null {
+  const verdicts = verdictsOf(system, clock);
+  const member = verdicts?.members.find(({ fp }) => fp === fingerprint);
+  const cause = verdicts && member && likelyCause(member, verdicts.wanted, effectReader(store));
+  return cause?.seq ?? null;
 }
 
 /** The former label of a renamed member is left out: a file that still has it would take that member out of its groups. */

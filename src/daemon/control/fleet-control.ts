@@ -7,12 +7,18 @@ import type {
   FleetWanted,
   MemberApp,
 } from '../../operator/fleet-control.ts';
-import { detailsOf, type JudgedMember, refusalOf, shownSigners } from '../../protocol/index.ts';
+import {
+  detailsOf,
+  formatTimestamp,
+  type JudgedMember,
+  refusalOf,
+  shownSigners,
+} from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { fleetStates, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
-import { appsOf, type CountedApp, gapTexts, outputOf } from './member-apps.ts';
+import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
 import { type Running, readRunning } from './running-values.ts';
 import { turnsOn } from './turns.ts';
 
@@ -29,9 +35,7 @@ export function fleetControl(parts: ControlSources): FleetControl {
       const { apps, gap, hostname, addresses } = appsOf(member, payload);
       const runningOf = await readRunning(parts, payload, apps, turns);
       if (turns.isOver()) await turns.pause();
-      const shown = worstFirst(apps).map((app) =>
-        shownApp(app, runningOf(app), showsOutput ? outputOf(parts, app) : null),
-      );
+      const shown = worstFirst(apps).map((app) => shownApp(parts, app, runningOf(app), showsOutput));
       const signers = member.evidence.heard && detailsOf(member.evidence.heard.report).signers;
       return {
         ...(signers && { signers: shownSigners(signers) }),
@@ -90,7 +94,7 @@ async function readFleet(
       members.push({
         fingerprint,
         label,
-        ...shownApp(one, runningOf(one), showsOutput ? outputOf(parts, one) : null),
+        ...shownApp(parts, one, runningOf(one), showsOutput),
       });
       if (turns.isOver()) await turns.pause();
     }
@@ -107,17 +111,21 @@ async function readFleet(
 }
 
 function shownApp(
-  { app, state, seq, reason, definition }: CountedApp,
+  { system: { reporter } }: ControlSources,
+  { fingerprint, listed, app, state, sinceMs, seq, reason, keepsOutput, definition }: CountedApp,
   running: Running,
-  output: string | null,
+  showsOutput: boolean,
 ): MemberApp {
+  const { own = '', output = null } = (listed && reporter.reasonOf(fingerprint, listed)) ?? {};
   return {
     app,
     state,
+    since: sinceMs === null ? null : formatTimestamp(sinceMs + reporter.wallOffsetMs),
     seq,
     ...running,
-    reason: reason(),
-    ...(output !== null && { output }),
+    reason: reason(own),
+    ...(showsOutput && output !== null && { output }),
+    ...(keepsOutput() && { needs_tell_leader: true }),
     ...(definition && { definition }),
   };
 }

@@ -1,28 +1,36 @@
 /** The apps of one member as the leader counts them: the list in its report, the verdict on the member, and the apps assigned to it. */
 import type { FleetGap, MemberApp, SignedDefinition } from '../../operator/fleet-control.ts';
 import {
+  type AppTrouble,
   appObstacle,
   appOfParam,
+  appSinceMs,
   assignedApps,
   detailsOf,
   type JudgedMember,
+  keepsOutput,
   type ListedApp,
   listedAppsOf,
   readSignedApp,
   troubleReason,
+  withOwnReason,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { FleetState } from '../../text/index.ts';
-import type { ControlSources } from './control-sources.ts';
 import { withLeftFiles } from './left-file-words.ts';
 import type { RunningApp } from './running-values.ts';
 
 export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state'> {
   readonly label: string;
   readonly definition: SignedDefinition | undefined;
-  readonly sealedReason: string | undefined;
+  /** Absent for an assigned app that the report lacks. */
+  readonly listed?: ListedApp;
+  /** By the monotonic clock; null when that is unknown. */
+  readonly sinceMs: number | null;
   /** Only the apps that are shown are put into words. */
-  reason(): string | null;
+  reason(own: string): string | null;
+  /** Only `tell_leader` would tell the leader more. */
+  keepsOutput(): boolean;
 }
 
 export const gapTexts: { readonly [Cause in FleetGap['cause']]: string } = {
@@ -33,14 +41,16 @@ export const gapTexts: { readonly [Cause in FleetGap['cause']]: string } = {
 };
 
 export function appsOf(member: JudgedMember, payload: Payload) {
-  const { fp: fingerprint, label, evidence } = member;
-  const report = evidence.heard?.report;
+  const { fp: fingerprint, label, evidence, verdict } = member;
+  const { heard } = evidence;
+  const report = heard?.report;
   const list = report === undefined ? null : listedAppsOf(report);
   const definitions = definitionsOf(payload, fingerprint);
   const apps = (list?.apps ?? []).map((listed): CountedApp => {
-    const { app, seq, follows, sealedReason } = listed;
+    const { app, seq, follows } = listed;
     const state = stateOf(listed, member);
-    const reason = () => withLeftFiles(reasonOf(listed, state, member), app, member);
+    const troubles = () =>
+      report === undefined ? [] : detailsOf(report).troubles.filter((one) => one.app === app);
     return {
       fingerprint,
       label,
@@ -48,9 +58,11 @@ export function appsOf(member: JudgedMember, payload: Payload) {
       state,
       seq,
       follows,
-      sealedReason,
+      listed,
+      sinceMs: state === 'not-heard' || heard === null ? verdict.sinceMs : appSinceMs(heard, app),
       definition: definitions.get(app),
-      reason,
+      reason: (own) => withLeftFiles(reasonOf(listed, state, troubles(), own), app, member),
+      keepsOutput: () => troubles().some((trouble) => keepsOutput(listed, trouble)),
     };
   });
   const isCut = list !== null && list.cutCount > 0;
@@ -64,7 +76,8 @@ export function appsOf(member: JudgedMember, payload: Payload) {
       state,
       seq: null,
       follows: '',
-      sealedReason: undefined,
+      sinceMs: verdict.sinceMs,
+      keepsOutput: () => false,
       definition,
       reason: () => reason,
     });
@@ -105,17 +118,19 @@ const plainReasons: { readonly [State in FleetState]: string | null } = {
 };
 
 function reasonOf(
-  { app, health, digest, isReasonCut }: ListedApp,
+  { health, digest, isReasonCut }: ListedApp,
   state: FleetState,
-  { evidence: { heard } }: JudgedMember,
+  troubles: readonly AppTrouble[],
+  own: string,
 ): string | null {
   const plain = plainReasons[state];
-  if (plain === null || heard === null || state === 'not-heard') return plain;
-  const troubles = detailsOf(heard.report).troubles.filter((trouble) => trouble.app === app);
+  if (plain === null || state === 'not-heard') return plain;
+  const [first = plain, ...others] = troubles.map((trouble) => troubleReason(trouble).reason);
   const isHealthUntold =
     health === 'unhealthy' && state !== 'unhealthy' && !troubles.some(({ code }) => code === 'app-unhealthy');
   return [
-    ...(troubles.length === 0 ? [plain] : troubles.map((trouble) => troubleReason(trouble).reason)),
+    withOwnReason(first, own),
+    ...others,
     ...(isHealthUntold ? [plainReasons.unhealthy] : []),
     ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
     ...(isReasonCut ? ['the report has no room for the output'] : []),
@@ -139,12 +154,4 @@ function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<strin
     if (app !== null && definition != null) definitions.set(app, definition);
   }
   return definitions;
-}
-
-/** Null without `tell_leader`, and when the output was sealed for another leader. */
-export function outputOf(
-  { system }: ControlSources,
-  { app, fingerprint, sealedReason }: CountedApp,
-): string | null {
-  return sealedReason === undefined ? null : system.reporter.openReason(fingerprint, { app, sealedReason });
 }

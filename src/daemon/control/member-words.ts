@@ -5,6 +5,9 @@ import {
   asOneStep,
   at,
   ctlStep,
+  keepsOutput,
+  type LikelyCause,
+  type ListedApp,
   type Machine,
   type MemberReason,
   nextSteps,
@@ -21,6 +24,7 @@ import {
   troubleReason,
   type VerdictCause,
   type Wording,
+  withOwnReason,
 } from '../../protocol/index.ts';
 
 export interface Described {
@@ -42,9 +46,16 @@ export interface Described {
   readonly isHere?: boolean;
   /** The words are for the leader's operator, and the member's program carries out a `retry`. */
   readonly canRetry?: boolean;
-  /** The member has sent the leader the output of the app in its first trouble. */
-  readonly hasOutput?: boolean;
+  /** The words are for the leader's operator, and the member reports a list of its apps. */
+  readonly listsApps?: boolean;
+  /** What the member has sent the leader about the app in its first trouble. */
+  readonly told?: Told | null;
+  /** The likely cause of a failure. */
+  readonly likely?: LikelyCause | null;
 }
+
+/** `own`: Grove's own reason, or empty. */
+export type Told = ListedApp & { readonly own: string };
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isNewest: boolean;
@@ -52,6 +63,8 @@ export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isSoon: boolean;
   /** That version is a step of the running trial, and the member is one of those that try it. */
   readonly isTrial?: boolean;
+  /** A later version has replaced the values that it gave the member. */
+  readonly isReplaced?: boolean;
 }
 
 interface MemberWords {
@@ -96,9 +109,9 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
     case 'up-to-date':
       return { text: 'up to date', reason: null, next: null };
     case 'applying':
-      return describeApplying(member, machine);
+      return dated(describeApplying(member, machine), since);
     case 'failing':
-      return describeFailing(member, machine);
+      return dated(describeFailing(member, machine), since);
     case 'behind':
       return described(
         `behind${since}, because`,
@@ -117,7 +130,7 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       };
     case 'invited':
       return {
-        text: 'invited, has not joined',
+        text: `invited, has not joined${since && `,${since}`}`,
         reason: 'it was never linked with a member',
         next: asOneStep(say`run on it what ${ctlStep('grove invite', short)} prints`),
       };
@@ -130,6 +143,11 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
     case 'revoked':
       return { text: `revoked${since}`, reason: 'it was removed from the grove', next: null };
   }
+}
+
+// g[impl report.since]
+function dated(words: MemberWords, since: string): MemberWords {
+  return since === '' ? words : { ...words, text: `${words.text},${since}` };
 }
 
 function notReached(machine: Machine): MemberReason {
@@ -146,8 +164,11 @@ function otherPayload(machine: Machine): MemberReason {
   };
 }
 
-function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, gone: string): MemberWords {
-  const change = changed.length === 0 ? `version ${seq}` : `version ${seq} (${changed.join(', ')})`;
+function describeLost(
+  { seq, changed, isNewest, isSoon, isTrial, isReplaced }: LostAfter,
+  gone: string,
+): MemberWords {
+  const change = versionText({ seq, changed });
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
   if (!isSoon) return { text: head, reason, next: say`see that it runs and reaches the network` };
@@ -158,11 +179,21 @@ function describeLost({ seq, changed, isNewest, isSoon, isTrial }: LostAfter, go
     isTrial === true
       ? say`see what is on trial with ${ctlStep('grove trial')}, and end it with ${ctlStep('grove trial abort')}`
       : say`see what that version changed with ${ctlStep('grove history')}, and take it back with ${back}`;
+  const first = isReplaced === true ? 'a later version has replaced those values already' : undo;
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,
-    next: say`${undo}; if the member stays away, somebody has to look at it on site`,
+    next: say`${first}; if the member stays away, somebody has to look at it on site`,
   };
+}
+
+/** Params that a sentence about a version names. */
+const changedMax = 3;
+
+function versionText({ seq, changed }: Pick<PublishedVersion, 'seq' | 'changed'>): string {
+  return changed.length === 0
+    ? `version ${seq}`
+    : `version ${seq} (${changed.slice(0, changedMax).join(', ')})`;
 }
 
 function silenceWords({ cause, isLinked, isOverdue }: Described, machine: Machine): MemberReason {
@@ -198,18 +229,8 @@ function describeApplying({ cause, troubles = [] }: Described, machine: Machine)
   return { ...words, text: words.reason };
 }
 
-function describeFailing(
-  {
-    cause,
-    problems,
-    fingerprint,
-    canRetry = false,
-    hasOutput = false,
-    troubles = [],
-    failing = 0,
-  }: Described,
-  machine: Machine,
-): MemberWords {
+function describeFailing(member: Described, machine: Machine): MemberWords {
+  const { cause, problems, troubles = [], failing = 0, told = null, likely = null } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
@@ -242,36 +263,57 @@ function describeFailing(
       reason: 'an app does not follow it',
       next: say`${runOn(machine, 'apps list')}, which says why`,
     };
-    return described(head, reportedWords('failing', problems)?.(machine) ?? otherwise);
+    const words = reportedWords('failing', problems)?.(machine) ?? otherwise;
+    const isOfApps = member.listsApps === true && failing > 0 && !problems.includes('upgrade-needed');
+    const next = run(ctlStep('grove members', shortFingerprint(member.fingerprint)), 'see');
+    return described(head, isOfApps ? { ...words, next } : words);
   }
   const words = troubleReason(first, machine);
+  const reason = withOwnReason(words.reason, told?.own ?? '');
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
-  const next = (canRetry ? retryAdvice(first, fingerprint, machine, hasOutput) : null) ?? words.next;
-  return { ...words, next, text: `${words.reason}${more}` };
+  const remedy = (member.canRetry === true ? adviceOnLeader(first, member, machine) : null) ?? words.next;
+  const next =
+    likely === null || likely.isReplaced
+      ? remedy
+      : say`the likely cause is ${versionText(likely)}: take it back with ${ctlStep('undo', String(likely.seq))}, or ${remedy ?? 'wait'}`;
+  return { ...words, reason, next, text: `${reason}${more}` };
 }
 
-/** Advice that needs no command on the member. Null for a trouble that a retry does not end. */
-function retryAdvice(
-  { app, code }: AppTrouble,
-  fingerprint: string,
+// g[impl report.advice]
+/** Advice that needs no command on the member. Null where only somebody on site can help. */
+function adviceOnLeader(
+  trouble: AppTrouble,
+  { fingerprint, told = null }: Described,
   machine: Machine,
-  hasOutput: boolean,
 ): Wording | null {
+  const { app, code } = trouble;
   const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', shortFingerprint(fingerprint)));
-  const more = say`${hasOutput ? ctlStep('apps fleet', app) : onIt(machine, ctlStep('apps show', app))} says more`;
+  const more = moreAbout(trouble, told, machine);
   switch (code) {
     case 'app-rolled-back':
-      return say`publish another value, or mend the cause and ${retry(app)}; ${more}`;
+      return say`publish another value, or mend the cause and ${retry(app)}${more}`;
     case 'app-failing':
     case 'app-held':
     case 'app-unhealthy':
     case 'install-failed':
-      return say`mend the cause and ${retry(app)}; ${more}`;
+      return say`mend the cause and ${retry(app)}${more}`;
     case 'definition-refused':
-      return say`correct the definition and ${retry()}; ${hasOutput ? more : say`${onIt(machine, ctlStep('status'))} says why`}`;
+      return say`correct the definition and ${retry()}${more}`;
+    case 'mapping-incompatible':
+      return told?.hasOwnReason ? say`publish a value that fits${more}` : null;
     default:
       return null;
   }
+}
+
+/** Where the operator learns more than the sentence says. Empty when the leader has said all that the member knows. */
+function moreAbout(trouble: AppTrouble, told: Told | null, machine: Machine): Wording {
+  const { app } = trouble;
+  if (told === null) return say`; ${onIt(machine, ctlStep('apps show', app))} says more`;
+  if (keepsOutput(told, trouble))
+    return say`; to see the command's output here, put \`tell_leader: true\` into the definition of ${app}`;
+  const isAllSaid = told.sealedReason === undefined || (told.own !== '' && told.tellsLeader !== true);
+  return isAllSaid ? say`` : say`; ${ctlStep('apps fleet', app)} says more`;
 }
 
 function described(head: string, { reason, next }: MemberReason, form: TextForm = 'verb'): MemberWords {

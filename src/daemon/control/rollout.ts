@@ -5,19 +5,22 @@
 import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
+  type AppTrouble,
   cannotRetry,
   ctlStep,
   detailsOf,
   formatTimestamp,
   type GroveVerdicts,
   groupsByMember,
-  isLikelyCause,
   type JudgedMember,
+  type LikelyCause,
+  likelyCause,
   linkedWithinMs,
-  listedAppsOf,
+  listedApp,
   nextSteps,
   run,
   say,
+  suspectsMax,
   troubleWords,
 } from '../../protocol/index.ts';
 import { momentText } from '../../text/index.ts';
@@ -25,7 +28,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
 import { leftFileSentences } from './left-file-words.ts';
-import { describeMember, type LostAfter } from './member-words.ts';
+import { describeMember, type LostAfter, type Told } from './member-words.ts';
 import {
   doubtSentence,
   leaderSentences,
@@ -34,10 +37,13 @@ import {
   removalSentence,
 } from './rollout-sentences.ts';
 import { runningCourse, trialSentences } from './trial-view.ts';
+import { effectReader } from './version-effects.ts';
 
 /** Removed members are listed this long. */
 const revokedShownMs = 24 * 60 * 60_000;
 const revokedShownMax = 8;
+/** Sealed reasons that one answer opens. When thousands of members fail at once, later answers have the others. */
+const opensMax = 100;
 
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
@@ -48,6 +54,8 @@ interface Scene extends MemberScene {
   readonly nowMs: number;
   readonly offsetMs: number;
   readonly dateOf: (atMs: number) => string;
+  readonly effectOf: ReturnType<typeof effectReader>;
+  opensLeft: number;
 }
 
 /** Null outside a grove. */
@@ -69,6 +77,8 @@ function sceneOf(parts: ControlSources, timeZone?: string): Scene | null {
     offsetMs,
     say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
     dateOf: (atMs) => formatTimestamp(atMs + offsetMs),
+    effectOf: effectReader(parts.store),
+    opensLeft: opensMax,
   };
 }
 
@@ -181,7 +191,9 @@ const outside: Rollout = {
 function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {}): MemberStanding {
   const { fp: fingerprint, label, evidence, verdict } = member;
   const { heard, link } = evidence;
-  const { state, cause, sinceMs, lostAfter } = verdict;
+  const { state, cause, lostAfter } = verdict;
+  const leads = scene.standing.role === 'leader';
+  const sinceMs = state === 'invited' && leads ? invitedMs(scene, fingerprint) : verdict.sinceMs;
   const { newest, versions } = scene.verdicts.wanted;
   const details = heard === null ? null : detailsOf(heard.report);
   const isOlder = runsOlderProgram(member);
@@ -192,10 +204,10 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ? newest.seq
     : Math.max(...held.map((version) => version.seq));
   const askedMs = () => (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
-  const isDated = sinceMs !== null && (state === 'off' || state === 'silent' || state === 'behind');
   const current = heard?.report.hash === newest.hash ? troubles : [];
   const groups = scene.groups.get(fingerprint);
-  const lost = lostOf(scene, member);
+  const isSuspect = leads && (lostAfter !== null || state === 'failing');
+  const likely = isSuspect ? likelyCause(member, scene.verdicts.wanted, scene.effectOf) : null;
   const words = describeMember({
     state,
     fingerprint,
@@ -203,11 +215,13 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     cause,
     troubles: current,
     failing: heard?.report.apps.failing ?? 0,
-    sinceText: isDated ? scene.say(sinceMs) : null,
-    lost,
+    sinceText: sinceMs === null || state === 'up-to-date' ? null : scene.say(sinceMs),
+    lost: lostOf(scene, member, likely),
+    likely,
     isHere,
-    hasOutput: hasOutputOf(member, current[0]?.app),
-    canRetry: scene.standing.role === 'leader' && !cannotRetry(member),
+    told: toldOf(scene, member, current[0]),
+    listsApps: leads && heard !== null && 'runs' in heard.report,
+    canRetry: leads && !cannotRetry(member),
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   });
@@ -219,7 +233,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     state,
     lost: lostAfter?.seq === newest.seq,
     lost_after: lostAfter?.seq ?? null,
-    cause_seq: lost?.isSoon === true ? lost.seq : null,
+    cause_seq: likely?.seq ?? null,
     since: sinceMs === null ? null : scene.dateOf(sinceMs),
     seq: held.length === 0 ? null : seq,
     heard_at: heard === null ? null : scene.dateOf(heard.heardMs),
@@ -239,18 +253,42 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   };
 }
 
-function hasOutputOf({ evidence: { heard } }: JudgedMember, app: string | undefined): boolean {
-  const list = app === undefined || heard === null ? null : listedAppsOf(heard.report);
-  return list?.apps.some((one) => one.app === app && one.sealedReason !== undefined) === true;
+/** What the leader can read of why the app in this trouble fails. */
+function toldOf(
+  scene: Scene,
+  { fp, evidence: { heard } }: JudgedMember,
+  trouble: AppTrouble | undefined,
+): Told | null {
+  const listed = listedApp(heard?.report, trouble?.app);
+  if (listed === undefined || scene.standing.role !== 'leader') return null;
+  const { reporter } = scene.parts.system;
+  const isSealed = listed.hasOwnReason === true && !reporter.hasOpened(listed);
+  if (isSealed) scene.opensLeft -= 1;
+  const own =
+    listed.hasOwnReason && (!isSealed || scene.opensLeft >= 0) ? reporter.reasonOf(fp, listed)?.own : '';
+  return { ...listed, own: own ?? '' };
 }
 
-function lostOf(scene: Scene, { fp, evidence, verdict }: JudgedMember): LostAfter | null {
+function lostOf(scene: Scene, member: JudgedMember, cause: LikelyCause | null): LostAfter | null {
+  const { fp, verdict } = member;
   if (verdict.lostAfter === null) return null;
-  const { seq, changed } = verdict.lostAfter;
-  const isSoon = isLikelyCause(evidence, verdict, scene.verdicts.wanted);
+  const { seq, changed } = cause ?? verdict.lostAfter;
   const { id, since, asked } = scene.standing.trial ?? {};
   const isTrial = scene.trialMembers.has(fp) && [id, since, asked].includes(seq);
-  return { seq, changed, isNewest: seq === scene.verdicts.wanted.newest.seq, isSoon, isTrial };
+  // A version that meant nothing to the member is not even mentioned.
+  if (cause === null && !isTrial && scene.effectOf(seq)?.changedFor(fp).length === 0) return null;
+  const isNewest = seq === scene.verdicts.wanted.newest.seq;
+  return { seq, changed, isNewest, isSoon: cause !== null, isTrial, isReplaced: cause?.isReplaced === true };
+}
+
+/** When the version was stored that added the member; null when that is too long ago. */
+function invitedMs({ parts, verdicts, effectOf, offsetMs }: Scene, fingerprint: string): number | null {
+  const { seq: newest } = verdicts.wanted.newest;
+  for (let seq = newest; seq > Math.max(1, newest - suspectsMax); seq -= 1) {
+    const storedMs = effectOf(seq)?.added.has(fingerprint) ? receivedMsOf(parts.store, seq) : null;
+    if (storedMs !== null) return storedMs - offsetMs;
+  }
+  return null;
 }
 
 /** States that follow from silence: only the leader can tell, because every member reports to it. */

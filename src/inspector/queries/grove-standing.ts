@@ -47,10 +47,19 @@ function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrou
   for (const member of members) {
     const stand = standOf(member);
     if (!troubled.has(stand)) continue;
-    const { fingerprint, label, text, text_form = 'state', reason } = member;
+    const { fingerprint, label, text, text_form = 'state', reason, cause_seq } = member;
     const app = member.troubles?.[0]?.app ?? null;
     const key = `${stand} ${app} ${reason}`;
-    const first = troubles.get(key) ?? { stand, app, text, text_form, fingerprint, label, count: 0 };
+    const first = troubles.get(key) ?? {
+      stand,
+      app,
+      text,
+      text_form,
+      fingerprint,
+      label,
+      ...(cause_seq != null && { cause_seq }),
+      count: 0,
+    };
     troubles.set(key, { ...first, count: first.count + 1 });
   }
   return [...troubles.values()]

@@ -10,7 +10,7 @@ export function standOf({ state, lost, has_undone, is_on_probation }: MemberStan
 }
 
 export function rowOf(member: MemberStanding): MemberRow {
-  const { fingerprint, label, text, text_form, reason, next, actions, seq } = member;
+  const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq } = member;
   // This node hears itself at every moment, which would be a change in every round.
   const heard_at = member.is_self ? null : member.heard_at;
   const [stand, program, groups] = [standOf(member), programOf(member), groupsOf(member)];
@@ -23,6 +23,7 @@ export function rowOf(member: MemberStanding): MemberRow {
     next,
     ...(text_form !== undefined && { text_form }),
     ...(actions !== undefined && { actions }),
+    ...(cause_seq != null && { cause_seq }),
     seq,
     heard_at,
     program,

@@ -4,6 +4,7 @@ import {
   anotherTrial,
   answerWithinMs,
   changedPlaces,
+  describeApps,
   describePlace,
   describePlaces,
   type FailedValue,
@@ -95,7 +96,7 @@ export function planTrial(
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
     return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
   }
-  const { members, unfollowed, untested } = call.control.firstWave(held, after, first);
+  const { members, unfollowed, untested, untestedApps = [] } = call.control.firstWave(held, after, first);
   const notes =
     unfollowed.length === 0
       ? []
@@ -113,23 +114,25 @@ export function planTrial(
       { ...change, tryOn: { ...plan, members, bakeSeconds: Math.min(bake_secs, answerWithinMs / 1_000) } },
       notes,
     );
-  if (untested.length === 0) return settled({ ...change, tryOn: { ...plan, members } }, notes);
-  const places = describePlaces(after, untested);
+  if (untested.length + untestedApps.length === 0)
+    return settled({ ...change, tryOn: { ...plan, members } }, notes);
+  const lacking =
+    untested.length === 0
+      ? `runs ${describeApps(untestedApps)}`
+      : `has an app that gets the change of ${describePlaces(after, untested)}`;
   const details = {
     field: 'try_on',
     found: 0,
     untested: untested.map((place) => describePlace(after, place)),
+    ...(untestedApps.length > 0 && { untested_apps: [...new Set(untestedApps.map(({ app }) => app))] }),
   };
   // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
   const changed = changedPlaces(held, after);
   const testers = members.some((fp) => changed.of(fp).length > 0) ? members : [];
   return settled(
     { ...change, tryOn: { ...plan, members: testers, promotes: false } },
-    [
-      ...notes,
-      `No reachable member of the trial has an app that gets the change of ${places}, so the trial is not promoted by itself.`,
-    ],
-    [guarded('untried', { places, isNamed: typeof first !== 'number' }, details)],
+    [...notes, `No reachable member of the trial ${lacking}, so the trial is not promoted by itself.`],
+    [guarded('untried', { lacking, isNamed: typeof first !== 'number' }, details)],
   );
 }
 

@@ -41,7 +41,7 @@ export interface GroveNow {
 
 /** Members are named by their fingerprints. */
 export interface ChangeProgress {
-  /** `rolled-back`: every awaited member has undone the values, and does not try them again. */
+  /** `rolled-back`: every awaited member has undone or refused the values, and does not try them again. */
   readonly state: 'waiting' | 'confirmed' | 'overtaken' | 'rolled-back';
   /** The members that keep the change from being confirmed. */
   readonly awaited: readonly string[];
@@ -297,10 +297,14 @@ function hasConfirmed(
   return held !== null && !changedNames(held, now.payload, fp).some((name) => names.includes(name));
 }
 
-function hasRolledBack({ verdict, evidence: { heard } }: JudgedMember, names: readonly string[]): boolean {
+function hasRolledBack({ verdict, evidence }: JudgedMember, names: readonly string[]): boolean {
+  const { heard, lacksKey } = evidence;
   if (heard === null || verdict.state !== 'failing') return false;
+  // A secret whose key is on its way does not fit either, for a moment.
+  const isFinal = (code: string) =>
+    code === 'app-rolled-back' || (code === 'mapping-incompatible' && !lacksKey);
   return detailsOf(heard.report).troubles.some(
-    ({ code, params = [] }) => code === 'app-rolled-back' && params.some((name) => names.includes(name)),
+    ({ code, params = [] }) => isFinal(code) && params.some((name) => names.includes(name)),
   );
 }
 

@@ -20,6 +20,7 @@ import {
   type MemberVerdict,
   type Wanted,
 } from './member-standing.ts';
+import { isFailing } from './report-course.ts';
 import { detailsOf } from './report-details.ts';
 import type { RelayState } from './report-relay.ts';
 
@@ -135,13 +136,14 @@ function levelNeedsOf(payload: Payload): LevelNeeds {
 type Presence = Omit<MemberEvidence, 'hasConflict' | 'lacksKey'>;
 
 function ownPresence({ own, relay, ownFingerprint, wanted, nowMs }: GroveEvidence): Presence {
-  const sinceMs = Math.max(
-    wanted.newest.publishedMs,
-    relay.known.get(ownFingerprint)?.sinceMs ?? Number.NEGATIVE_INFINITY,
-  );
+  const known = relay.known.get(ownFingerprint);
+  const sinceMs =
+    known !== undefined && isFailing(known.report) && isFailing(own)
+      ? known.sinceMs
+      : Math.max(wanted.newest.publishedMs, known?.sinceMs ?? Number.NEGATIVE_INFINITY);
   const link = { holds: own, boot: detailsOf(own).boot, sendsReports: true };
   return {
-    heard: { report: own, heardMs: nowMs, sinceMs },
+    heard: { ...known, report: own, heardMs: nowMs, sinceMs },
     link,
     loss: null,
     isAwaited: false,

@@ -15,6 +15,7 @@ import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
+import { isFailing, type ReportCourse } from './report-course.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
@@ -85,7 +86,7 @@ export interface CutOff {
 /** Everything that a node knows of one member. */
 export interface MemberEvidence {
   /** The newest report, its arrival, and since when the member's reports have had this content. */
-  readonly heard: { readonly report: Said; readonly heardMs: number; readonly sinceMs: number } | null;
+  readonly heard: ({ readonly report: Said; readonly heardMs: number } & ReportCourse) | null;
   /** A link that is up: the version that the member claims over it, and the boot number of its process. */
   readonly link: {
     readonly holds: Version;
@@ -188,10 +189,9 @@ function judgeHolder(
   return verdict(heard === null ? 'up-to-date' : stateOfApps(heard.report), sinceMs);
 }
 
-function stateOfApps({ apps, problems }: Said): MemberState {
-  if (apps.failing > 0 || problems.some((code) => problemEntry(code)?.memberIs === 'failing'))
-    return 'failing';
-  return apps.waiting > 0 ? 'applying' : 'up-to-date';
+function stateOfApps(report: Said): MemberState {
+  if (isFailing(report)) return 'failing';
+  return report.apps.waiting > 0 ? 'applying' : 'up-to-date';
 }
 
 /** Neither the report nor the link names the newest payload. */
@@ -222,25 +222,6 @@ function judgeCutOff(member: MemberEvidence, cutOff: CutOff, wanted: Wanted, now
   if (member.loss === null && nowMs < awaitedMs + linkedWithinMs)
     return verdict('silent', sinceMs, 'cut-off');
   return { ...judgeOff(member, { sinceMs, knownMs, hasLeft: false }, wanted, nowMs), cause: 'cut-off' };
-}
-
-/** A member that vanishes this long after its apps took a version may have vanished because of it. */
-const likelyCauseMs = 15 * 60_000;
-
-// g[impl report.likely-cause]
-/** Whether the version after which a member was lost is the likely cause of that loss. */
-export function isLikelyCause(
-  { heard, cutOff = null }: MemberEvidence,
-  { lostAfter, sinceMs }: MemberVerdict,
-  { versions }: Wanted,
-): boolean {
-  if (lostAfter === null || cutOff !== null) return false;
-  const { seq, publishedMs } = lostAfter;
-  const previousMs = versions.findLast((version) => version.seq < seq)?.publishedMs ?? publishedMs;
-  // A program without reports was heard for as long as its link lasted.
-  if (heard !== null && heard.report.seq < seq - 1 && heard.heardMs < previousMs) return false;
-  const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;
-  return (sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesMs;
 }
 
 // g[impl report.lost-after]

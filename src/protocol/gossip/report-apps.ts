@@ -2,8 +2,8 @@
  * The list of apps in a report.
  *
  * A member on a metered line sends this list with every report, so it is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
- * has the app's name, a letter each for its state and its health (and `o` when it has a reason), the version that it runs, the digests of its first params, and
- * the start of its signed definition's digest. The version is empty when it is that of the report.
+ * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
+ * first params, the start of its signed definition's digest, and the digests of its other params. The version is empty when it is that of the report.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { utf8Length } from '../encoding/bytes.ts';
@@ -32,13 +32,23 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
+  /** The digests of its other params, for an app with three or more. Absent from version 0.3.0, and when they are too many. */
+  readonly alsoFollows?: string;
   /** The first twelve digits of the digest of the signed definition that runs. Absent when the assigned definition runs. */
   readonly digest?: string;
   /** Why the app fails, for `openReason`. */
   readonly sealedReason?: string;
   /** The member has a reason for which its report had no room. */
   readonly isReasonCut?: true;
+  /** The reason begins with Grove's own words, and the definition lets the leader see a command's output. Version 0.3.0 says neither. */
+  readonly hasOwnReason?: true;
+  readonly tellsLeader?: true;
+  /** One of the last ten health checks has failed, or else an earlier one of the last day. */
+  readonly failsChecks?: true;
+  readonly failedChecks?: true;
 }
+
+export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
 
 export interface ListedApps {
   /** Apps in trouble come first. */
@@ -58,6 +68,11 @@ export const listedAppsMax = 160;
 const digestDigits = 12;
 const addressesMax = 2;
 const reasonLetter = 'o';
+/** They follow `reasonLetter`, which version 0.3.0 looks for in the third place. */
+const flagLetters = { hasOwnReason: 'g', tellsLeader: 't', failsChecks: 'f', failedChecks: 'e' } as const;
+const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
+/** Stands for an empty `alsoFollows`. */
+const noOthers = '-';
 const hostnamePattern = /^[\w.-]{1,64}$/;
 
 export function isInTrouble({ state, health }: ListedApp): boolean {
@@ -103,17 +118,17 @@ export function appFields(own: OwnApps, bytesMax: number): { readonly [field: st
   };
 }
 
-function entryOf(
-  { app, state, health, seq, follows, digest = '', sealedReason }: ListedApp,
-  reportSeq: number,
-): string {
+function entryOf(listed: ListedApp, reportSeq: number): string {
+  const { app, state, health, seq, follows, alsoFollows, digest = '', sealedReason } = listed;
+  const raised = flags.map((flag) => (listed[flag] ? flagLetters[flag] : '')).join('');
   const version = seq === reportSeq ? '' : (seq ?? 0);
   const parts = [
     app,
-    stateLetters[state] + healthLetters[health] + (sealedReason === undefined ? '' : reasonLetter),
+    stateLetters[state] + healthLetters[health] + (sealedReason === undefined ? '' : reasonLetter) + raised,
     version,
     follows,
     digest.slice(0, digestDigits),
+    alsoFollows === '' ? noOthers : (alsoFollows ?? ''),
   ];
   return parts.join(':').replace(/:+$/, '');
 }
@@ -125,6 +140,13 @@ export function listedAppsOf(report: Pick<ReportFacts, 'seq'>): ListedApps | nul
   const listed = known.get(report) ?? readList(report, report.seq);
   known.set(report, listed);
   return listed;
+}
+
+export function listedApp(
+  report: Pick<ReportFacts, 'seq'> | undefined,
+  app: string | undefined,
+): ListedApp | undefined {
+  return report && app !== undefined ? listedAppsOf(report)?.apps.find((one) => one.app === app) : undefined;
 }
 
 function readList(fields: { readonly [field: string]: Json }, seq: number): ListedApps | null {
@@ -148,7 +170,7 @@ function readList(fields: { readonly [field: string]: Json }, seq: number): List
 const [states, healths] = [byLetter(stateLetters), byLetter(healthLetters)];
 
 function readEntry(entry: string, reportSeq: number, sealedReason: Json | undefined): ListedApp | null {
-  const [app = '', letters = '', version = '', follows = '', digest = ''] = entry.split(':');
+  const [app = '', letters = '', version = '', follows = '', digest = '', others = ''] = entry.split(':');
   const [state, health] = [states.get(letters.charAt(0)), healths.get(letters.charAt(1))];
   if (!isName(app) || state === undefined || health === undefined || !/^\d{0,15}$/.test(version)) return null;
   const hasReason = typeof sealedReason === 'string' && sealedReason !== '';
@@ -158,6 +180,10 @@ function readEntry(entry: string, reportSeq: number, sealedReason: Json | undefi
     health,
     seq: version === '' ? reportSeq : Number(version) || null,
     follows,
+    ...(others !== '' && { alsoFollows: others === noOthers ? '' : others }),
+    ...Object.fromEntries(
+      flags.flatMap((flag) => (letters.includes(flagLetters[flag], 2) ? [[flag, true]] : [])),
+    ),
     ...(/^[0-9a-f]{12}$/.test(digest) && { digest }),
     ...(hasReason && { sealedReason }),
     ...(!hasReason && letters.charAt(2) === reasonLetter && { isReasonCut: true }),

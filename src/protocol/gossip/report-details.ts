@@ -121,7 +121,7 @@ export const troubleParamsMax = 3;
 const conflictsMax = 2;
 const featuresMax = 32;
 const takesSecondsMax = 86_400;
-const digestCharacters = 5;
+export const digestCharacters = 5;
 /** Room for the fields of every report and the counts of a trial, which a hub with many lost members must still send. */
 const judgedBytesMin = 350;
 

@@ -5,8 +5,53 @@
 import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf, type Sealing } from '../crypto/hpke.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
+import { printable } from '../encoding/printable.ts';
+import type { ListedApp } from './report-apps.ts';
 
 export const reasonBytesMax = 300;
+
+/** Beside an output, Grove's own words get less room. */
+const besideOutputBytesMax = 120;
+const sealedBytesMax = besideOutputBytesMax + 1 + reasonBytesMax;
+
+/** Why an app fails. */
+export interface AppReason {
+  /** Grove's own words: a pattern, a path, an error of the system, a time-out. Empty from version 0.3.0. */
+  readonly own: string;
+  /** What the failed command printed. Null unless the definition lets the leader see it. */
+  readonly output: string | null;
+}
+
+// g[impl report.reason]
+/** The text to seal: Grove's words on the first line, then the end of the output. Secrets must be hidden before, because a cut may split one. */
+export function reasonText({ own, output }: AppReason): string {
+  const line = own.replaceAll('\n', ' ');
+  if (!output) return withoutMiddle(line, reasonBytesMax);
+  return `${withoutMiddle(line, besideOutputBytesMax)}\n${endOf(output.trimEnd(), reasonBytesMax)}`;
+}
+
+/** A path at the beginning may be long, and the error of the system comes last. */
+function withoutMiddle(text: string, bytesMax: number): string {
+  if (utf8Bytes(text).length <= bytesMax) return text;
+  const half = Math.floor((bytesMax - 3) / 2);
+  const start = new TextDecoder().decode(utf8Bytes(text).subarray(0, half), { stream: true });
+  return `${start}…${endOf(text, half)}`;
+}
+
+function endOf(text: string, bytesMax: number): string {
+  const end = utf8Bytes(text).slice(-bytesMax);
+  return new TextDecoder().decode(end.subarray(end.findIndex((byte) => byte >> 6 !== 0b10)));
+}
+
+/** The two parts of an opened text. With `tell_leader` and a command that printed nothing, Grove's words stand in for the output. */
+export function readReason(
+  text: string,
+  { hasOwnReason, tellsLeader }: Pick<ListedApp, 'hasOwnReason' | 'tellsLeader'>,
+): AppReason {
+  if (hasOwnReason !== true) return { own: '', output: text };
+  const [own = '', ...lines] = text.split('\n');
+  return { own: printable(own, reasonBytesMax), output: tellsLeader ? lines.join('\n') || own : null };
+}
 
 export interface ReasonPlace {
   /** The fingerprint of the report's author. */
@@ -14,17 +59,14 @@ export interface ReasonPlace {
   readonly app: string;
 }
 
-// g[impl report.reason]
-/** Seals the end of the text. Secrets must be hidden before, because the cut may split one. Null for an unusable key. */
+/** Null for an unusable key. */
 export function sealReason(
   text: string,
   place: ReasonPlace,
   leaderKey: string,
   sealing: Sealing | Uint8Array,
 ): string | null {
-  const end = utf8Bytes(text.trimEnd()).slice(-reasonBytesMax);
-  const firstCharacter = end.findIndex((byte) => byte >> 6 !== 0b10);
-  const sealed = hpkeSeal(montgomeryOf(leaderKey), end.subarray(firstCharacter), contextOf(place), sealing);
+  const sealed = hpkeSeal(montgomeryOf(leaderKey), utf8Bytes(text), contextOf(place), sealing);
   return sealed && encodeBase64url(sealed);
 }
 
@@ -37,7 +79,7 @@ export function openReason(
   const sealed = decodeBase64url(text);
   const plain =
     sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, contextOf(place), (key) => own.agree(key));
-  return plain && new TextDecoder().decode(plain.subarray(-reasonBytesMax));
+  return plain && new TextDecoder().decode(plain.subarray(-sealedBytesMax));
 }
 
 function contextOf({ author, app }: ReasonPlace) {

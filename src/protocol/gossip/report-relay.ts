@@ -34,14 +34,14 @@ import { judgeBoot } from '../wire/judge-boot.ts';
 import { ByFingerprint } from './by-fingerprint.ts';
 import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
 import { reportText } from './report.ts';
+import { courseOf, type ReportCourse } from './report-course.ts';
 import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
 
 /** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
-export interface KnownReport {
+export interface KnownReport extends ReportCourse {
   readonly report: Report;
-  /** When it came, and when the first one came that says the same of version, apps and problems. */
+  /** When it came. */
   readonly heardMs: number;
-  readonly sinceMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
   /** On the leader: the neighbour that brought a relayed report. It stands in for the witness that older programs do not name. */
@@ -691,7 +691,6 @@ class Turn {
     if (reports.length === 0) return;
     const noted = reports.map(({ fingerprint, report, heardMs = now }): [string, KnownReport] => {
       const before = this.state.known.get(fingerprint);
-      const sinceMs = before !== undefined && saysTheSame(before.report, report) ? before.sinceMs : heardMs;
       const isRestarted = before !== undefined && detailsOf(before.report).boot !== detailsOf(report).boot;
       const isRelayed = from?.fingerprint !== fingerprint;
       const ended =
@@ -705,7 +704,7 @@ class Turn {
       const known = {
         report,
         heardMs,
-        sinceMs,
+        ...courseOf(before, report, heardMs, this.#leads),
         isRelayed,
         ...(this.#leads && isRelayed && from?.witness !== undefined && { bringer: from.witness }),
         ...(ended !== undefined && { ended }),
@@ -1028,11 +1027,6 @@ function isNearer(
   than: Pick<RelayLink, 'rank' | 'fingerprint'>,
 ): boolean {
   return link.rank < than.rank || (link.rank === than.rank && link.fingerprint < than.fingerprint);
-}
-
-function saysTheSame(one: Report, other: Report): boolean {
-  const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
-  return one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
 }
 
 /** Adds the process that made the report `last`. `lostMs`: when the leader's own link with it broke. */

@@ -3,6 +3,7 @@
 import { problemEntry } from '../problems/problem.ts';
 import type { MemberReason, ProblemEntry } from '../problems/problem-table.ts';
 import { type Machine, runOn, say } from '../problems/wording.ts';
+import type { ListedApp } from './report-apps.ts';
 import type { AppTrouble } from './report-details.ts';
 
 /** Why an app waits, where that is no problem of its node. `problemTable` has the words of the other codes. */
@@ -48,6 +49,21 @@ export function troubleReason(
     ...words({ app, count, names: params.join(', '), failure: failedStep(trouble) }, member),
   };
 }
+
+/** Adds Grove's own reason from the member, unless the words say it already. */
+export function withOwnReason(words: string, own: string): string {
+  return words.includes(own) ? words : `${words} (${own})`;
+}
+
+/** Whether the leader lacks something that only `tell_leader` would send: a command's output, and from version 0.3.0 any reason. */
+export function keepsOutput(listed: ListedApp, { code, step, exit }: AppTrouble): boolean {
+  const hasReason = listed.sealedReason !== undefined || listed.isReasonCut === true;
+  if (listed.tellsLeader === true || (hasReason && listed.hasOwnReason !== true)) return false;
+  const isOfCommand = exit !== undefined || code === 'app-unhealthy' || commandSteps.includes(step ?? '');
+  return isOfCommand || (!hasReason && (step !== undefined || code === 'definition-refused'));
+}
+
+const commandSteps: readonly string[] = ['prepare', 'check', 'install', 'on_change', 'confirm', 'undo'];
 
 /** `troubleReason` as plain text. */
 export function troubleWords(trouble: AppTrouble): { readonly reason: string; readonly next: string | null } {

@@ -28,10 +28,10 @@ export const guardTable = {
     isNoteInPreview: true,
   },
   untried: {
-    words: ({ places, isNamed }: { places: string; isNamed: boolean }) =>
+    words: ({ lacking, isNamed }: { lacking: string; isNamed: boolean }) =>
       isNamed
-        ? say`no reachable member of the trial has an app that gets the change of ${places}: name one, or give --try-on a number`
-        : say`no reachable member has an app that gets the change of ${places}: wait until one is back (${run(step('grove rollout'), 'see')})`,
+        ? say`no reachable member of the trial ${lacking}: name one, or give --try-on a number`
+        : say`no reachable member ${lacking}: wait until one is back (${run(step('grove rollout'), 'see')})`,
     risk: 'the trial begins without that evidence, and is never promoted by itself',
     button: 'Begin the trial anyway',
   },

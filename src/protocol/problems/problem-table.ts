@@ -286,9 +286,9 @@ export const problemTable = {
       return say`${appParam} of ${app} follows ${missing}. Set ${name} on the leader${unquoted(at({ on: 'leader' }, set))}, ${how}, or ${run(step('grove unmap', app, appParam))}`;
     },
     memberIs: 'failing',
-    ofApp: ({ app, names }, member) => ({
+    ofApp: ({ app, names }) => ({
       reason: `${app} follows ${names}, which the grove does not have for this member`,
-      next: onIt(member, say`set the param on the leader, or correct the name that ${app} follows`),
+      next: say`set the param on the leader, or correct the name that ${app} follows`,
     }),
   },
   'file-shared': {
@@ -351,7 +351,7 @@ export const problemTable = {
   'app-refused': refusedApp(
     'An assigned app was refused',
     'its signed definition was refused',
-    () => say`mend the cause that the machine's status names, or publish another definition`,
+    () => say`mend the cause, or publish another definition`,
   ),
   'signers-differ': {
     gravity: 'warning',

@@ -4,7 +4,8 @@
  */
 import { appObstacle } from '../gossip/app-readiness.ts';
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
-import { detailsOf, listsName } from '../gossip/report-details.ts';
+import { listedAppsOf } from '../gossip/report-apps.ts';
+import { detailsOf, digestCharacters, listsName, troubleParamsMax } from '../gossip/report-details.ts';
 import { arrivingApps, assignedApps, usesApps, willFollow } from '../levels/assigned-apps.ts';
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
 import {
@@ -116,6 +117,13 @@ export interface Coverage {
   readonly unfollowed: readonly Place[];
   /** Places that reach an app, but none of a tester. */
   readonly untested: readonly Place[];
+  /** Apps that get the change of a tested place, but on no tester. A value that suits one app may break another. */
+  readonly untestedApps?: readonly FollowingApp[];
+}
+
+export interface FollowingApp {
+  readonly app: string;
+  readonly place: Place;
 }
 
 // g[impl trial.evidence]
@@ -129,8 +137,56 @@ export function coverageOf(
   const tested = followedBy(testers);
   const others = changed.all.filter((place) => !tested.has(place));
   const followed = followedBy(others.length === 0 ? [] : members);
+  const untestedApps = appsWithoutTester(changed, members, testers).filter(({ place }) => tested.has(place));
   return {
+    ...(untestedApps.length > 0 && { untestedApps }),
     unfollowed: others.filter((place) => !followed.has(place)),
     untested: others.filter((place) => followed.has(place)),
   };
 }
+
+function appsWithoutTester(
+  changed: ChangedPlaces,
+  members: readonly JudgedMember[],
+  testers: readonly JudgedMember[],
+): readonly FollowingApp[] {
+  const lacking = new Map(changed.all.map((place) => [place, new Set<string>()]));
+  for (const member of members)
+    for (const place of followedPlaces(member, changed))
+      for (const app of appsFollowing(member, place)) lacking.get(place)?.add(app);
+  for (const tester of testers)
+    for (const place of followedPlaces(tester, changed))
+      for (const app of lacking.get(place) ?? [])
+        if (tries(tester, { app, place })) lacking.get(place)?.delete(app);
+  return [...lacking].flatMap(([place, apps]) => [...apps].sort().map((app) => ({ app, place })));
+}
+
+/** Such an app runs no value until an operator of its machine acts. */
+const idleCodes: readonly string[] = ['not-installed', 'value-missing'];
+
+/** The member's apps that follow the param of this place, by its last report. An app that has not named all its params counts. */
+export function appsFollowing({ evidence: { heard } }: JudgedMember, { name }: Place): readonly string[] {
+  if (heard === null) return [];
+  const { troubles } = detailsOf(heard.report);
+  return (listedAppsOf(heard.report)?.apps ?? []).flatMap(({ app, follows, alsoFollows }) => {
+    const isUnsure = alsoFollows === undefined && follows.length >= troubleParamsMax * digestCharacters;
+    const isIdle = troubles.some((trouble) => trouble.app === app && idleCodes.includes(trouble.code));
+    return (isUnsure || listsName(follows + (alsoFollows ?? ''), name)) && !isIdle ? [app] : [];
+  });
+}
+
+/** Of a member that follows the place. One whose list of apps is cut, or missing, may have any app: a doubt here would pause every trial. */
+export function tries(member: JudgedMember, { app, place }: FollowingApp): boolean {
+  const list = member.evidence.heard && listedAppsOf(member.evidence.heard.report);
+  return list?.cutCount !== 0 || appsFollowing(member, place).includes(app);
+}
+
+/** "shop, kiosk, which follow port". */
+export function describeApps(untested: readonly FollowingApp[]): string {
+  const apps = [...new Set(untested.map(({ app }) => app))];
+  const more = apps.length > namedAppsMax ? ` and ${apps.length - namedAppsMax} more` : '';
+  const names = [...new Set(untested.map(({ place }) => place.name))].slice(0, namedAppsMax);
+  return `${apps.slice(0, namedAppsMax).join(', ')}${more}, which ${apps.length === 1 ? 'follows' : 'follow'} ${names.join(', ')}`;
+}
+
+const namedAppsMax = 3;

@@ -1,8 +1,15 @@
 /** Chooses the members of a trial, at its start and for each later wave. The same grove always gives the same choice. */
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
+import { listedAppsOf } from '../gossip/report-apps.ts';
 import { detailsOf, knowsLevels, listsName } from '../gossip/report-details.ts';
 import type { Payload, Place, Wave, Widening } from '../types.ts';
-import { type ChangedPlaces, type Coverage, coverageOf, followedPlaces } from './changed-places.ts';
+import {
+  appsFollowing,
+  type ChangedPlaces,
+  type Coverage,
+  coverageOf,
+  followedPlaces,
+} from './changed-places.ts';
 
 /** A change, and the grove that is to try it. */
 export interface Choosing {
@@ -38,9 +45,27 @@ function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
       ...drawbacksOf(member, [place], choosing),
       !chosen.has(member.fp),
     ]);
-    for (const { fp } of ranked.slice(0, count)) chosen.add(fp);
+    const picked = oneForEachApp(ranked, place);
+    for (const member of ranked) if (picked.size < count) picked.add(member);
+    for (const { fp } of picked) chosen.add(fp);
   }
   return chosen;
+}
+
+/** The best member of each app that follows the place, even if that takes more members than were asked for. The rarest app chooses first. */
+function oneForEachApp(ranked: readonly JudgedMember[], place: Place): Set<JudgedMember> {
+  const byApp = new Map<string, JudgedMember[]>();
+  for (const member of ranked) {
+    for (const app of appsFollowing(member, place)) {
+      const members = byApp.get(app) ?? [];
+      byApp.set(app, members);
+      members.push(member);
+    }
+  }
+  const picked = new Set<JudgedMember>();
+  for (const members of [...byApp.values()].sort((left, right) => left.length - right.length))
+    if (members[0] !== undefined && !members.some((member) => picked.has(member))) picked.add(members[0]);
+  return picked;
 }
 
 // g[impl trial.waves]
@@ -86,20 +111,27 @@ function isReachable({ evidence: { heard, hasConflict }, verdict }: JudgedMember
 
 /**
  * The reasons against trying these places on a member, gravest first. A bad value must not take down the leader, which aborts the
- * trial, nor a standby, which could take its place.
+ * trial, nor a standby, which could take its place. A member whose checks fail whatever it runs would fail a good value.
  */
 function drawbacksOf(
-  { fp, evidence, verdict }: JudgedMember,
+  member: JudgedMember,
   places: readonly Place[],
   { payload }: Choosing,
 ): readonly boolean[] {
+  const { fp, evidence, verdict } = member;
   const details = evidence.heard === null ? null : detailsOf(evidence.heard.report);
+  const apps = (evidence.heard && listedAppsOf(evidence.heard.report))?.apps ?? [];
+  const tried = new Set(places.flatMap((place) => appsFollowing(member, place)));
+  const unsteady = apps.filter(({ health, failsChecks }) => health === 'unhealthy' || failsChecks);
   return [
     fp === payload.leader_fp,
     details?.troubles.some(({ code }) => needsOperator.includes(code)) === true,
     !places.some(({ name }) => listsName(details?.checked ?? '', name)),
+    unsteady.some(({ app }) => tried.has(app)),
+    unsteady.length > 0,
     payload.standby?.some(({ leader_fp }) => leader_fp === fp) === true,
     verdict.state === 'failing',
+    apps.some(({ failedChecks }) => failedChecks),
   ];
 }
 

@@ -3,7 +3,7 @@
  *
  * A trial gives new values to a few members, its testers, before everybody gets them. The leader cannot look at these machines.
  * It has only their signed reports, which may come late or never, so the absence of bad news proves nothing. A change is proved
- * when three things hold. Every changed value that reaches an app anywhere is run by a tester (`changed-places.ts`). Every tester
+ * when three things hold. Every changed value that reaches an app anywhere is run in that app by a tester (`changed-places.ts`). Every tester
  * has run its values for the whole bake time without a failure (`bake.ts`). And every tester says so in a fresh report. To tell
  * fresh reports from delayed ones, the leader publishes one more version after the bake time, called the question. Only reports
  * that name this version count (`judge-tester.ts`).
@@ -15,12 +15,20 @@
  * What must always hold: silence never proves a change, and every wait has a bound after which it becomes a doubt.
  */
 import type { GroveVerdicts } from '../gossip/grove-verdicts.ts';
+import { listedApp, type SealedReason } from '../gossip/report-apps.ts';
 import { detailsOf, listsName, troubleParamsMax } from '../gossip/report-details.ts';
+import { withOwnReason } from '../gossip/trouble-words.ts';
 import { describePlaces } from '../levels/level-rules.ts';
 import { placeKey } from '../levels/places.ts';
 import type { Payload, Place, Trial, Widening } from '../types.ts';
 import { advanceBake, type Bake, type BakeProgress, progressOf, type Sighting, setbacksMax } from './bake.ts';
-import { type ChangedPlaces, coverageOf, followedPlaces, triedPlaces } from './changed-places.ts';
+import {
+  type ChangedPlaces,
+  coverageOf,
+  describeApps,
+  followedPlaces,
+  triedPlaces,
+} from './changed-places.ts';
 import { nextWave } from './choose-members.ts';
 import { judgeTesters, questionOf, type Tester, type TrialMember } from './judge-tester.ts';
 import type { KeptPlan } from './trial-notes.ts';
@@ -60,6 +68,8 @@ export interface WatchedTrial {
   readonly plan: KeptPlan;
   readonly grove: GroveVerdicts;
   readonly nowMs: number;
+  /** Opens Grove's own reason in a member's report. */
+  ownReasonOf(fingerprint: string, listed: SealedReason): string;
 }
 
 type Outcome = Pick<TrialJudgement, 'verdict' | 'reason' | 'failed'>;
@@ -119,12 +129,23 @@ interface Facts extends WatchedTrial {
 
 // g[impl trial.failed] g[impl trial.bake]
 function failureOf(facts: Facts): Outcome | null {
-  const { testers, bake, changed } = facts;
+  const { testers, bake, changed, ownReasonOf } = facts;
   const blame = (some: readonly Tester[]) => [
     ...new Set(some.flatMap((tester) => blamedPlaces(tester, changed))),
   ];
   const failing = testers.filter(hasFailed);
-  const failure = because('failed', failing);
+  // The members recover after the abort, and their reports lose the reason. So it goes into the message of that version.
+  const explained = (tester: Tester) => {
+    const listed = listedApp(tester.report ?? undefined, tester.apps?.trouble?.app);
+    return {
+      ...tester,
+      text: withOwnReason(tester.text, listed?.hasOwnReason ? ownReasonOf(tester.fp, listed) : ''),
+    };
+  };
+  const failure = because(
+    'failed',
+    failing.map((tester, index) => (index === 0 ? explained(tester) : tester)),
+  );
   if (failure !== null) return { ...failure, failed: blame(failing) };
   if (bake.setbacks.length < setbacksMax) return null;
   return {
@@ -159,18 +180,20 @@ function doubtOf({ removed }: Trial, testers: readonly Tester[]): Outcome | null
 // g[impl trial.evidence] g[impl trial.silence]
 function lackOfEvidence(facts: Facts): Outcome | null {
   const { payload, grove, changed, testers } = facts;
-  const { untested } = coverageOf(
+  const { untested, untestedApps = [] } = coverageOf(
     changed,
     grove.members,
     testers.filter(({ state }) => state !== 'no-evidence'),
   );
   // An app that was added a moment ago is missing from a tester's last report. The answer to the trial's version has it.
   const awaitsAnswer = testers.some(({ state, report }) => state === 'waiting' && report === null);
-  if (untested.length === 0 || awaitsAnswer)
+  if (untested.length + untestedApps.length === 0 || awaitsAnswer)
     return because(
       'in-doubt',
       testers.filter((tester) => silentMs(tester, facts) >= silenceMsMax),
     );
+  if (untested.length === 0)
+    return { verdict: 'in-doubt', reason: `no member of the trial runs ${describeApps(untestedApps)}` };
   const reason = `there is no evidence for ${describePlaces(payload, untested)}: no member of the trial has an app that gets the change`;
   return { verdict: 'in-doubt', reason };
 }
@@ -188,10 +211,11 @@ function answerOf(facts: Facts): Outcome {
     silentMs(tester, facts) < briefSilenceMs &&
     (tester.report?.seq ?? 0) >= questionOf(trial) &&
     tester.apps?.waiting === 0;
+  const { untested, untestedApps = [] } = coverageOf(changed, missing, testers.filter(isWell));
   return confirmedIf(
     missing.length <= testers.length * brieflySilentShareMax &&
       missing.every(isExcused) &&
-      coverageOf(changed, missing, testers.filter(isWell)).untested.length === 0,
+      untested.length + untestedApps.length === 0,
   );
 }
 

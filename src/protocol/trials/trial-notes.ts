@@ -4,6 +4,7 @@
  * Neither is in the payload, because a standby of version 0.2.0 cannot take over a grove whose payload has a field that it does not
  * know. So the payload of a trial with waves never says `promotes`: a successor, which lacks the plan, must not skip the waves.
  */
+import type { SealedReason } from '../gossip/report-apps.ts';
 import { byPlace, placeKey, placeOf } from '../levels/places.ts';
 import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
 import { triedPlaces } from './changed-places.ts';
@@ -16,11 +17,9 @@ export interface TrialNotes {
   readonly reasons?: readonly TesterReason[];
 }
 
-export interface TesterReason {
+export interface TesterReason extends SealedReason {
   readonly trial: number;
   readonly fingerprint: string;
-  readonly app: string;
-  readonly sealedReason: string;
 }
 
 export interface KeptPlan {

@@ -116,11 +116,16 @@ describe('the list of apps', () => {
     expect(listed()?.reason).toBe('confirm got confirm');
   });
 
-  it('has no reason without tell_leader', async () => {
+  it("has only Grove's own reason without tell_leader", async () => {
     await begin({ confirm });
     await publish('confirm');
     expect(listed()).toMatchObject({ state: 'undone', reason: null });
-    expect(report()).not.toHaveProperty('reasons');
+    const { text, next } = rollout(leader).members.find(({ is_self }) => !is_self) ?? {};
+    expect(text).toMatch(/^undid hail: the health check failed \(.*exited with 1.*\), since /);
+    expect(text).not.toContain('confirm got');
+    // g[verify report.advice]
+    expect(next).toMatch(/`seedling-ctl undo \d+`.*`tell_leader: true`/);
+    expect(next).not.toContain('on it');
   });
 
   // g[verify report.refused-file]

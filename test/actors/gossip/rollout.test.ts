@@ -19,7 +19,10 @@ it('the leader names the members that are up to date and those that have not joi
   expect(texts(leader)).toEqual(['All 3 members are up to date.']);
   await leader.change({ kind: 'invite', member: grove.node(4).member });
   grove.advance(5_000);
-  expect(texts(leader)).toEqual(['3 of 4 members are up to date.', 'node-4: invited, has not joined.']);
+  expect(texts(leader)).toEqual([
+    '3 of 4 members are up to date.',
+    'node-4: invited, has not joined, since 12:00.',
+  ]);
   expect(rollout(leader).sentences[1]?.next).toContain('seedling-ctl grove invite');
 });
 
@@ -42,7 +45,7 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
   grove.advance(5_000);
   expect(rollout(member).sentences).toMatchObject([
     {
-      text: 'This node: printer failed 3 times, on_change exited with 1.',
+      text: 'This node: printer failed 3 times, on_change exited with 1, since 12:00.',
       next: 'run `seedling-ctl apps show printer`',
       actions: [{ run: 'seedling-ctl apps show printer', on: 'here' }],
     },
@@ -50,8 +53,8 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
   expect(rollout(leader).sentences[1]).toMatchObject({
     next: expect.stringContaining('run `seedling-ctl retry printer --on '),
     actions: [
-      { command: 'retry', on: 'here' },
-      { command: 'apps show', args: ['printer'], on: 'member', fingerprint: member.fingerprint },
+      { command: 'undo', on: 'here' },
+      { command: 'retry', args: ['printer', '--on', member.fingerprint.slice(0, 8)], on: 'here' },
     ],
   });
 });

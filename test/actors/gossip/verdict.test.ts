@@ -1,5 +1,5 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { rolloutCountsOf, standingsOf } from '../../../src/daemon/control/rollout.ts';
 import { withFollowers } from '../../../src/daemon/problems/reported-problems.ts';
@@ -58,7 +58,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
   expect(seen(leader, member)).toMatchObject({
-    next: expect.stringContaining(`seedling-ctl undo ${seq}`),
+    next: expect.stringMatching(/^a later version has replaced those values/),
   });
   expect(rollout(leader).is_through).toBe(true);
 });
@@ -119,7 +119,7 @@ it('an app that follows a name which the grove lacks is a problem on the member 
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({
     state: 'failing',
-    text: 'shop follows greeting, which the grove does not have for this member',
+    text: 'shop follows greeting, which the grove does not have for this member, since 12:00',
   });
   expect([problemsOf(member), problemsOf(leader)]).toMatchObject([
     [{ code: 'param-missing', message: expect.stringContaining('greeting of shop follows greeting') }],
@@ -147,7 +147,7 @@ it('the leader names the app that fails, with the step and its exit code, and le
   await leader.set('greeting', 'kia ora');
   grove.advance(120_000);
   expect(rollout(leader).sentences[1]?.text).toMatch(
-    /^node-2: shop failed \d times, on_change exited with 3\.$/,
+    /^node-2: shop failed \d times, on_change exited with 3, since 12:00\.$/,
   );
   expect(JSON.stringify(leader.store.reports())).not.toMatch(/till|kia ora/);
 });
@@ -251,10 +251,13 @@ it('a version is not through during a probation, and the leader says which param
   grove.advance(30_000);
   expect(rollout(leader)).toMatchObject({
     is_through: false,
-    sentences: [{ mood: 'working' }, { text: 'node-2: shop has the new values, and is on probation.' }],
+    sentences: [
+      { mood: 'working' },
+      { text: 'node-2: shop has the new values, and is on probation, since 12:01.' },
+    ],
   });
   grove.advance(40_000);
-  expect(rollout(leader).sentences[1]?.text).toBe('node-2 undid greeting: the health check failed.');
+  expect(rollout(leader).sentences[1]?.text).toMatch(/^node-2 undid greeting: the health check failed \(/);
   expect(seen(leader, member)?.problems).toEqual(['app-rolled-back']);
 });
 
@@ -266,7 +269,7 @@ it('the leader shows an app that an operator holds', async () => {
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({
     state: 'failing',
-    text: 'shop is held by an operator, and takes no change',
+    text: 'shop is held by an operator, and takes no change, since 12:00',
   });
 });
 
@@ -329,4 +332,67 @@ it('the time that a member asks for covers commands with long time-outs, until t
   expect(seen(leader, member)).toMatchObject({ state: 'applying', takes_seconds: 600 });
   grove.advance(100_000);
   expect(seen(leader, member)).toMatchObject({ state: 'failing', takes_seconds: 0 });
+});
+
+// g[verify report.likely-cause]
+describe('the likely cause', () => {
+  const forLeader = (leader: TestNode) =>
+    leader.change({
+      kind: 'settings',
+      set: [{ name: 'greeting', kind: 'text', value: 'own', on: leader.fingerprint }],
+    });
+  const others = {
+    'a value of another member': forLeader,
+    'an invitation': (leader: TestNode) => leader.change({ kind: 'invite', member: grove.node(9).member }),
+  };
+
+  it.each(Object.entries(others))('of a loss is not %s', async (_, publish) => {
+    const [leader, member] = await withShop(3);
+    await publish(leader);
+    await member.crash();
+    grove.advance(120_000);
+    expect(seen(leader, member)).toMatchObject({
+      lost: true,
+      cause_seq: null,
+      text: expect.stringMatching(/^off since/),
+      next: expect.not.stringMatching(/undo|revert/),
+    });
+  });
+
+  it("of a loss is the member's own change, although another version came after it", async () => {
+    const [leader, member] = await withShop(3);
+    member.hooks.manner = () => ({ ms: 20_000 });
+    await leader.set('greeting', 'kia ora');
+    const { seq } = leader;
+    grove.advance(2_000);
+    await member.crash();
+    await forLeader(leader);
+    grove.advance(120_000);
+    expect(seen(leader, member)).toMatchObject({
+      cause_seq: seq,
+      next: expect.stringContaining(`undo ${seq}\``),
+    });
+  });
+
+  // g[verify report.since]
+  it('of a failure stays the same over later versions, and so does its time', async () => {
+    const [leader, member] = await withShop(3);
+    member.hooks.manner = () => ({ exitCode: 3 });
+    await leader.set('greeting', 'kia ora');
+    const { seq } = leader;
+    grove.advance(10_000);
+    const { since } = seen(leader, member) ?? {};
+    grove.advance(300_000);
+    await leader.set('motd', 'other');
+    grove.advance(10_000);
+    expect(seen(leader, member)).toMatchObject({ state: 'failing', since, cause_seq: seq });
+  });
+
+  it('of a new app that fails is no version that had passed', async () => {
+    const [leader, member] = await withShop(2);
+    member.hooks.manner = () => ({ exitCode: 3 });
+    await create(member, appOf('till', { follow: { greeting: 'greeting' } }));
+    grove.advance(30_000);
+    expect(seen(leader, member)).toMatchObject({ state: 'failing', cause_seq: null });
+  });
 });

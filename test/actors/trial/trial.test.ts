@@ -294,7 +294,7 @@ describe('a change that is bad', () => {
     grove.advance(40_000);
     expect(await status()).toMatchObject({
       state: 'aborted',
-      reason: 'node-3 undid release: the health check failed',
+      reason: expect.stringMatching(/^node-3 undid release: the health check failed \(.*exited with 7\)$/),
     });
     const runs = two.hooks.runs.length;
     grove.advance(bakeMs);
@@ -831,7 +831,7 @@ it('a member whose key is on its way is not up to date, and its app waits withou
   const standing = () => rollout(leader).members.find(({ label }) => label === 'node-5');
   expect(standing()).toMatchObject({
     state: 'applying',
-    text: 'waits for the key of the secrets',
+    text: 'waits for the key of the secrets, since 12:00',
     groups: ['north'],
   });
   await leader.change({ kind: 'share-keys' });
@@ -904,4 +904,39 @@ it('an aborted trial keeps the output that made it fail, for every role but read
   const outputs = [{ app: 'shop', fingerprint: one.fingerprint, output: 'no such release' }];
   expect(await asked('publish')).toMatchObject({ value: { trial: { state: 'aborted', outputs } } });
   expect(JSON.stringify(await asked('read'))).not.toContain('no such release');
+});
+
+// g[verify trial.choice] g[verify trial.evidence]
+describe('two apps that follow one param', () => {
+  const tryOn = (try_on: number | string[]) =>
+    settingsOf(createNodeControl({ ...partsOf(leader), startedMs: 0, loopbackOnly: true })).set(
+      { name: 'release', value: '1.6', try_on, promote: true },
+      actor,
+    );
+
+  beforeEach(async () => {
+    for (const name of ['a', 'b', 'c']) await leader.set(name, 'x');
+    const follow = { a: 'a', b: 'b', c: 'c', release: 'release' };
+    await install(shop(), [one, two]);
+    await install(shop({ name: 'till', params: Object.keys(follow).map((name) => paramOf(name)), follow }), [
+      other,
+    ]);
+  });
+
+  it.each([1, 2])('each have a member in a trial on %i', async (count) => {
+    expect(await tryOn(count)).toMatchObject({ ok: true });
+    expect((await status()).members.map(({ label }) => label).sort()).toEqual(['node-2', 'node-4']);
+  });
+
+  it('are not tried on named members that lack one of them', async () => {
+    expect(await tryOn(['node-2'])).toMatchObject({
+      reason: { message: expect.stringContaining('runs till, which follows release') },
+    });
+  });
+
+  it('pause a trial that lacks one of them', async () => {
+    await tryRelease('1.6');
+    grove.advance(2 * bakeMs);
+    expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('till') });
+  });
 });

@@ -39,10 +39,9 @@ interface LandingProps {
 }
 
 function Landing({ standing, isStale, dismiss }: LandingProps) {
-  const { seq, counts, troubles, change, trial } = standing;
+  const { seq, counts, troubles, trial } = standing;
   const [trouble] = troubles;
-  const failedOn =
-    trouble?.stand === 'undid' || trouble?.stand === 'failing' ? trouble.fingerprint : undefined;
+  const undone = undoOffered(standing);
   return (
     <section
       ref={useHeight()}
@@ -70,9 +69,8 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
             Open the trial
           </a>
         )}
-        {failedOn !== undefined && <Undo target={{ failed_on: failedOn }} />}
-        {failedOn === undefined && change !== null && (change === seq || trouble !== undefined) && (
-          <Undo target={{ seq: change }} text={change === seq ? 'Undo' : `Undo version ${change}`} />
+        {undone !== null && (
+          <Undo target={{ seq: undone }} text={undone === seq ? 'Undo' : `Undo version ${undone}`} />
         )}
         <button type="button" class="plain square" aria-label="Hide this version" onClick={dismiss}>
           <Icon name="close" />
@@ -80,6 +78,12 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
       </div>
     </section>
   );
+}
+
+/** Beside a failure or a loss, only its likely cause is offered: any other version would look like the remedy. */
+function undoOffered({ seq, change, troubles: [trouble] }: GroveStanding): number | null {
+  if (trouble !== undefined && trouble.stand !== 'probation') return trouble.cause_seq ?? null;
+  return change === seq || trouble !== undefined ? change : null;
 }
 
 function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonly others: number }) {

@@ -5,6 +5,7 @@ import { type FleetState, fleetStateWord, isRetriable } from '../../../text/inde
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
+import { momentText } from '../parts/time.tsx';
 
 type MemberApp = ResultOf<'/grove/members/show'>['apps'][number];
 
@@ -39,7 +40,7 @@ interface AppLineProps {
 }
 
 export function AppLine({
-  app: { app, state, runs, reason, output, definition },
+  app: { app, state, since, runs, reason, output, needs_tell_leader, definition },
   member,
   status,
   children,
@@ -49,6 +50,7 @@ export function AppLine({
       <span>{children}</span>
       <span>
         <StateChip state={state} />
+        {since != null && <span class="faint"> since {momentText(since)}</span>}
       </span>
       <span>
         <bdi class="mono">{runs}</bdi>
@@ -58,7 +60,12 @@ export function AppLine({
       </span>
       <span>{isRetriable(state) && <RetryButton status={status} app={app} member={member} />}</span>
       {reason !== null && <p class="app-reason">{reason}</p>}
-      {output !== undefined && <pre class="app-output">{output}</pre>}
+      {output !== undefined && reason?.includes(output) !== true && <pre class="app-output">{output}</pre>}
+      {needs_tell_leader && (
+        <p class="app-reason faint">
+          To see the command's output here, put <code>tell_leader: true</code> into the definition.
+        </p>
+      )}
     </li>
   );
 }

@@ -19,7 +19,7 @@ export type SuccessionDialog =
   | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member };
 
 /** A version, or the one that fails on the member with this fingerprint. */
-export type UndoTarget = { readonly seq: number } | { readonly failed_on: string };
+export type UndoTarget = { readonly seq: number };
 
 export type OpenDialog =
   | SuccessionDialog

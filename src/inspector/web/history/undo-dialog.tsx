@@ -23,11 +23,9 @@ export function UndoDialog({ target }: { readonly target: UndoTarget }) {
   const [answer, setAnswer] = useState<Answer<ResultOf<'/grove/undo'>> | null>(null);
   const current = status.value?.is_member === true ? status.value.current_seq : 0;
   const preview = answer?.ok === true ? answer.value : null;
-  // The version that was shown is the one that is taken back, whatever the member reports meanwhile.
-  const wanted = preview === null ? target : { seq: preview.undone };
   useEffect(() => {
     let isWanted = true;
-    void request('/grove/undo', { ...wanted, dry_run: true }).then((previewed) => {
+    void request('/grove/undo', { ...target, dry_run: true }).then((previewed) => {
       if (isWanted) setAnswer(previewed);
     });
     return () => {
@@ -36,13 +34,10 @@ export function UndoDialog({ target }: { readonly target: UndoTarget }) {
   }, [current]);
   const isEmpty = preview === null || preview.changes.length === 0;
   return (
-    <Dialog
-      title={'seq' in wanted ? `Undo version ${wanted.seq}` : 'Undo the change that failed'}
-      close={closeDialog}
-    >
+    <Dialog title={`Undo version ${target.seq}`} close={closeDialog}>
       <ActionForm
         method="/grove/undo"
-        params={() => ({ ...wanted, ...optionParams(options) })}
+        params={() => ({ ...target, ...optionParams(options) })}
         basis={{ seq: preview?.seq ?? current, changed: () => 'the list of changes was made anew' }}
         submit={submitText(options, 'Revert')}
         disabled={isEmpty || isIncomplete(options)}

@@ -56,7 +56,8 @@ interface LineProps {
 
 /** What has to be typed on the member's own machine is left to its row in the list of members. */
 function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
-  const isBroken = member?.stand === 'undid' || member?.stand === 'failing';
+  const isAdvised = actions.every(({ on }) => on === 'here');
+  const causeSeq = member?.stand === 'undid' || member?.stand === 'failing' ? member.cause_seq : null;
   return (
     <li class={member === undefined ? moodTones[mood] : standTones[member.stand]}>
       <p>
@@ -71,12 +72,12 @@ function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
         )}
         {member === undefined ? text : `${member.text_form === 'deed' ? '' : ':'} ${member.text}.`}
       </p>
-      {next !== null && actions.every(({ on }) => on === 'here') && (
+      {next !== null && isAdvised && (
         <p class="next">
           <Advice text={capitalised(next)} actions={actions} member={member} />
         </p>
       )}
-      {isBroken && <Undo target={{ failed_on: member.fingerprint }} />}
+      {causeSeq != null && !isAdvised && <Undo target={{ seq: causeSeq }} />}
     </li>
   );
 }

@@ -1,0 +1,101 @@
+/**
+ * Which version is the likely cause that a member fails or has vanished.
+ *
+ * The newest version is a bad guess: it may be an enrolment, or a change for another group, and an operator who undoes it has two
+ * problems. So a version is a suspect only if it gave this member another value, and had not passed there before the trouble began.
+ * For a loss it must also have come just before. For a failure the report has to name one of the values that it changed.
+ *
+ * What must always hold: `undo` is advised and offered only for the version that this file names.
+ */
+import type { JudgedMember } from './grove-verdicts.ts';
+import type { Wanted } from './member-standing.ts';
+import { hasPassed } from './report-course.ts';
+import { detailsOf } from './report-details.ts';
+
+/** What a stored version did. */
+export interface VersionEffect {
+  /** The params to which it gave another value for this member. */
+  changedFor(fingerprint: string): readonly string[];
+  /** False for a change of the members and for the abort of a trial, which `undo` does not take back. */
+  readonly canBeUndone: boolean;
+}
+
+/** Null for a number that the history does not have. */
+export type EffectOf = (seq: number) => VersionEffect | null;
+
+export interface LikelyCause {
+  readonly seq: number;
+  /** The params that it changed for the member. */
+  readonly changed: readonly string[];
+  /** A later version has given the member other values of all of them, so there is nothing to take back. */
+  readonly isReplaced: boolean;
+}
+
+/** Versions that are searched. Reading one of a large grove takes ten milliseconds. */
+export const suspectsMax = 50;
+/** A member that vanishes this long after its apps took a version may have vanished because of it. */
+const justBeforeMs = 15 * 60_000;
+
+// g[impl report.likely-cause]
+export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: EffectOf): LikelyCause | null {
+  const changedBy = (seq: number) => effectOf(seq)?.changedFor(member.fp) ?? [];
+  const seq =
+    member.verdict.lostAfter === null
+      ? causeOfFailure(member, changedBy)
+      : lossSuspects(member, wanted).find((suspect) => changedBy(suspect).length > 0);
+  if (seq === undefined || effectOf(seq)?.canBeUndone !== true) return null;
+  const later = new Set(downFrom(wanted.newest.seq, seq).flatMap(changedBy));
+  const changed = changedBy(seq);
+  return { seq, changed, isReplaced: changed.every((name) => later.has(name)) };
+}
+
+/** The versions that came just before a member vanished and had not passed there, newest first. */
+export function lossSuspects(
+  { evidence: { heard, cutOff = null }, verdict: { lostAfter, sinceMs } }: Omit<JudgedMember, 'fp' | 'label'>,
+  { versions }: Wanted,
+): readonly number[] {
+  if (lostAfter === null || cutOff !== null) return [];
+  const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;
+  const isOfLine = versions.some(({ hash }) => hash === heard?.report.hash);
+  const passedSeq =
+    heard !== null && isOfLine && hasPassed(heard.report) ? heard.report.seq : (heard?.passedSeq ?? 0);
+  const suspects = versions.filter(({ seq, publishedMs }, index) => {
+    const previousMs = versions[index - 1]?.publishedMs ?? publishedMs;
+    // A program without reports was heard for as long as its link lasted, so only its last version is a suspect.
+    const wasHeard =
+      heard === null ? seq === lostAfter.seq : heard.report.seq >= seq - 1 || heard.heardMs >= previousMs;
+    const isJustBefore = (sinceMs ?? publishedMs) - publishedMs < justBeforeMs + takesMs;
+    return seq <= lostAfter.seq && seq > passedSeq && wasHeard && isJustBefore;
+  });
+  return suspects
+    .map(({ seq }) => seq)
+    .slice(-suspectsMax)
+    .reverse();
+}
+
+// i[impl settings.undo-failed]
+/** The oldest of the values that an app could not take began the failure, and the others came on top. */
+function causeOfFailure(
+  { evidence: { heard } }: JudgedMember,
+  changedBy: (seq: number) => readonly string[],
+): number | undefined {
+  if (heard === null || heard.report.apps.failing === 0) return undefined;
+  const blaming = detailsOf(heard.report).troubles.filter(({ code }) => code !== 'key-awaited');
+  const open = new Set(blaming.flatMap(({ params = [] }) => params));
+  // A health check notices late, so the member had called the version good. It names only values that no check has passed with.
+  const isLate = blaming.some(({ code, params }) => code === 'app-unhealthy' && params !== undefined);
+  let found: number | undefined;
+  for (const seq of downFrom(heard.report.seq, isLate ? 0 : (heard.passedSeq ?? 0))) {
+    if (open.size === 0) break;
+    for (const name of changedBy(seq)) if (open.delete(name)) found = seq;
+  }
+  return found;
+}
+
+/** From `newest` down to the number after `floor`, at most `suspectsMax`. */
+function downFrom(newest: number, floor: number): readonly number[] {
+  return Array.from(
+    { length: Math.min(suspectsMax, Math.max(0, newest - floor)) },
+    (_, index) => newest - index,
+  );
+}

@@ -1,0 +1,89 @@
+/**
+ * What the sequence of a member's reports says beyond the newest one: since when a state lasts, and which version has passed there.
+ * A report names its version, so every publish brings a new report. A failure must not look younger for that.
+ */
+import { problemEntry } from '../problems/problem.ts';
+import type { Report, ReportFacts } from '../types.ts';
+import { listedAppsOf } from './report-apps.ts';
+import { detailsOf } from './report-details.ts';
+
+/** Times are by the monotonic clock of the node that keeps the report. */
+export interface ReportCourse {
+  /** When the first report came that says the same, or that has the same failure. */
+  readonly sinceMs: number;
+  /** On the leader: the newest version with which the member's apps had come to rest, without a failure that blames a value. */
+  readonly passedSeq?: number;
+  /** On the leader: when it first saw the member's apps, and when single apps have changed their state since. */
+  readonly listedMs?: number;
+  readonly appsSince?: readonly { readonly app: string; readonly sinceMs: number }[];
+}
+
+type Earlier = ReportCourse & { readonly report: Report };
+
+// g[impl report.since]
+export function courseOf(
+  before: Earlier | undefined,
+  report: Report,
+  heardMs: number,
+  leads: boolean,
+): ReportCourse {
+  const sinceMs = before !== undefined && goesOn(before.report, report) ? before.sinceMs : heardMs;
+  if (!leads) return { sinceMs };
+  const earlierSeq =
+    before?.passedSeq ?? (before !== undefined && hasPassed(before.report) ? before.report.seq : 0);
+  return {
+    sinceMs,
+    passedSeq: hasPassed(report) ? report.seq : earlierSeq,
+    listedMs: before?.listedMs ?? before?.sinceMs ?? heardMs,
+    appsSince: before === undefined ? [] : changedApps(before, report, heardMs),
+  };
+}
+
+/** Since when an app of the member is in the state that its newest report gives. */
+export function appSinceMs({ appsSince = [], listedMs, sinceMs }: ReportCourse, app: string): number {
+  return appsSince.find((one) => one.app === app)?.sinceMs ?? listedMs ?? sinceMs;
+}
+
+export function isFailing({ apps, problems }: Pick<ReportFacts, 'apps' | 'problems'>): boolean {
+  return apps.failing > 0 || problems.some(failsMember);
+}
+
+function failsMember(code: string): boolean {
+  return problemEntry(code)?.memberIs === 'failing';
+}
+
+function goesOn(one: Report, other: Report): boolean {
+  if (isFailing(one) && isFailing(other)) {
+    const [earlier, later] = [detailsOf(one).troubles[0], detailsOf(other).troubles];
+    if (earlier === undefined) return one.problems.join() === other.problems.join();
+    return later.some(({ app, code }) => app === earlier.app && code === earlier.code);
+  }
+  const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
+  return one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
+}
+
+export function hasPassed(report: Pick<ReportFacts, 'seq' | 'apps' | 'problems'>): boolean {
+  if (report.apps.waiting > 0) return false;
+  if (!isFailing(report)) return true;
+  const { troubles } = detailsOf(report);
+  return (
+    troubles.length > 0 && troubles.every(({ code, params }) => params === undefined && code !== 'on-hold')
+  );
+}
+
+function changedApps(
+  before: Earlier,
+  report: Report,
+  heardMs: number,
+): NonNullable<ReportCourse['appsSince']> {
+  const { appsSince = [] } = before;
+  // Most reports repeat the list, and are not read here.
+  if (Reflect.get(before.report, 'runs') === Reflect.get(report, 'runs')) return appsSince;
+  const earlier = new Map(listedAppsOf(before.report)?.apps.map((one) => [one.app, one]));
+  return (listedAppsOf(report)?.apps ?? []).flatMap(({ app, state, health }) => {
+    const was = earlier.get(app);
+    const isSame =
+      was?.state === state && (was.health === health || (state !== 'running' && state !== 'waiting'));
+    return isSame ? appsSince.filter((one) => one.app === app) : [{ app, sinceMs: heardMs }];
+  });
+}
