@@ -17,7 +17,7 @@ export const dialDelays = {
   restBase: 1_000,
   /** Longest back-off for a member that may answer, after any number of failures. */
   restMax: 300_000,
-  /** Longest back-off for the members that a node without a link reached last. */
+  /** Longest back-off for the members that a node reached last, while it misses its leader. */
   restAloneMax: 30_000,
   /** Longest back-off for a member that never answered. */
   restSilentMax: 86_400_000,

@@ -14,7 +14,7 @@
  * What must always hold:
  * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is never dialled again.
  * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
- * - A node without a link retries the members that it reached last within 30 s, whatever its allowance.
+ * - A node that has no link, or does not hear its leader, retries the members that it reached last within 30 s, whatever its allowance.
  * - An address that worked, or that an operator gave, is saved at once, and no answer from it deletes it. When another key
  *   answers there, or its member is removed, it becomes a way in: an address at which a node that is cut off asks for the
  *   current payload (`dial-ways-in.ts`).
@@ -45,6 +45,7 @@ import {
   lastReachedMax,
   markAddresses,
   mayAnswer,
+  missesLeader,
   missesLinks,
   missesOwnLinks,
   nextFloat,
@@ -523,12 +524,12 @@ function failed(
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsOwedMax);
   const known = { ...context, book };
   // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for good.
-  const needsHub = isAlone(known) && hasAnswered(row) && !saysRevoked;
+  const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   return join(rest(known, fingerprint, failures, restMaxMs), { changes: { failedDialsLeft }, effects: next });
 }
 
-/** A node retries its hub quickly for this many failures, about ten minutes, while its other links may lead nowhere. */
+/** A leader or a metered node retries its hub quickly for this many failures, about ten minutes, while its other links may lead nowhere. */
 const quickRetriesMax = 20;
 
 // g[impl dial.back-off] g[impl dial.worked]
@@ -537,8 +538,8 @@ function restMaxOf(context: DialContext, fingerprint: string): number {
   const row = context.book[fingerprint] ?? emptyRow;
   if (!mayAnswer(row)) return dialDelays.restSilentMax;
   const mayBeApart = context.leads ? !context.wasDialled : context.isInDoubt;
-  const isUrgent = isAlone(context) || (mayBeApart && row.failures <= quickRetriesMax);
-  return isUrgent && lastReached(context.book).includes(fingerprint)
+  const isUrgent = missesLeader(context) || (mayBeApart && row.failures <= quickRetriesMax);
+  return isUrgent && lastReached(context.book, context.linked).includes(fingerprint)
     ? dialDelays.restAloneMax
     : dialDelays.restMax;
 }

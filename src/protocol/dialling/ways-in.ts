@@ -11,7 +11,7 @@ import { isListed } from '../payload/member-list.ts';
 import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
 import { type Book, type BookRow, isLasting, isNamed } from './book.ts';
-import { byReach, isAlone, isSearching, type ReachView } from './worth-dialling.ts';
+import { byReach, missesLeader, type ReachView } from './worth-dialling.ts';
 
 export interface WayIn {
   readonly address: string;
@@ -98,10 +98,10 @@ export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView)
 }
 
 // g[impl dial.ways-in]
-/** Whether the node has to use its ways in. Two machines of one site keep their link when both lose the hub, so a link is not enough. */
+/** Whether the node has to use its ways in. */
 export function isLost(view: WaysView): boolean {
   if (openWaysIn(view).length === 0 || isLinkedWithAll(view)) return false;
-  return isAlone(view) || isSearching(view);
+  return missesLeader(view);
 }
 
 export function isLinkedWithAll(view: Pick<WaysView, 'fingerprint' | 'members' | 'linked'>): boolean {
@@ -117,13 +117,11 @@ export function dueWaysIn(view: WaysView): readonly WayIn[] {
     .sort((left, right) => right.sweeps - left.sweeps);
 }
 
-function paceOf(view: WaysView, { asked, hasAnswered }: WayIn, isAmongNewest: boolean): number {
+function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): number {
   // A revoked node may wait for years.
   if (!isListed(view.members, view.fingerprint)) return isAmongNewest ? paces.slow : paces.rare;
   if (asked < (isAmongNewest ? eagerTimes : 1)) return 1;
-  if (isAlone(view)) return isAmongNewest ? paces.brisk : paces.slow;
-  // The node may be well linked, and only its leader switched off. An address that is silent costs the most.
-  return hasAnswered ? paces.slow : paces.rare;
+  return isAmongNewest ? paces.brisk : paces.slow;
 }
 
 // g[impl dial.introduction]

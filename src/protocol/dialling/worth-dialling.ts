@@ -33,6 +33,11 @@ export function isSearching(view: ReachView): boolean {
   return isCutOff(view) || (view.isInDoubt === true && !view.leads && view.metered !== true);
 }
 
+/** Whether the node dials at its quickest pace. Two machines of one site keep their link when both lose the hub, so a link is not enough. */
+export function missesLeader(view: ReachView): boolean {
+  return isAlone(view) || isSearching(view);
+}
+
 // g[impl dial.allowance] g[impl dial.metered]
 /** Judges whether a member may be dialled now. `isTrade`: the node does not need the link. */
 export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow) => boolean {
@@ -69,8 +74,10 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
     .map(({ fingerprint }) => fingerprint);
 }
 
-/** The members that a node without a link keeps retrying: its hubs, if it has any. */
-export function lastReached(book: Book): readonly string[] {
-  const answered = Object.keys(book).filter((fingerprint) => hasAnswered(book[fingerprint]));
+/** The members without a link that a node keeps retrying while it misses its leader: its hubs, if it has any. */
+export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
+  const answered = Object.keys(book).filter(
+    (fingerprint) => linked[fingerprint] === undefined && hasAnswered(book[fingerprint]),
+  );
   return byReach(book, answered).slice(0, lastReachedMax);
 }

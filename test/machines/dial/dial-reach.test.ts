@@ -90,17 +90,17 @@ it('a node without a report of the leader for 15 minutes dials again, although i
 });
 
 // g[verify dial.worked]
-it('a node that keeps only the link to its neighbour retries the lost hub within every minute, for ten minutes', () => {
+it('a node that keeps only the link to its neighbour retries the lost hub within every minute, until it hears the leader', () => {
   const loop = behindHub(20);
   loop.linkUp(2, 'inbound');
   hearLeader(loop, 5 * minute);
   loop.linkDown(1, true);
-  loop.clock.advance(6 * minute);
+  loop.clock.advance(60 * minute);
   const before = dialsOf(loop, 1).length;
   loop.clock.advance(2 * minute);
   expect(dialsOf(loop, 1).length).toBeGreaterThanOrEqual(before + 2);
-  loop.clock.advance(60 * minute);
-  expect(dialsOf(loop, 1).length).toBeLessThan(45);
+  hearLeader(loop, 60 * minute);
+  expect(dialsOf(loop, 1).length).toBeLessThan(before + 25);
 });
 
 describe('a node without a link', () => {

@@ -42,7 +42,14 @@ describe('a site whose hub is gone', () => {
   // g[verify dial.ways-in-pace]
   it.each([
     { who: 'without a link', members: withoutHub, isLinked: false, bytes: null, least: 40, most: 80 },
-    { who: 'with a link', members: withoutHub, isLinked: true, bytes: null, least: 0, most: 1 },
+    {
+      who: 'with a link to its neighbour',
+      members: withoutHub,
+      isLinked: true,
+      bytes: null,
+      least: 40,
+      most: 80,
+    },
     {
       who: 'that is sent long answers',
       members: withoutHub,

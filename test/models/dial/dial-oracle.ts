@@ -358,7 +358,7 @@ function counted(memory: DialMemory): readonly string[] {
 /** The two members that were reached last. In the model, a later letter was seen later. */
 function hubs({ peers }: DialMemory): readonly string[] {
   return Object.keys(peers)
-    .filter((peer) => peers[peer]?.reach === 'dialled')
+    .filter((peer) => peers[peer]?.reach === 'dialled' && peers[peer].links === 0)
     .toSorted()
     .slice(-2);
 }
@@ -442,7 +442,7 @@ function longestRest(memory: DialMemory, peer: string): number {
   const known = memory.peers[peer] ?? newcomer;
   if (!mayAnswer(known)) return rests.silentMs;
   const mayBeApart = memory.leads ? !memory.wasDialled : memory.doubts;
-  const isUrgent = linked(memory).length === 0 || (mayBeApart && known.failures < 20);
+  const isUrgent = linked(memory).length === 0 || searches(memory) || (mayBeApart && known.failures < 20);
   return isUrgent && hubs(memory).includes(peer) ? rests.aloneMs : rests.mostMs;
 }
 
