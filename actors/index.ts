@@ -11,7 +11,7 @@ export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';
-export { storedKeyOrigin } from './payloads/leader-notes.ts';
+export { keyPlaceInHistory, storedKeyOrigin } from './payloads/leader-notes.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';

@@ -114,6 +114,8 @@ export interface GroveSystem {
   readonly healthRecords?: HealthReader;
   /** Puts the refused definition files into the node's report. Null: the files are not read yet. */
   reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
+  /** Makes a new report if something that it says has changed. */
+  reportFacts?(): void;
   /** Links that are up. */
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */
@@ -257,6 +259,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     counters,
     follow: () => {},
     healthRecords: apps.healthRecords,
+    reportFacts: () => sendFrom(supervisor, supervisor.system.get(reportsName), { type: 'facts.changed' }),
     reportRefusedFiles: (files) => {
       reporter.refusedFiles = files;
       if (files !== null) sendFrom(supervisor, supervisor.system.get(reportsName), { type: 'facts.changed' });

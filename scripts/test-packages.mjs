@@ -16,6 +16,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { readContainerfile } from './containerfile.mjs';
+import { tryBadDays } from './package-tests/bad-days.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { Site, say } from './package-tests/machines.mjs';
@@ -31,6 +32,7 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   install          every command of docs/install.md, the unit and the sandbox
   readme           the steps of the README for two machines
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
+  bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -43,6 +45,7 @@ const allParts = [
   'install',
   'readme',
   'tutorial',
+  'bad-days',
   'recipes',
   'wireguard',
   'address',
@@ -151,6 +154,7 @@ async function test(out) {
     install: () => tryInstallPage(site, { deb, archive }),
     readme: () => tryReadme(site, image),
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
+    'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),

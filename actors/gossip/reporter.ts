@@ -4,6 +4,7 @@
  */
 import type { Standing } from '../../machines/events.ts';
 import type { SupervisorContext } from '../../machines/supervisor/supervisor-context.ts';
+import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   type AppReason,
   identityConflictMs,
@@ -12,6 +13,7 @@ import {
   openReason,
   type PublishedVersion,
   parseTimestamp,
+  type RecoveryKeyPlace,
   readReason,
   reportProblemsMax,
   type SealedReason,
@@ -192,6 +194,19 @@ export class Reporter {
     return { ...known, apps: { ...apps, waiting: Math.max(1, apps.waiting) } };
   }
 
+  // g[impl terms.key-place]
+  /** Only a leader, and a member that may have made the key, have anything to say. */
+  #recoveryKeyPlace(): RecoveryKeyPlace {
+    const { store, signer } = this.#sources.ports;
+    const { recoveryKeyPlace, recoveryKeyOrigin } = whenStoreFails<GroveNotes>(
+      () => store.notes(),
+      () => ({}),
+    );
+    const isAsked =
+      this.#standing?.role === 'leader' || recoveryKeyOrigin?.leaders.includes(signer.fingerprint);
+    return (isAsked && recoveryKeyPlace) || 'unknown';
+  }
+
   /** The facts for this node's report while it holds `version`. */
   account(version: Version, isDegraded: boolean): OwnAccount {
     const { ports, shelf, program, supervisor, triedApps } = this.#sources;
@@ -228,6 +243,7 @@ export class Reporter {
         program,
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
+        ...(payload?.recovery_key !== undefined && { recoveryKey: this.#recoveryKeyPlace() }),
         ...(ports.verifier.hasSigners() && { hasSigners: true, signers: ports.verifier.signers() }),
         listed: {
           apps: [],

@@ -19,6 +19,7 @@ import type { LinkEnded } from '../../machines/peer/peer-events.ts';
 import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
   closeCodes,
+  detailsOf,
   handleInRelay,
   initialRelay,
   type LostLink,
@@ -31,17 +32,20 @@ import {
 } from '../../src/protocol/index.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
+import { noteKeyPlace } from './recovery-key-news.ts';
 import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
 
 const verify = oncePerNode(verifyReports);
 const make = oncePerNode(makeReport);
 const clockOf = oncePerNode(({ ports }) => ports.clock);
+const noteKey = oncePerNode(noteKeyPlace);
 const save = oncePerNode(saveReports);
 
 type Output =
   | RelayOutput
   | { readonly do: 'tell-trial' }
+  | { readonly do: 'note-recovery-key'; readonly author: string }
   | { readonly do: 'tell-operators'; readonly events: readonly GroveEvent[] };
 
 export const reportsActor = reducerActor<
@@ -72,6 +76,9 @@ export const reportsActor = reducerActor<
       const events = taken.reports.flatMap(({ fingerprint }) => healthNews(fingerprint, relay, state));
       if (events.length > 0) told.push({ do: 'tell-operators', events });
     }
+    if (taken.type === 'reports.verified')
+      for (const { fingerprint: author, report } of taken.reports)
+        if (detailsOf(report).recoveryKey !== undefined) told.push({ do: 'note-recovery-key', author });
     return { state, outputs: told };
   },
   share: ({ fingerprint, standing, rank, links, known, lost }, { system }) =>
@@ -95,6 +102,9 @@ export const reportsActor = reducerActor<
           type: 'app.happened',
           events: output.events,
         });
+        return;
+      case 'note-recovery-key':
+        if (noteKey(system)(relay, output.author)) sendFrom(self, self, { type: 'facts.changed' });
         return;
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));

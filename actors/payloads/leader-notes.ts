@@ -1,9 +1,12 @@
-/** What a node notes about leaders when it stores a payload: who made the recovery key, and whether a removed key leads. */
+/** What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and whether a removed key leads. */
 import type { CompleteStore, GroveNotes } from '../../src/ports/index.ts';
 import {
+  hasUsedRecoveryKey,
   lineOf,
   payloadView,
+  placeOfNewKey,
   type RecoveryKeyOrigin,
+  type RecoveryKeyPlace,
   recoveryKeyOrigin,
   removedLeaderAfter,
 } from '../../src/protocol/index.ts';
@@ -18,7 +21,14 @@ export function leaderNotes(
   removesMembers: boolean,
 ): GroveNotes {
   const isKeyNew = next.recovery_key !== undefined && held?.recovery_key === undefined;
-  const ofKey = isKeyNew ? { recoveryKeyOrigin: recoveryKeyOrigin(held, next) } : {};
+  const isKeyUsed = hasUsedRecoveryKey(next) && (held === null || !hasUsedRecoveryKey(held));
+  const ofKey: GroveNotes = {
+    ...(isKeyNew && {
+      recoveryKeyOrigin: recoveryKeyOrigin(held, next),
+      recoveryKeyPlace: placeOfNewKey(held, next),
+    }),
+    ...(isKeyUsed && { recoveryKeyPlace: 'out' }),
+  };
   if (held === null || next.terms === undefined || (lineOf(held) === lineOf(next) && !removesMembers))
     return ofKey;
   const { removedLeader: alarm = null } = store.notes();
@@ -34,16 +44,21 @@ export function leaderNotes(
 export function storedKeyOrigin(store: CompleteStore, held: Payload): RecoveryKeyOrigin | null {
   return held.recovery_key === undefined
     ? null
-    : (store.notes().recoveryKeyOrigin ?? originInHistory(store, held));
+    : (store.notes().recoveryKeyOrigin ?? recoveryKeyOrigin(...keyInHistory(store, held)));
 }
 
-/** Finds the recovery key's origin in the history, because earlier releases did not note it when the key was made. */
-function originInHistory(store: CompleteStore, held: Payload): RecoveryKeyOrigin {
+/** The place of the recovery key as far as the history shows it. */
+export function keyPlaceInHistory(store: CompleteStore, held: Payload): RecoveryKeyPlace {
+  return hasUsedRecoveryKey(held) ? 'out' : placeOfNewKey(...keyInHistory(store, held));
+}
+
+/** The last payload without the recovery key and the first one with it. Earlier releases noted nothing when the key was made. */
+function keyInHistory(store: CompleteStore, held: Payload): readonly [Payload | null, Payload] {
   let oldest = held;
   for (const { signed } of storedVersions(store)) {
     const payload = payloadView(signed.payload);
-    if (payload.recovery_key === undefined) return recoveryKeyOrigin(payload, oldest);
+    if (payload.recovery_key === undefined) return [payload, oldest];
     oldest = payload;
   }
-  return recoveryKeyOrigin(null, oldest);
+  return [null, oldest];
 }

@@ -52,7 +52,7 @@ render:
   - target: /var/lib/grove-upgrade/upgrade.sh
     template: |
       # Runs in grove-upgrade.service, again after a failure or a boot, until the directory `running` is renamed.
-      # The first run upgrades, and ends at any failure. Every later run finds the file `step`, and goes back.
+      # The first run upgrades, and ends at any failure. Every later run finds the file `step`, and goes back unless it finds `done`.
       cd /var/lib/grove-upgrade/running
       . ./wanted
       export DEBIAN_FRONTEND=noninteractive
@@ -63,7 +63,17 @@ render:
         timeout 10m dpkg --configure -a || true
         timeout 20m apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@" ./new.deb
       }
-      note() { echo "$1" >step; sync; }
+      # The log is in memory, so a full disk does not cut it, and it is gone after a power cut.
+      log=/run/grove-upgrade.log
+      note() { : >$log; echo "$1" >step; sync; }
+      # The node accepts no change while this file is there: the way back would lose it. Renaming follows no link of the node's user.
+      hold=/var/lib/seedling/may-go-back
+      hold_for() { date -u -d "+$1 seconds" +%FT%TZ >hold; chmod 644 hold; mv -fT hold $hold; sync; }
+      # The leader gets 300 bytes: the first error of apt or dpkg with the lines around it, or else the last lines.
+      cause() {
+        test -e $log || { echo 'the machine lost power or was restarted'; return; }
+        { grep -m1 -B1 -A1 -E '^(dpkg: error|E: )' $log || tail -n 2 $log; } | grep -v '^dpkg: error processing package' | tr -s '\r\n ' ' ' | cut -b-190
+      }
 
       # apt keeps no copy of an installed package, so one is built from its files.
       save_package() {
@@ -80,12 +90,21 @@ render:
         package_state >earlier-state
       }
 
+      last_words() { journalctl -q -o cat -n 1 --since "@$began" "_SYSTEMD_UNIT=$1.service"; }
+      why_unlinked() {
+        : >$log
+        if test "$(systemctl show -P NRestarts seedlingd)" != 0 || ! systemctl -q is-active seedlingd; then
+          echo "it does not stay up: $(last_words seedlingd)"
+        elif test ! -e helper-works; then echo "it runs no system app: $(last_words seedling-helper)"
+        else echo "it had no steady link to a member within $link_within_seconds s"; fi
+      }
+
       # The new helper must work too, or no later upgrade could mend it: on_change makes the file `helper-works`.
       await_link() {
         good=0 before=
         deadline=$(($(cut -d. -f1 /proc/uptime) + link_within_seconds))
         while test $good -lt "$link_for_seconds"; do
-          test "$(cut -d. -f1 /proc/uptime)" -lt $deadline
+          test "$(cut -d. -f1 /proc/uptime)" -lt $deadline || { why_unlinked; return 1; }
           sleep 5
           now=$(systemctl show -P InvocationID seedlingd)
           if test -e helper-works && test "$now" = "$before" &&
@@ -107,10 +126,15 @@ render:
         mv data.part data.tar
         rm -f helper-works
         note 'while it installed the package'
+        began=$(date +%s)
+        hold_for $((link_within_seconds + 120))
         apt_install
         note 'while it waited for the new node to start and link'
-        systemctl start seedlingd
+        hold_for "$link_within_seconds"
+        systemctl start seedlingd || { why_unlinked; return 1; }
         await_link
+        touch done
+        sync
         rm -f "../$sha256.deb"
       }
 
@@ -120,17 +144,25 @@ render:
         mkdir -p /var/lib/seedling /var/lib/seedling-helper
         find /var/lib/seedling/ /var/lib/seedling-helper/ -mindepth 1 -delete
         tar -xf data.tar -C /var/lib --keep-directory-symlink
+        hold_for 120 || echo 'the way back goes on without its hold'
         test "$(package_state)" = "$(cat earlier-state)" || dpkg --install --force-depends earlier.deb
       }
 
       if test ! -e step; then
-        upgrade
-      else
+        upgrade 2>&1 | tee -a $log
+        # A failed installation may have started a node again.
+        test -e done || { test ! -e data.tar || stop_node; exit 1; }
+      elif test ! -e done; then
         rm -rf tree files.tar data.part
         test ! -e data.tar || go_back
+        rm -f data.tar
+        sync
+        test -s cause || cause >cause || true
+        rm -f $hold
         systemctl reset-failed seedlingd || true
         systemctl start --no-block seedlingd
       fi
+      rm -f $hold
       sync
       mv -T ../running ../ended
       sync
@@ -174,7 +206,7 @@ on_change:
         mv next running
         await_unit
       fi
-      is_installed || echo "the upgrade to $version failed $(cat ended/step): see journalctl -u grove-upgrade" >&2
+      is_installed || echo "the upgrade to $version failed $(cat ended/step): $(cat ended/cause)" >&2
       rm -rf ended
       is_installed
   timeout_ms: 3600000

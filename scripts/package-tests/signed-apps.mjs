@@ -146,12 +146,12 @@ function settles({ office }) {
 /**
  * Serves the package under a higher version, and returns the recipe that installs it.
  *
- * @param {Fleet} fleet
+ * @param {{ readonly served: string }} place
  * @param {string} deb
  * @param {number} number is added to the version
  * @param {{ readonly [script: string]: string }} [firstLines] to put at the start of the package's scripts
  */
-function servePackage({ served }, deb, number, firstLines = {}) {
+export function servePackage({ served }, deb, number, firstLines = {}) {
   const tree = join(served, 'tree');
   /** @param {string} path @param {RegExp} part @param {string} text */
   const replace = (path, part, text) =>
@@ -173,7 +173,7 @@ function servePackage({ served }, deb, number, firstLines = {}) {
 }
 
 /** @param {Machine} machine */
-function packageOf({ root }) {
+export function packageOf({ root }) {
   const query = [`--admindir=${root}/var/lib/dpkg`, '--status', 'grove-node'];
   const status = execFileSync('dpkg-query', query, { encoding: 'utf8' });
   return [/^Status: .* (.*)$/m, /^Version: (.*)$/m].map((field) => field.exec(status)?.[1]).join(' ');

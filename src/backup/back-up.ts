@@ -1,5 +1,5 @@
 /** Writes a backup of a node: one file with everything that the node needs to go on elsewhere. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   fileReason,
@@ -16,7 +16,7 @@ import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index
 import { type ArchivedFile, contentBytesMax, firstLineBytesMax, isBackup, packBackup } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { describeNode } from './description.ts';
-import { databaseFileName, smallFiles } from './node-files.ts';
+import { databaseFileName, smallFilesAmong } from './node-files.ts';
 import { readSettings } from './settings-files.ts';
 
 export interface BackUpOptions {
@@ -128,7 +128,7 @@ function noNode(directory: string): BackupError {
 function readSmallFiles(directory: string): { others: ArchivedFile[]; links: string[] } {
   const others: ArchivedFile[] = [];
   const links: string[] = [];
-  for (const { name, bytesMax } of smallFiles) {
+  for (const { name, bytesMax } of smallFilesAmong(readdirSync(directory))) {
     try {
       others.push(...inDataDirectory(directory, [name], () => readNodeFile(directory, name, bytesMax)));
     } catch (cause) {

@@ -1,6 +1,7 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
 import { secretKeyFileName } from '../apps/index.ts';
 import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
+import { isRecoveryFileName } from '../protocol/index.ts';
 import { databaseFiles } from '../store/index.ts';
 import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
@@ -22,6 +23,12 @@ export const smallFiles: readonly NodeFile[] = [
   { name: listenEverywhereFileName, bytesMax: 4_096, modeMax: 0o644 },
   { name: keyFileName, bytesMax: 4_096, modeMax: 0o600 },
 ];
+
+/** `smallFiles`, and among these names the recovery keys that the node made and nobody has moved out. */
+export function smallFilesAmong(names: readonly string[]): readonly NodeFile[] {
+  const keys = names.filter(isRecoveryFileName).map((name) => ({ name, bytesMax: 4_096, modeMax: 0o600 }));
+  return [...keys, ...smallFiles];
+}
 
 /** Files that would contradict a restored node if they stayed. SQLite would play an old log into the new database. */
 export const filesOfNode: readonly string[] = [

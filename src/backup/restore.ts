@@ -33,7 +33,7 @@ import { keyFileName } from '../transport/index.ts';
 import { type ArchivedFile, archiveBytesMax, firstLineBytesMax, isBackup, unpackBackup } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { descriptionName, type NodeDescription, readDescription } from './description.ts';
-import { databaseFileName, filesOfNode, smallFiles } from './node-files.ts';
+import { databaseFileName, filesOfNode, smallFilesAmong } from './node-files.ts';
 import { type Revival, revive } from './revival.ts';
 import { isSetting, placeSettings } from './settings-files.ts';
 
@@ -120,7 +120,9 @@ function readBackup(file: string): Uint8Array {
 /** Only known names are written, with no more rights than they need. */
 function asNodeFile({ name, mode, bytes }: ArchivedFile): ArchivedFile {
   const known =
-    name === databaseFileName ? { modeMax: 0o600 } : smallFiles.find((file) => file.name === name);
+    name === databaseFileName
+      ? { modeMax: 0o600 }
+      : smallFilesAmong([name]).find((file) => file.name === name);
   if (known !== undefined) return { name, mode: (mode & known.modeMax) | 0o600, bytes };
   const message =
     'this backup contains files that this program does not know: install the version that made it';

@@ -46,6 +46,7 @@ import { writeAddressFile } from './address-file.ts';
 import { type AppPorts, createAppPorts } from './app-ports.ts';
 import { debugState } from './control/debug-state.ts';
 import { InvitedDials } from './control/invited-dials.ts';
+import { noteEarlierKeyPlace } from './control/kept-recovery-key.ts';
 import { createNodeControl } from './control/node-control.ts';
 import { preparingJoins } from './control/prepare-joins.ts';
 import { DefaultListening } from './default-listening.ts';
@@ -366,6 +367,7 @@ function assemble(
       }) ?? Promise.resolve(noConfiguration),
     reportFault: (method, error) => log.error({ method, err: error }, 'a request failed inside the node'),
   });
+  noteEarlierKeyPlace(sources);
   logEvents(control, log, newestEvent);
   const { repaired } = store;
   if (repaired !== null) {

@@ -28,6 +28,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
     signers: () => refusalOf('no-reports'),
     objections: () => [],
+    wayBack: () => null,
     trialOutputs: () => [],
     firstWave: (before, after, wanted) => {
       const chosen = typeof wanted === 'number' ? control.chooseTrialMembers(before, after, wanted) : null;

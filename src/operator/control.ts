@@ -326,7 +326,7 @@ export interface LeadingKey {
 export interface RecoveryKeyControl {
   /** The grove's recovery key, while it lies in this node's data directory. The seed must reach no event or log. */
   kept(): { readonly path: string; readonly seed: string } | null;
-  /** Deletes that file. Idempotent. */
+  /** Notes that an operator has the key, and deletes that file. Idempotent. */
   forget(): void;
   /** Whether this member may have led when the grove got its recovery key. */
   wasMadeUnder(fingerprint: string): boolean;
@@ -348,6 +348,8 @@ export interface NodeControl extends TrialControl, SignersControl {
   readonly fleet?: FleetControl;
   /** Absent from controls that were written for an earlier release. */
   readonly recoveryKey?: RecoveryKeyControl;
+  /** The problem `may-go-back` while an upgrade can still put earlier data back; else null. */
+  wayBack?(): Problem | null;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */
   members(): Verdict<readonly { fingerprint: string; label: string }[], Refusal>;

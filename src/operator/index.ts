@@ -79,3 +79,4 @@ export { showValue, sourceOf } from './settings/views.ts';
 export type { GroveSigners, MemberSigners } from './signers-control.ts';
 export type { Timers } from './timers.ts';
 export type * from './trial-control.ts';
+export { refuseOnWayBack } from './way-back.ts';

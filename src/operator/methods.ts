@@ -20,6 +20,7 @@ import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
 import { refuseBelow } from './roles.ts';
+import { isChange, refuseOnWayBack } from './way-back.ts';
 
 /** A method of the contract that has no handler does not compile here. */
 const handlers: { readonly [Name in MethodName]: Method } = byName([
@@ -53,7 +54,11 @@ export async function runMethod(
   // i[impl request.unknown-method]
   if (method === undefined)
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
-  return refuseBelow(roleNeededFor(name, params), call.role, name) ?? (await method.run(call, params));
+  return (
+    refuseBelow(roleNeededFor(name, params), call.role, name) ??
+    (isChange(name, params) ? refuseOnWayBack(call.control.wayBack()) : null) ??
+    (await method.run(call, params))
+  );
 }
 
 function byName<Listed extends Method>(listed: readonly Listed[]): Record<Listed['name'], Method> {

@@ -1,5 +1,6 @@
 /** The part of the store for what a node has seen of its grove, and no payload says. Notes end with the membership. */
 
+import type { RecoveryKeyPlace } from '../protocol/leaders/recovery-key-place.ts';
 import type { RecoveryKeyOrigin, RemovedLeader } from '../protocol/leaders/removed-leader.ts';
 import type { TrialNotes } from '../protocol/trials/trial-notes.ts';
 import type { Member } from '../protocol/types.ts';
@@ -23,6 +24,7 @@ export interface GroveNotes {
   readonly trials?: TrialNotes;
   readonly removedLeader?: RemovedLeader | null;
   readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;
+  readonly recoveryKeyPlace?: RecoveryKeyPlace | null;
   /** Fingerprints of the members that said, without proof, that this node was removed. */
   readonly revocationVoices?: readonly string[] | null;
 }

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import type { BackupError, Restored } from '../../backup/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { isService, serviceDirectory } from '../../operator/index.ts';
+import { isRecoveryFileName } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -80,6 +81,10 @@ async function backup(context: CommandContext, file: string, options: Passphrase
   const where = isService(directory) ? '' : ' --data-dir DIR';
   output.line(`keep it away from this machine; to put the node back: seedling-ctl restore FILE${where}`);
   for (const problem of leftOut) output.note(`not in the backup: ${safe(problem, pathCharactersMax)}`);
+  if (files.some(isRecoveryFileName))
+    output.note(
+      "it has the grove's recovery key, which cannot be replaced: `seedling-ctl grove recovery-key create FILE` moves that out of the node",
+    );
   if (passphrase === null)
     output.note(
       'it is not encrypted: whoever reads it can act as this node. --passphrase-file FILE encrypts it',

@@ -21,14 +21,21 @@ export interface RecoveryOption {
 export function addRecoveryKeyCommands(grove: Command, run: Run): void {
   const recovery = grove
     .command('recovery-key')
-    .description('a key with which any member can become the leader, also without a standby')
+    .description('a key with which any member can become the leader, also without a standby');
+  const create = recovery
     .command('create')
     .description(
       'make the recovery key, once for each grove (leader only), or move out the one that this node made',
     )
     .argument('<file>', 'where to write it; take it off the machine afterwards')
     .addHelpText('after', example('seedling-ctl recovery-key create /media/stick/grove.key'));
-  addChangeOptions(recovery).action(run(createRecoveryKey));
+  addChangeOptions(create).action(run(createRecoveryKey));
+  recovery
+    .command('confirm')
+    .description("check that a file has the grove's recovery key, and tell this node that the key is safe")
+    .argument('<file>', 'the key; it is not sent to the node')
+    .addHelpText('after', example('seedling-ctl recovery-key confirm /media/stick/grove.key'))
+    .action(run(confirmRecoveryKey));
 }
 
 /** Signs with the recovery key here: the key itself reaches no node. */
@@ -38,20 +45,29 @@ export async function recoveryFor(
   member: string | null,
 ): Promise<Recovery | undefined> {
   if (recoveryKey === undefined) return undefined;
-  const { recoveryFileRule, seedInRecoveryFile, signerOfSeed, signRecovery } = await import(
-    '../../protocol/index.ts'
-  );
-  const seed = seedInRecoveryFile(await readInput(io, recoveryKey));
-  if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
+  const { signRecovery } = await import('../../protocol/index.ts');
+  const signer = await readRecoveryKey(io, recoveryKey);
   const status = await request('/grove/status');
   const { next_recovery: number, recovery_key } = await request('/grove/standby/list');
   if (!status.is_member) throw refusedError(refusalOf('no-grove'));
-  const signer = signerOfSeed(seed);
   if (recovery_key !== null && recovery_key !== signer.publicKey)
     throw usageError(`the key in ${recoveryKey} is not the recovery key of this grove`);
   const leaderFingerprint = member === null ? status.own_fp : await fingerprintOf(request, member);
   const grant = signRecovery({ groveId: status.grove_id, recovery: number, leaderFingerprint }, signer);
   return { number, grant };
+}
+
+async function readRecoveryKey(io: CommandContext['io'], file: string) {
+  const { recoveryFileRule, seedInRecoveryFile, signerOfSeed } = await import('../../protocol/index.ts');
+  const seed = seedInRecoveryFile(await readInput(io, file));
+  if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
+  return signerOfSeed(seed);
+}
+
+async function confirmRecoveryKey({ request, output, io }: CommandContext, file: string): Promise<void> {
+  const { publicKey: recovery_key } = await readRecoveryKey(io, file);
+  output.result(await request('/grove/recovery-key/confirm', { recovery_key }));
+  output.line(`${safe(file, 4_096)} has the grove's recovery key: keep it off the machines`);
 }
 
 async function fingerprintOf(request: CommandContext['request'], member: string): Promise<string> {
@@ -98,6 +114,8 @@ async function createRecoveryKey(
   output.line(
     `the recovery key is in ${safe(path, 4_096)}: take it off this machine, and keep it on paper or on a stick`,
   );
+  if (kept !== null)
+    output.note('backups of this node since the key was made have it too: make a new one, and delete those');
   await tellUnheard(context, 'the key protects them once they have heard of it');
 }
 

@@ -5,10 +5,11 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { storedKeyOrigin } from '../../../actors/index.ts';
+import { keyPlaceInHistory, storedKeyOrigin } from '../../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../../files/index.ts';
 import type { RecoveryKeyControl } from '../../operator/control.ts';
 import {
+  recoveryFileName,
   recoveryFileText,
   refuseWithSteps,
   run,
@@ -45,6 +46,9 @@ export function recoveryKeyControl(parts: ControlSources): RecoveryKeyControl {
     kept: () => keptRecoveryKey(parts),
     forget: () => {
       const kept = keptRecoveryKey(parts);
+      // The note comes first: after a crash in between, the file alone keeps the problem.
+      parts.store.keepNotes({ recoveryKeyPlace: 'out' });
+      parts.system.reportFacts();
       if (kept === null) return;
       rmSync(kept.path);
       syncDirectory(dirname(kept.path));
@@ -63,6 +67,28 @@ export function recoveryKeyControl(parts: ControlSources): RecoveryKeyControl {
   };
 }
 
+/** Lines of the audit log in which a restore is looked for. */
+const auditLinesRead = 1_000;
+
+// g[impl terms.key-place]
+/**
+ * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has moved it out, unless it
+ * came back from a backup, which lacked the file.
+ */
+export function noteEarlierKeyPlace(parts: ControlSources): void {
+  const { store, ownFingerprint } = parts;
+  const payload = currentPayload(parts);
+  if (payload?.recovery_key === undefined || store.notes().recoveryKeyPlace != null) return;
+  const isHere = keptRecoveryKey(parts) !== null;
+  const place = isHere ? { keeper: ownFingerprint } : keyPlaceInHistory(store, payload);
+  const methods = store.audit(auditLinesRead).map(({ method }) => method);
+  const isOwn = typeof place === 'object' && place.keeper === ownFingerprint;
+  const hasLeft =
+    methods.includes('/grove/recovery-key/forget') || (isOwn && !isHere && !methods.includes('restore'));
+  store.keepNotes({ recoveryKeyPlace: hasLeft ? 'out' : place });
+  parts.system.reportFacts();
+}
+
 /** Null unless the data directory has the key that the payload in force names. */
 export function keptRecoveryKey(parts: ControlSources): ReturnType<RecoveryKeyControl['kept']> {
   const payload = currentPayload(parts);
@@ -73,9 +99,8 @@ export function keptRecoveryKey(parts: ControlSources): ReturnType<RecoveryKeyCo
     : null;
 }
 
-/** The name has the grove in it, so that a node that changes groves neither loses a key nor uses one twice. */
 function pathOf({ dataDir }: ControlSources, { grove_id }: Payload): string | null {
-  return dataDir === undefined ? null : join(dataDir, `recovery-${grove_id}.key`);
+  return dataDir === undefined ? null : join(dataDir, recoveryFileName(grove_id));
 }
 
 /** A file that the node may not read is as good as none, and must not break `status`. */

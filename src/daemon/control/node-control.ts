@@ -16,6 +16,7 @@ import type {
   Problem,
   ResultOf,
 } from '../../operator/index.ts';
+import { refuseOnWayBack } from '../../operator/index.ts';
 import {
   accepts,
   allValues,
@@ -34,6 +35,7 @@ import { findProblems } from '../problems/problems.ts';
 import { givenAddressOf, hubsNamedAddresses, reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
+import { wayBackProblem } from '../way-back.ts';
 import { createAppsControl } from './apps-control.ts';
 import { awaitMembers } from './await-members.ts';
 import { changeControl } from './change-control.ts';
@@ -75,6 +77,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     apps: createAppsControl(parts),
     changes: changeControl(parts),
     fleet: fleetControl(parts),
+    wayBack: () => wayBackProblem(parts),
     signers: () => groveSigners(parts),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
@@ -177,6 +180,9 @@ async function execute(
   actor: RequestActor,
 ): Promise<SettledRequest> {
   const { system, store, clock } = parts;
+  // Enrolments and embedding programs come here without a method.
+  const refused = refuseOnWayBack(wayBackProblem(parts));
+  if (refused !== null) return refused;
   switch (command.type) {
     case 'init':
       return system.request({ type: 'found', requestId, label: command.label, actor });

@@ -137,8 +137,8 @@ function statusOf(
 function plannedCourse(
   { store }: Pick<TrialSources, 'store'>,
   trial: Trial,
-): Pick<TrialStatus, 'promotes' | 'waves'> {
-  const { promotes, begun, ahead } = planOf(store.notes().trials, trial);
+): Pick<TrialStatus, 'promotes' | 'waves' | 'plan_lost'> {
+  const { promotes, begun, ahead, isLost } = planOf(store.notes().trials, trial);
   const waves = [
     ...begun.map(
       ({ name, membersCount: members_count }, index) =>
@@ -146,7 +146,7 @@ function plannedCourse(
     ),
     ...ahead.map(({ name }) => ({ name, state: 'planned', members_count: null }) as const),
   ];
-  return waves.length === 1 ? { promotes } : { promotes, waves };
+  return { promotes, ...(waves.length > 1 && { waves }), ...(isLost === true && { plan_lost: true }) };
 }
 
 interface EndedTrial {

@@ -6,7 +6,7 @@ import type { Payload, Trial } from '../../protocol/types.ts';
 /** The fields of a trial's status that its sentence is made from. */
 export type TrialCourse = Pick<
   TrialStatus,
-  'state' | 'verdict' | 'reason' | 'bake_left_secs' | 'waves' | 'setbacks'
+  'state' | 'verdict' | 'reason' | 'bake_left_secs' | 'waves' | 'setbacks' | 'plan_lost'
 > &
   Partial<Pick<TrialStatus, 'promotes'>>;
 
@@ -18,6 +18,10 @@ const namedMax = 3;
 const promote = ctlStep('grove trial promote');
 const abort = ctlStep('grove trial abort');
 const promoteOrAbort = say`${run(promote)} to give the change to every member, or ${abort}`;
+
+const widenOrAbort = say`${run(ctlStep('grove trial widen', 'GROUP'))} for each wave that was planned, and promote it only after the last; or ${abort}`;
+const planIsLost =
+  ' Its plan stayed with the former leader: any further waves are lost, and none begins by itself.';
 
 // g[impl trial.words]
 /** `payload` is one that has the trial. */
@@ -32,6 +36,7 @@ export function describeTrial(
     waves = [],
     setbacks = [],
     promotes = trial.promotes,
+    plan_lost: isPlanLost,
   }: TrialCourse,
   members: Members,
 ): Pick<TrialStatus, 'text' | 'next' | 'actions'> {
@@ -55,7 +60,7 @@ export function describeTrial(
     confirming: [`waits for ${awaited}; ${others}`, null],
     baking: [`bakes for another ${secondsText(bake_left_secs ?? 0)}${stopped}; ${others}${again}`, null],
     asking: [`has baked, and waits for ${awaited} to confirm it again; ${others}`, null],
-    passed: [`has passed; ${others} yet`, promotes ? null : promoteOrAbort],
+    passed: [`has passed; ${others} yet`, promotes ? null : isPlanLost ? widenOrAbort : promoteOrAbort],
     paused: [
       `is paused: ${reason}`,
       trial.members.length === 0
@@ -66,7 +71,8 @@ export function describeTrial(
     aborted: [`was aborted${reason === null ? '' : `: ${reason}`}`, null],
   };
   const [text, next] = words[state];
-  return { text: withFullStop(`${subject} ${text}`), ...nextSteps(next) };
+  const lost = isPlanLost && state !== 'promoted' && state !== 'aborted' ? planIsLost : '';
+  return { text: withFullStop(`${subject} ${text}`) + lost, ...nextSteps(next) };
 }
 
 /** The text may end with an operator's message, which may have its own full stop. */

@@ -18,6 +18,7 @@ import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { signersProblems } from '../control/grove-signers.ts';
 import { currentPayload } from '../control/grove-view.ts';
+import { wayBackProblem } from '../way-back.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
 import { pausedTrial } from './paused-trial.ts';
@@ -44,6 +45,8 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   if (standing !== null && snapshot.matches('member') && !isListed(standing.members, parts.ownFingerprint))
     problems.push(problemOf('key-mismatch'));
   problems.push(...(parts.partProblems?.() ?? []));
+  const wayBack = wayBackProblem(parts);
+  if (wayBack !== null) problems.push(wayBack);
   problems.push(...damage(parts));
   problems.push(...appProblems(parts));
   if (standing === null) return problems;

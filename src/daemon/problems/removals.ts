@@ -1,7 +1,7 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
 import type { Advice, Problem } from '../../operator/index.ts';
-import { problemOf, shortFingerprint } from '../../protocol/index.ts';
+import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
@@ -14,16 +14,29 @@ export function removalProblems(parts: ControlSources): readonly Problem[] {
   const replaced = revocationVoices.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
   try {
     const leads = standing?.role === 'leader' && !revoked;
-    const kept = keptRecoveryKey(parts);
     return [
       ...removedLeader(parts),
       ...(leads ? [...replaced, ...removedKeys(parts), ...recoveryKeyNeeded(parts)] : []),
-      ...(kept === null ? [] : [problemOf('recovery-key-on-node', kept.path)]),
+      ...keyOnNode(parts, leads),
     ];
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return [problemOf('store-unreadable', { part: 'the keys of former leaders', error: error.message })];
   }
+}
+
+// g[impl terms.key-place]
+function keyOnNode(parts: ControlSources, leads: boolean): readonly Problem[] {
+  const kept = keptRecoveryKey(parts);
+  if (kept !== null) return [problemOf('recovery-key-on-node', { path: kept.path })];
+  const payload = currentPayload(parts);
+  const place = leads && payload?.recovery_key !== undefined ? parts.store.notes().recoveryKeyPlace : null;
+  if (payload === null || typeof place !== 'object' || place === null) return [];
+  const { keeper } = place;
+  const label = payload.members.find(({ fp }) => fp === keeper)?.label ?? shortFingerprint(keeper);
+  const isMember = keeper !== parts.ownFingerprint && payload.members.some(({ fp }) => fp === keeper);
+  const file = recoveryFileName(payload.grove_id);
+  return [problemOf('recovery-key-on-node', { label, file, member: isMember ? keeper : null })];
 }
 
 // g[impl removal.key-problem]

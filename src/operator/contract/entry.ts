@@ -11,6 +11,8 @@ export interface Entry {
   readonly role: Role;
   /** The least role with `dry_run: true`, so that a job for pull requests needs no key that can publish. */
   readonly dryRunRole?: Role;
+  /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
+  readonly storesNothing?: true;
   /** The method takes `limit` and `offset`. True when the result is the list, or else the field of the result that has it. */
   readonly paged?: true | string;
   /** Called at the first request: schemas take memory, and a node is asked for few of its methods. */

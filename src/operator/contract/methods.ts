@@ -154,11 +154,12 @@ export const contract = {
   /** The node's internal state for a bug report, with its configuration and the waiting requests of other operators. */
   '/server/debug': {
     role: 'admin',
+    storesNothing: true,
     params: () => z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
     result: result<DebugReport>(),
   },
   /** Reads the configuration again. */
-  '/server/reload': { role: 'admin', params: none, result: result<Reloaded>() },
+  '/server/reload': { role: 'admin', storesNothing: true, params: none, result: result<Reloaded>() },
   /** Opens a stream of the events after the id `since`. An empty id asks for all stored events. */
   '/events/subscribe': {
     role: 'read',
@@ -262,6 +263,7 @@ export const contract = {
   /** Withdraws a change or a join that still waits. */
   '/grove/withdraw': {
     role: 'publish',
+    storesNothing: true,
     params: () => z.strictObject({ request_id: requestIdSchema }),
     result: result<{ readonly withdrawn: boolean }>(),
   },
@@ -531,6 +533,12 @@ export const contract = {
     params: () => z.strictObject({ seed: z.string().max(64) }),
     result: result<Changed>(),
   },
+  /** Says that the caller has the recovery key with this public half, which ends the problem `recovery-key-on-node` of a later leader. */
+  '/grove/recovery-key/confirm': {
+    role: 'admin',
+    params: () => z.strictObject({ recovery_key: recoveryKeySchema }),
+    result: result<Changed>(),
+  },
   /** Founds a new grove with the members and params of one that nobody can lead. */
   '/grove/found-again': {
     role: 'admin',
@@ -581,12 +589,23 @@ export const contract = {
   /** Removes an app. */
   '/apps/remove': { role: 'admin', params: appParams, result: result<Empty>() },
   /** How the app's files differ from their expected content. */
-  '/apps/diff': { role: 'admin', params: appParams, result: result<AppDifferenceView>() },
+  '/apps/diff': {
+    role: 'admin',
+    storesNothing: true,
+    params: appParams,
+    result: result<AppDifferenceView>(),
+  },
   /** The kept copies of edited files that the node wrote anew. */
-  '/apps/overwritten': { role: 'admin', params: appParams, result: result<readonly OverwrittenView[]>() },
+  '/apps/overwritten': {
+    role: 'admin',
+    storesNothing: true,
+    params: appParams,
+    result: result<readonly OverwrittenView[]>(),
+  },
   /** The text of such a copy, without the values of secrets. */
   '/apps/overwritten/text': {
     role: 'admin',
+    storesNothing: true,
     params: () => z.strictObject({ app: paramNameSchema, name: z.string() }),
     result: result<{ readonly text: string }>(),
   },
@@ -597,7 +616,7 @@ export const contract = {
   /** Tries a failed change again now. */
   '/apps/retry': { role: 'admin', params: appParams, result: result<Scheduled>() },
   /** Stops the app's running command. */
-  '/apps/cancel': { role: 'admin', params: appParams, result: result<Scheduled>() },
+  '/apps/cancel': { role: 'admin', storesNothing: true, params: appParams, result: result<Scheduled>() },
   /** Keeps changes away from the app. */
   '/apps/hold': {
     role: 'admin',

@@ -14,6 +14,7 @@ import { change, numbered } from '../change.ts';
 import type { Changed } from '../contract/results.ts';
 import type { Refused } from '../errors.ts';
 import { findMember } from '../find-member.ts';
+import { leftBehindNotes } from '../left-behind.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { leftByNewLeader } from '../outdated-members.ts';
 import { refuseOlderLeader } from '../settings/older-members.ts';
@@ -81,9 +82,18 @@ async function aboutMember(
   ]);
   const changed = await change(call, asked, options, numbered, [], [leftByNewLeader(call), ...unheard]);
   const kept = grantsLead(asked) ? call.control.recoveryKey.kept() : null;
-  if (!changed.ok || kept == null) return changed;
-  const note = `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`grove recovery-key create FILE\` here to move it out.`;
-  return { ok: true, value: { ...changed.value, notes: [...(changed.value.notes ?? []), note] } };
+  if (!changed.ok) return changed;
+  const held = call.control.version();
+  const notes = [
+    ...(changed.value.notes ?? []),
+    ...(kept === null
+      ? []
+      : [
+          `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`grove recovery-key create FILE\` here to move it out.`,
+        ]),
+    ...(asked.kind === 'hand-over' && held.ok ? leftBehindNotes(held.value) : []),
+  ];
+  return notes.length === 0 ? changed : { ok: true, value: { ...changed.value, notes } };
 }
 
 // g[impl terms.heard]

@@ -2,6 +2,7 @@
 
 import {
   encodeInvite,
+  isHex,
   isObject,
   type LeftBehind,
   type MemberCount,
@@ -9,6 +10,7 @@ import {
   payloadView,
   refuseField,
   type StartingPoint,
+  signerOfSeed,
   standing,
   unknownParts,
 } from '../../protocol/index.ts';
@@ -18,6 +20,7 @@ import type { Recovered } from '../contract/results.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { buildInvite } from '../invite-builder.ts';
+import { leftBehindNotes } from '../left-behind.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { leftByNewLeader } from '../outdated-members.ts';
 import { standbyMethods } from './standbys.ts';
@@ -45,9 +48,13 @@ export const successionMethods = [
       const before = call.control.payload();
       // Forced, because the other members may be unreachable. The supervisor still listens to those that it reaches.
       const outcome = await change(call, wanted, { ...options, force: true }, membership);
-      if (!outcome.ok || !before.ok || recovery === undefined) return outcome;
-      const told = await describeRecovery(call, viewOf(before.value), outcome.value.seq, from);
-      return { ok: true, value: { ...outcome.value, ...told } };
+      if (!outcome.ok || !before.ok) return outcome;
+      const [former, { seq }] = [viewOf(before.value), outcome.value];
+      const told = recovery === undefined ? {} : await describeRecovery(call, former, seq, from);
+      const held = call.control.version(seq);
+      const isSuccessor = held.ok && former.leader_fp !== call.control.ownFingerprint;
+      const notes = [...(outcome.value.notes ?? []), ...(isSuccessor ? leftBehindNotes(held.value) : [])];
+      return { ok: true, value: { ...outcome.value, ...told, ...(notes.length > 0 && { notes }) } };
     },
   ),
   implement('/grove/recovery-key/create', (call, { recovery_key: key, ...options }) =>
@@ -63,13 +70,30 @@ export const successionMethods = [
   implement('/grove/recovery-key/forget', ({ control, actor }, { seed }) => {
     const held = control.version();
     if (!held.ok) return held;
-    if ((control.recoveryKey.kept()?.seed ?? seed) !== seed)
+    const isGroves = isHex(seed, 32) && signerOfSeed(seed).publicKey === held.value.recovery_key;
+    const kept = control.recoveryKey.kept();
+    if (kept !== null && !isGroves)
       return refuse(
         'requirements_invalid',
         'this is not the recovery key that the node keeps: save that key first',
       );
-    control.recoveryKey.forget();
+    if (isGroves) control.recoveryKey.forget();
     control.record({ method: '/grove/recovery-key/forget', summary: 'moved the recovery key out', actor });
+    return { ok: true, value: { seq: held.value.seq } };
+  }),
+  // g[impl terms.key-place]
+  implement('/grove/recovery-key/confirm', ({ control, actor }, { recovery_key: key }) => {
+    const held = control.version();
+    if (!held.ok) return held;
+    if (key !== held.value.recovery_key)
+      return refuse('requirements_invalid', 'this is not the recovery key of this grove');
+    if (control.recoveryKey.kept() !== null)
+      return refuse(
+        'requirements_invalid',
+        'this node still has the recovery key: `grove recovery-key create FILE` moves it out',
+      );
+    control.recoveryKey.forget();
+    control.record({ method: '/grove/recovery-key/confirm', summary: 'showed the recovery key', actor });
     return { ok: true, value: { seq: held.value.seq } };
   }),
   implement('/grove/found-again', async (call, { from, keep_leader: keepsLeader, ...accepting }) => {

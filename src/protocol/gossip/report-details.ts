@@ -4,6 +4,7 @@
  * them, so a field of the wrong form is ignored and does not spoil its report.
  */
 import { utf8Length } from '../encoding/bytes.ts';
+import { type RecoveryKeyPlace, readRecoveryKeyPlace } from '../leaders/recovery-key-place.ts';
 import { isFingerprint, isName } from '../payload/names.ts';
 import { isObject } from '../payload/payload.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
@@ -62,6 +63,7 @@ export interface OwnDetails {
   /** Root lists a signer of apps on this machine. */
   readonly hasSigners?: boolean;
   readonly signers?: ReportedSigners | null | undefined;
+  readonly recoveryKey?: RecoveryKeyPlace | undefined;
   /** The boot number of the process. */
   readonly boot: string;
   readonly witness?: Witness | undefined;
@@ -93,6 +95,8 @@ export interface ReportDetails {
   readonly features: readonly string[] | null;
   readonly boot: string | null;
   readonly witness?: Witness;
+  /** Absent when the author does not say where the recovery key is. */
+  readonly recoveryKey?: RecoveryKeyPlace;
   /** Absent when the author trusts no key, or does not say which. */
   readonly signers?: ReportedSigners;
   readonly conflicts: readonly string[];
@@ -161,6 +165,9 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
   const features = own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures;
   const fields: { [field: string]: Json } = { boot, features, program };
   if (own.witness !== undefined) fields.witness = `${own.witness.prefix}:${own.witness.boot}`;
+  const { recoveryKey = 'unknown' } = own;
+  if (recoveryKey !== 'unknown')
+    fields['recovery_key'] = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
   if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
   if (own.trial !== undefined) {
@@ -214,6 +221,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
   const waiting = fields['waiting_follows'];
+  const recoveryKey = readRecoveryKeyPlace(fields['recovery_key']);
   const signers = readReportedSigners(fields.signers);
   const leftFiles = readLeftFiles(fields);
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
@@ -223,6 +231,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
     ...readWitness(fields.witness),
+    ...(recoveryKey !== 'unknown' && { recoveryKey }),
     ...(signers !== null && { signers }),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, troublesMax).flatMap(readTrouble),

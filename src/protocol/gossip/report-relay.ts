@@ -498,8 +498,16 @@ class Turn {
     this.#note([{ fingerprint, report }], now, { fingerprint });
     this.#goOnWithLosses(report);
     if (!this.#leads) this.#queue([fingerprint]);
-    else if (this.state.telling === 'idle') this.#tellEverybody();
+    else if (this.state.telling === 'idle' || this.#hasMovedKey(report)) this.#tellEverybody();
     else this.state.telling = 'owed';
+  }
+
+  // g[impl terms.key-place]
+  /** The recovery key moves twice in a grove's life, and a successor must know of that however soon the leader is lost. */
+  #hasMovedKey(report: Report): boolean {
+    const placeOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
+    const { told } = this.state;
+    return told !== null && placeOf(told) !== placeOf(report);
   }
 
   // g[impl report.lost-in-turn]

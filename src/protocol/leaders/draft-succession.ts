@@ -143,7 +143,7 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
   if (current.recovery_key !== undefined) {
     return refuse(
       'already_installed',
-      'this grove has a recovery key, and it is never replaced: members refuse every other one. If `standby add` or `hand-over` made it, run this command on the node that led then',
+      'this grove has a recovery key, and it is never replaced: members refuse every other one. If `standby add` or `hand-over` made it, run this command on the node that led then. If that node is lost, `status` names the ways out',
     );
   }
   return kept(current, withRecoveryKey(current, key, signer));

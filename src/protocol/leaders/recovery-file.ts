@@ -23,3 +23,12 @@ export function seedInRecoveryFile(text: string): string | null {
 }
 
 export const recoveryFileRule = `a recovery key is a word that begins with ${keyPrefix}`;
+
+/** In the data directory of the node that made the key. The name has the grove in it, so that a node that changes groves neither loses a key nor uses one twice. */
+export function recoveryFileName(groveId: string): string {
+  return `recovery-${groveId}.key`;
+}
+
+export function isRecoveryFileName(name: string): boolean {
+  return /^recovery-[0-9a-f-]{36}\.key$/.test(name);
+}

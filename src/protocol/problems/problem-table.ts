@@ -446,9 +446,18 @@ export const problemTable = {
   },
   'recovery-key-on-node': {
     gravity: 'warning',
-    title: 'The recovery key is still on this machine',
-    words: (path: string) =>
-      say`the grove's recovery key is in ${path} and in no backup, so it would be lost or stolen with this machine. To move it out, ${run(ctlStep('grove recovery-key create', 'FILE'))}`,
+    title: 'The recovery key has not left the machine that made it',
+    words: (place: { path: string } | { label: string; file: string; member: string | null }) => {
+      const moveOut = run(ctlStep('grove recovery-key create', 'FILE'));
+      if ('path' in place)
+        return say`the grove's recovery key is in ${place.path} and in this node's backups, so it would be stolen with them. To move it out, ${moveOut}`;
+      const { label, file, member } = place;
+      const there =
+        member === null
+          ? ''
+          : say` If ${label} still runs, ${onIt({ on: 'member', fingerprint: member }, moveOut)}.`;
+      return say`the grove's recovery key was made on ${label}, and nobody is known to have moved it out. It cannot be replaced.${there} The key is the file ${file} in that node's data directory, and in a directory into which you restore its backup. When you have the key, ${run(ctlStep('grove recovery-key confirm', 'FILE'))} here. If it is lost, only ${step('grove found-again')} gives the members a grove with a new one`;
+    },
   },
   'changes-undone': {
     gravity: 'warning',
@@ -486,6 +495,12 @@ export const problemTable = {
         : say`${run(abort, 'Run')}, and try the change on other members`;
       return say`the trial of ${subject} is paused: ${reason}. ${steps}`;
     },
+  },
+  'may-go-back': {
+    gravity: 'warning',
+    title: 'An upgrade may still go back',
+    words: ({ path, until }: { path: string; until: string | null }) =>
+      say`this node is being upgraded and may still go back to its earlier data${after(' until', until)}, so it accepts no change: try again then. If no upgrade runs (${programStep('systemctl', 'status', 'grove-upgrade')}), delete ${path}`,
   },
   holding: {
     gravity: 'warning',

@@ -31,6 +31,8 @@ export interface KeptPlan {
   /** The waves that have begun, each with the number of members that the trial had from then on. */
   readonly begun: readonly { readonly name: string; readonly membersCount: number }[];
   readonly ahead: readonly Wave[];
+  /** Another leader began the trial, and may have planned waves that this one does not know. */
+  readonly isLost?: boolean;
 }
 
 /** A value that can be recognised, but not read. `digest` is null for the removal of the place. */
@@ -51,6 +53,7 @@ export function planOf(notes: TrialNotes | undefined, { id, promotes, members }:
     promotes,
     begun: [{ name: 'first members', membersCount: members.length }],
     ahead: [],
+    ...(!promotes && { isLost: true }),
   };
 }
 
@@ -70,7 +73,8 @@ export function nextTrialNotes(
 ): TrialNotes | null {
   if (change.kind === 'settings' && change.tryOn !== undefined && after.trial !== undefined) {
     const { promotes, waves: ahead = [], key: begunBy = null } = change.tryOn;
-    return { ...notes, plan: { ...planOf(noTrialNotes, after.trial), begunBy, promotes, ahead } };
+    const { isLost: _isLost, ...first } = planOf(noTrialNotes, after.trial);
+    return { ...notes, plan: { ...first, begunBy, promotes, ahead } };
   }
   const { trial } = before;
   if (change.kind !== 'trial' || trial === undefined) return null;

@@ -497,6 +497,25 @@ describe('a trial in doubt', () => {
     expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed' });
   });
 
+  // g[verify trial.waves]
+  it('says that its plan is lost after a takeover, and advises the next wave and not the promotion', async () => {
+    await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+    await leader.change({ kind: 'standby', add: true, fp: other.fingerprint });
+    const id = await tryRelease('1.6', false);
+    grove.advance(5_000);
+    expect((await status()).plan_lost).toBeUndefined();
+    await leader.crash();
+    await other.change({ kind: 'take-over' });
+    grove.advance(5 * bakeMs);
+    await step('resume', id, other);
+    grove.advance(bakeMs + 10_000);
+    expect(await status(other)).toMatchObject({
+      state: 'passed',
+      text: expect.stringContaining('further waves are lost'),
+      actions: [{ command: 'grove trial widen' }, { command: 'grove trial abort' }],
+    });
+  });
+
   it.each(['take-over', 'hand-over'] as const)(
     'is paused after a %s, until the new leader resumes it',
     async (kind) => {

@@ -1,0 +1,40 @@
+/**
+ * An upgrade that fails puts back the data that it saved before, and so would take back whatever the node has acknowledged since:
+ * a revocation, a withdrawn token, a recovery key. So the upgrade keeps a file in the data directory for as long as it may go back,
+ * and the node accepts no change while that file is there. The time in the file is only for the operator: an upgrade that overruns
+ * it can still go back.
+ */
+import { lstatSync } from 'node:fs';
+import { join } from 'node:path';
+import { isCode, readTextFile } from '../files/index.ts';
+import type { Problem } from '../operator/index.ts';
+import { formatTimestamp, parseTimestamp, problemOf } from '../protocol/index.ts';
+import type { ControlSources } from './control/control-sources.ts';
+
+const fileName = 'may-go-back';
+const bytesMax = 256;
+
+/** The recipe of 0.3.0 writes no file. systemd keeps this link while that recipe's unit runs. */
+const earlierRecipe = {
+  dataDir: '/var/lib/seedling',
+  link: '/run/systemd/units/invocation:grove-upgrade.service',
+  waitsMs: 600_000,
+};
+
+// i[impl daemon.way-back]
+/** Null while nothing can take the node's data back. */
+export function wayBackProblem({ dataDir, startedMs }: ControlSources): Problem | null {
+  if (dataDir === undefined) return null;
+  const path = join(dataDir, fileName);
+  const problem = (untilMs: number | null) =>
+    problemOf('may-go-back', { path, until: untilMs === null ? null : formatTimestamp(untilMs) });
+  try {
+    return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
+  } catch (error) {
+    // A file that cannot be read is there all the same.
+    if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
+  }
+  const unit = dataDir === earlierRecipe.dataDir && lstatSync(earlierRecipe.link, { throwIfNoEntry: false });
+  // The unit saves the data while the node is stopped, so only a node that started under the unit can lose anything.
+  return unit && unit.mtimeMs <= startedMs ? problem(startedMs + earlierRecipe.waitsMs) : null;
+}

@@ -1,0 +1,16 @@
+/** Refuses every change while an upgrade may still put the node's earlier data back. See `src/daemon/way-back.ts`. */
+import type { Json } from '../protocol/types.ts';
+import { entries } from './contract/methods.ts';
+import type { Problem } from './control.ts';
+import { type Refused, refuse } from './errors.ts';
+
+// i[impl daemon.way-back]
+export function refuseOnWayBack(problem: Problem | null): Refused | null {
+  return problem && refuse('operation_in_progress', problem.message, { problem_code: problem.code });
+}
+
+/** A method counts as a change unless the contract says otherwise, so that a new one cannot be forgotten. */
+export function isChange(method: string, params: { readonly [key: string]: Json }): boolean {
+  const entry = entries.get(method);
+  return entry?.role !== 'read' && entry?.storesNothing !== true && params['dry_run'] !== true;
+}

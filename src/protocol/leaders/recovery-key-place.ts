@@ -1,0 +1,53 @@
+/**
+ * Whether the grove's recovery key still lies on the node that made it.
+ *
+ * The problem: `standby add` makes the key on the leader, and the key can never be replaced. If that machine is lost first, its
+ * successor must know that nobody has the key. The payload cannot say so, because a standby of an earlier release does not take
+ * over a payload with a field that it does not know.
+ *
+ * The idea: every node keeps a note. A payload that brings the key together with a new grant shows that the leader made it. A node
+ * that joined later, or missed versions, learns the truth from the leader's report, and the leader learns from the keeper's report
+ * that the key has left. A key that has left once is out for good, so no late report can raise the problem again.
+ */
+import { isFingerprint } from '../payload/names.ts';
+import type { Json, Payload } from '../types.ts';
+
+/** `unknown`: this node joined after the key was made, and has not been told. A type and no interface, so that it counts as JSON. */
+export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
+
+// g[impl terms.key-place]
+/** `next` is this node's first payload with the recovery key; `held` is the node's previous payload, if any. */
+export function placeOfNewKey(held: Payload | null, next: Payload): RecoveryKeyPlace {
+  if (held === null) return 'unknown';
+  const couldLead = [held.leader_fp, ...(held.standby ?? []).map(({ leader_fp }) => leader_fp)];
+  const isGranted =
+    next.now === true ||
+    [next, ...(next.standby ?? [])].some(({ leader_fp }) => !couldLead.includes(leader_fp));
+  return isGranted ? { keeper: held.leader_fp } : 'out';
+}
+
+/** Whether somebody has signed with the key, and so has it. */
+export function hasUsedRecoveryKey({ terms, standby = [] }: Payload): boolean {
+  return terms?.[0].recovery !== undefined || standby.some(({ recovery }) => recovery !== undefined);
+}
+
+// g[impl terms.key-place]
+/** The note after a report of `author`. `makers`: those that may have led when the key was made. */
+export function placeAfterReport(
+  noted: RecoveryKeyPlace,
+  said: RecoveryKeyPlace,
+  {
+    author,
+    leader,
+    makers,
+  }: { readonly author: string; readonly leader: string; readonly makers: readonly string[] },
+): RecoveryKeyPlace {
+  if (noted === 'unknown') return [leader, ...makers].includes(author) ? said : noted;
+  return noted !== 'out' && said === 'out' && [leader, noted.keeper].includes(author) ? said : noted;
+}
+
+/** The field `recovery_key` of a report. */
+export function readRecoveryKeyPlace(value: Json | undefined): RecoveryKeyPlace {
+  if (value === 'out') return value;
+  return typeof value === 'string' && isFingerprint(value) ? { keeper: value } : 'unknown';
+}

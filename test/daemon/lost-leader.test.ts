@@ -1,0 +1,117 @@
+/** What a takeover, a restore and the way back of an upgrade would lose, on real nodes. */
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { relayStateOf } from '../../actors/index.ts';
+import { openStore } from '../../src/store/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { ctl } from '../cli/ctl.ts';
+import {
+  codesOf,
+  expectToFollow,
+  groveOf,
+  type OperatedNode,
+  operatedNode,
+  payloadOf,
+  restarted,
+} from './secret-nodes.ts';
+
+const problem = 'recovery-key-on-node';
+const soon = <Value>(look: () => Value) => expect.poll(look, { timeout: 30_000 });
+
+async function groveWithStandby() {
+  const [office, spare] = (await groveOf('spare')) as [OperatedNode, OperatedNode];
+  await office.run('standby', 'add', 'spare');
+  await expectToFollow(office, spare);
+  return { office, spare, stick: join(temporaryDirectory(), 'stick') };
+}
+
+// g[verify terms.key-place]
+describe('a recovery key that `standby add` made', () => {
+  // i[verify grove.left-behind] i[verify backup.whole]
+  it('is a problem of the next leader, until the operator shows it the key from the backup', async () => {
+    const { office, spare, stick } = await groveWithStandby();
+    expect(await office.run('backup', stick)).toContain('recovery key');
+    await office.close();
+    expect(await spare.run('take-over')).toMatch(/token create.*keys authorise.*backup FILE/s);
+    await spare.run('revoke', 'office', '--force');
+    const leader = await restarted(spare);
+    expect(codesOf(leader)).toContain(problem);
+
+    const dataDir = temporaryDirectory();
+    await ctl(['--data-dir', dataDir, 'restore', stick]);
+    const [file = ''] = readdirSync(dataDir).filter((name) => name.startsWith('recovery-'));
+    expect(await leader.run('status')).toContain(file);
+    writeFileSync(stick, 'ab'.repeat(32));
+    expect((await leader.attempt('recovery-key', 'confirm', stick)).exitCode).not.toBe(0);
+    await leader.run('recovery-key', 'confirm', join(dataDir, file));
+    expect(codesOf(leader)).not.toContain(problem);
+  });
+
+  it('is a problem of a leader that joined later, until its maker has moved it out', async () => {
+    const { office, stick } = await groveWithStandby();
+    const late = await operatedNode();
+    await late.run('join', (await office.json('invite', late.fingerprint, 'late')).invite);
+    await soon(() => office.control.rollout().is_through).toBe(true);
+    await office.run('hand-over', 'late');
+    await soon(() => codesOf(late)).toContain(problem);
+    await office.run('recovery-key', 'create', stick);
+    await soon(() => codesOf(late)).not.toContain(problem);
+  });
+
+  it('is no problem of the next leader when it was moved out a moment before', async () => {
+    const { office, spare, stick } = await groveWithStandby();
+    await office.run('recovery-key', 'create', stick);
+    const heard = () =>
+      JSON.stringify(
+        relayStateOf(spare.system.supervisor.system)?.known.get(office.fingerprint)?.report ?? null,
+      );
+    await soon(heard).toContain('"recovery_key":"out"');
+    await office.close();
+    await spare.run('take-over');
+    expect(codesOf(spare)).not.toContain(problem);
+  });
+
+  it.each([true, false])('is judged by the history of an earlier release (moved out: %s)', async (isOut) => {
+    const { office, spare, stick } = await groveWithStandby();
+    if (isOut) await office.run('recovery-key', 'create', stick);
+    const upgraded = async (node: OperatedNode) => {
+      const store = openStore({ directory: node.dataDir });
+      store.keepNotes({ recoveryKeyPlace: null });
+      store.close();
+      return restarted(node);
+    };
+    await Promise.all([office.close(), spare.close()]);
+    const [leader, next] = [await upgraded(office), await upgraded(spare)];
+    expect(codesOf(leader).includes(problem)).toBe(!isOut);
+    await leader.run('hand-over', 'spare');
+    await soon(() => payloadOf(next).leader_fp).toBe(next.fingerprint);
+    await soon(() => codesOf(next).includes(problem)).toBe(!isOut);
+  });
+});
+
+// i[verify daemon.way-back]
+it('a node accepts no change and no new machine while its upgrade may go back, and says until when', async () => {
+  const [office] = (await groveOf('site')) as [OperatedNode];
+  await office.run('keys', 'authorise', 'ab'.repeat(32), 'ci');
+  const { id, token } = await office.json('token', 'create');
+  const [hold, stick] = [join(office.dataDir, 'may-go-back'), join(temporaryDirectory(), 'stick')];
+  writeFileSync(hold, '2031-05-07T12:10:00Z\n');
+  const audit = office.control.audit(10);
+  const refused = { exitCode: 1, stderr: expect.stringContaining('2031-05-07T12:10:00Z') };
+  for (const words of [
+    'revoke site',
+    'keys revoke ci',
+    `token withdraw ${id}`,
+    `recovery-key create ${stick}`,
+    'set door shut',
+  ])
+    expect(await office.attempt(...words.split(' ')), words).toMatchObject(refused);
+  const machine = await operatedNode();
+  expect(await machine.attempt('join', token)).toMatchObject(refused);
+  expect(office.control.audit(10)).toEqual(audit);
+  expect(codesOf(office)).toContain('may-go-back');
+  await office.run('set', 'door', 'shut', '--dry-run');
+  rmSync(hold);
+  await machine.run('join', token);
+});
