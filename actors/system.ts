@@ -24,6 +24,7 @@ import type {
   Change,
   Member,
   Payload,
+  Place,
   Refusal,
   RequestActor,
   SealedValue,
@@ -56,7 +57,7 @@ import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
-import { failedValuesIn } from './trial/trial-memory.ts';
+import { failedValuesIn, failuresKnown, noteLeftOut } from './trial/trial-memory.ts';
 import { triedApps } from './trial/tried-apps.ts';
 
 export interface GroveSystemOptions {
@@ -128,6 +129,10 @@ export interface GroveSystem {
   objections?(change: Change, after: Payload | null): Objections;
   /** The values that `after` puts in force, and that have failed on trial. */
   failedValues?(before: Payload, after: Payload): ReturnType<typeof failedValuesIn>;
+  /** The values that have failed on trial, as far as this node knows. */
+  failures?(): ReturnType<typeof failuresKnown>;
+  /** See `noteLeftOut`. */
+  noteLeftOut?(before: Payload, after: Payload, places: readonly Place[]): readonly Place[];
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
   carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Verdict<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
@@ -277,6 +282,11 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       return guardDraft(resources, request, current, after).objections;
     },
     failedValues: (before, after) => failedValuesIn(ports, before, after),
+    failures: () => {
+      const payload = held();
+      return payload === null ? [] : failuresKnown(ports, payload);
+    },
+    noteLeftOut: (before, after, places) => noteLeftOut(ports, before, after, places),
     carryGrove: (from, leader, lost) => carryGrove(resources, from, leader, lost),
     resumeGrove: (actor) => {
       if (supervisor.getSnapshot().status !== 'active') return;

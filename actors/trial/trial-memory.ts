@@ -1,8 +1,15 @@
-/** On the leader: keeps its notes on trials up to date, and finds the values in a change that have failed on trial. */
+/**
+ * On the leader: keeps its notes on trials up to date, and finds the values in a change that have failed on trial.
+ *
+ * A leader notes the failures that it judges itself. What happened under other leaders is only in its history, so it reads that once in
+ * each of its terms, and stores the result with its next publish.
+ */
+
 import type { PublishRequest } from '../../machines/publisher-machine.ts';
 import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   allValues,
+  byPlace,
   detailsOf,
   differenceOf,
   digestedValues,
@@ -13,12 +20,19 @@ import {
   listedApp,
   nextTrialNotes,
   noTrialNotes,
+  payloadView,
+  placeKey,
+  placeOf,
   type TesterReason,
+  type TrialNotes,
   utf8Bytes,
+  withAborted,
+  withoutInForce,
 } from '../../src/protocol/index.ts';
-import type { Payload, Trial, Value } from '../../src/protocol/types.ts';
+import type { Payload, Place, Trial, Value } from '../../src/protocol/types.ts';
 import { secretText } from '../apps/grove-value.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { whenStoreFails } from '../store-failure.ts';
 
 type ReportOf = (fingerprint: string) => KnownReport | undefined;
 type MemoryPorts = Pick<NodePorts, 'store' | 'signer'>;
@@ -31,16 +45,51 @@ export function trialNotesAfter(
   after: Payload,
   reportOf: ReportOf,
 ): GroveNotes {
-  if (change.kind === 'found' || before === null || (before.trial ?? after.trial) === undefined) return {};
-  const publish = { change, before, after, digestOf: digestIn(ports, before) };
-  const trials = nextTrialNotes(ports.store.notes().trials ?? noTrialNotes, publish);
-  if (trials === null) return {};
+  if (change.kind === 'found' || before === null) return {};
+  const stored = ports.store.notes().trials ?? noTrialNotes;
+  const known = withHistory(ports, stored, after);
+  const next = nextTrialNotes(known, { change, before, after, digestOf: digestIn(ports, before) }) ?? known;
+  const failed = withoutInForce(next.failed, {
+    before,
+    after,
+    digestIn: (payload) => digestIn(ports, payload),
+  });
+  if (next === stored && failed.length === stored.failed.length) return {};
+  const trials = { ...next, failed };
   const hasFailed = change.kind === 'trial' && change.failed !== undefined;
   return {
     trials: hasFailed && before.trial ? { ...trials, reasons: reasonsIn(before.trial, reportOf) } : trials,
   };
 }
 
+// g[impl trial.inherited]
+/** `notes`, completed from the history if that has not happened in the term of `payload`. */
+function withHistory(ports: MemoryPorts, notes: TrialNotes, { leader_fp, terms }: Payload): TrialNotes {
+  const { store, signer } = ports;
+  if (leader_fp !== signer.fingerprint || (terms === undefined && notes.failed.length === 0)) return notes;
+  const term = signer.sha256(utf8Bytes(JSON.stringify(terms ?? [])));
+  if (notes.historyReadIn === term) return notes;
+  let { failed } = notes;
+  let before: Payload | null = null;
+  // One version at a time, because all versions of a large grove together take much memory.
+  for (const { seq } of store
+    .historyHeads({ limit: versionsMax, beforeSeq: Number.MAX_SAFE_INTEGER })
+    .toReversed()) {
+    const [stored] = store.history({ limit: 1, beforeSeq: seq + 1 });
+    if (stored === undefined) continue;
+    const after = payloadView(stored.signed.payload);
+    if (before !== null) {
+      const pair = { before, after, digestIn: (payload: Payload) => digestIn(ports, payload) };
+      failed = withoutInForce(after.leader_fp === leader_fp ? failed : withAborted(failed, pair), pair);
+    }
+    before = after;
+  }
+  return { ...notes, failed, historyReadIn: term };
+}
+
+/** More than a store keeps. */
+const versionsMax = 512;
+const leftOutMax = 1_024;
 const reasonsMax = 3;
 
 // i[impl fleet.output]
@@ -60,8 +109,37 @@ function reasonsIn({ id, members }: Trial, reportOf: ReportOf): readonly TesterR
 /** The failures of the values that `after` puts in force. */
 export function failedValuesIn(ports: MemoryPorts, before: Payload, after: Payload): readonly FailedValue[] {
   const values = digestedValues(differenceOf(allValues(before), allValues(after)), digestIn(ports, after));
-  const { failed } = ports.store.notes().trials ?? noTrialNotes;
-  return failed.filter((known) => values.some((value) => isSameFailure(value, known)));
+  return failuresKnown(ports, before).filter((known) => values.some((value) => isSameFailure(value, known)));
+}
+
+/** `held`: the payload in force. */
+export function failuresKnown(ports: MemoryPorts, held: Payload): readonly FailedValue[] {
+  return withHistory(ports, ports.store.notes().trials ?? noTrialNotes, held).failed;
+}
+
+// g[impl trial.left-out]
+/** Notes that these places of the change from `before` to `after` were left out. Returns those whose value was not left out before. */
+export function noteLeftOut(
+  ports: MemoryPorts,
+  before: Payload,
+  after: Payload,
+  places: readonly Place[],
+): readonly Place[] {
+  const notes = ports.store.notes().trials ?? noTrialNotes;
+  const earlier = byPlace(notes.leftOut ?? []);
+  if (earlier.size + places.length === 0) return [];
+  const changed = byPlace(
+    digestedValues(differenceOf(allValues(before), allValues(after)), digestIn(ports, after)),
+  );
+  const values = places.flatMap((place) => changed.get(placeKey(place)) ?? []);
+  const untouched = [...earlier.values()].filter((value) => !changed.has(placeKey(value)));
+  const leftOut = [...untouched, ...values].slice(-leftOutMax);
+  // If the disk takes no note, the next run only tells of these values again.
+  whenStoreFails(
+    () => ports.store.keepNotes({ trials: { ...notes, leftOut } }),
+    () => {},
+  );
+  return values.filter((value) => earlier.get(placeKey(value))?.digest !== value.digest).map(placeOf);
 }
 
 /**

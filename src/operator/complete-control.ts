@@ -43,6 +43,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     nextWave: () => null,
     failedParams: () => [],
     failedValues: () => [],
+    noteLeftOut: (_before, _after, places) => places,
     recheckTrialKey: () => {},
   };
   return completed(control, standIns, {

@@ -2,7 +2,7 @@
 
 import type { FailedValue, FirstWave, NextSteps } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
-import type { HistoryChange, Payload, Refusal, Verdict, Wave, Widening } from '../protocol/types.ts';
+import type { HistoryChange, Payload, Place, Refusal, Verdict, Wave, Widening } from '../protocol/types.ts';
 
 /** Stable: operators' programs read it. */
 export type TrialState =
@@ -75,6 +75,8 @@ export interface TrialControl {
   failedParams?(): readonly string[];
   /** The values that `after` puts in force, and that have failed on trial. */
   failedValues?(before: Payload, after: Payload): readonly FailedValue[];
+  /** Notes that a trial leaves these places of a change out, and returns those whose value was not left out before. */
+  noteLeftOut?(before: Payload, after: Payload, places: readonly Place[]): readonly Place[];
   /** Pauses the running trial if the key that began it may no longer publish. */
   recheckTrialKey?(mayPublish: (fingerprint: string) => boolean): void;
   /** @deprecated Use `firstWave`, which finds members for each level of a param. */

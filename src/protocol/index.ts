@@ -124,6 +124,7 @@ export { type Bake, bakeLeftMs, setbacksMax } from './trials/bake.ts';
 export { changedPlaces, describeApps, triedPlaces } from './trials/changed-places.ts';
 export * from './trials/choose-members.ts';
 export * from './trials/judge-trial.ts';
+export { isOutsidersOwn } from './trials/own-values.ts';
 export * from './trials/trial-notes.ts';
 export type * from './types.ts';
 export * from './wire/abort-reasons.ts';

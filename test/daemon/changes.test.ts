@@ -117,6 +117,27 @@ describe('a file with the values of a passed trial', () => {
   });
 });
 
+// i[verify ctl.unconfirmed-once]
+it('a job that tries a file ends with 4 once for a value of a site that is off, and once for one of its group', async () => {
+  const [leader, , away] = (await groveOf('hub', 'away')) as Three;
+  await install(away, 'web', 'printer', 'motd');
+  await leader.run('group', 'add', 'far', 'away');
+  await leader.run('set', 'printer', 'none', '--wait');
+  await until(leader, 'away', { apps: { followed: 1 } });
+  await away.close();
+  await until(leader, 'away', { state: 'off' });
+  const job = async (text: string) => {
+    const trying = ['--try-on', '2', '--bake', '0', '--promote', '--timeout', '3'];
+    return (await leader.attempt('apply', fileOn(leader, text), ...trying)).exitCode;
+  };
+  const own = 'set: {printer: none}\nmembers: {away: {set: {printer: new}}}';
+  const ofGroup = `${own}\ngroups: {far: {set: {motd: new}}}`;
+  expect([await job(own), await job(own), await job(ofGroup), await job(ofGroup)]).toEqual([4, 0, 4, 0]);
+  expect((await leader.json('params', '--on', 'away')).map(({ value }: { value: string }) => value)).toEqual([
+    'new',
+  ]);
+});
+
 // i[verify settings.undo]
 describe('undo', () => {
   it('takes back one version with its secrets and groups, and leaves what changed later', async () => {
@@ -158,6 +179,22 @@ describe('undo', () => {
     const { seq } = await leader.json('set', 'motd', 'mistaken');
     await leader.run('grove', 'trial', '--wait');
     expect((await leader.json('undo')).undone).toBe(seq);
+  });
+
+  it("takes back the mistake for which the leader aborted a colleague's trial, and is refused when it would change nothing", async () => {
+    const [leader] = (await groveOf()) as Three;
+    await install(leader, 'web', 'release', 'motd');
+    await until(leader, 'office', { apps: { followed: 1 } });
+    const { trial } = await leader.json('set', 'release', 'one', '--try-on', 'office');
+    const { seq } = await leader.json('set', 'motd', 'bad');
+    expect(await leader.attempt('trial', '--wait')).toMatchObject({ exitCode: 4 });
+    expect((await leader.json('undo')).undone).toBe(seq);
+    expect(await leader.json('params')).toEqual([]);
+    for (const version of [seq, trial])
+      expect(await leader.attempt('undo', String(version))).toMatchObject({
+        exitCode: 1,
+        stderr: expect.stringContaining('nothing was taken back'),
+      });
   });
 
   it('refuses a revocation, and names the newest change of settings', async () => {

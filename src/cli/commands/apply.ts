@@ -23,6 +23,7 @@ import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
+import { awaitedValues, failIfLeftOut } from '../apply/unconfirmed.ts';
 import { unnamedSecretNotes } from '../apply/unnamed-secrets.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
@@ -150,23 +151,24 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   };
   if (options.dryRun !== true) {
     output.line(
-      changes.length === 0 ? 'nothing differs: nothing published' : `published ${amount} as version ${seq}`,
+      changes.length === 0
+        ? `nothing ${answer.left_out === undefined ? 'differs' : 'can be tried'}: nothing published`
+        : `published ${amount} as version ${seq}`,
     );
     showWarnings(output, warnings);
     if (payload.trial !== undefined && answer.trial === payload.trial.id)
       await promoteWhenPassed(context, answer.trial, optionsNow);
-    return finishPublish(
-      context,
-      result as Json,
-      seq,
-      { ...optionsNow(), values: plan.request.set },
-      warnings,
-    );
+    const values = await awaitedValues(context, plan.request.set, answer, options);
+    await finishPublish(context, result as Json, seq, { ...optionsNow(), values }, warnings);
+    return failIfLeftOut(answer);
   }
   showConcerned(output, answer);
   showBakeTime(context);
   const differences = [
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
+    ...(answer.left_out === undefined
+      ? []
+      : [`${count(answer.left_out.length, 'change')} would be left out`]),
     ...(options.exitCode === true && payload.trial !== undefined
       ? [`trial ${payload.trial.id} is running`]
       : []),

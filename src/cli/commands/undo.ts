@@ -18,7 +18,11 @@ export function addUndoCommand(parent: Command, run: Run): void {
   const undo = parent
     .command('undo')
     .description('take back what one version changed, and nothing else (leader only)')
-    .argument('[version]', 'its number, as history shows it (default: the newest)', wholeNumber)
+    .argument(
+      '[version]',
+      'its number, as history shows it (default: the newest that a person made)',
+      wholeNumber,
+    )
     .option('--dry-run', 'show what would change and publish nothing');
   addPublishOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
 }

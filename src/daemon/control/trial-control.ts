@@ -28,7 +28,8 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
       const unplanned = nextWave(choosing, trial.members, [wave]);
       return unplanned === null ? null : { ...unplanned, plannedCount: 0 };
     },
-    failedParams: () => (store.notes().trials?.failed ?? []).map(({ name }) => name),
+    failedParams: () => system.failures().map(({ name }) => name),
+    noteLeftOut: (before, after, places) => system.noteLeftOut(before, after, places),
     failedValues: (before, after) => system.failedValues(before, after),
     recheckTrialKey: (mayPublish) => {
       const trial = currentPayload(parts)?.trial;

@@ -175,7 +175,15 @@ function planEdit(
   const dropsAny = (edit.unset ?? []).length > removed.length || (edit.dropGroups ?? []).length > 0;
   if (dropsAny && set.length + lists.size === 0)
     return refuseField('prune', 'no value and no group is given, so everything would be removed');
-  return { ok: true, value: { ...values.value, edit, objections: refuseStandIns(values.value) } };
+  return {
+    ok: true,
+    value: {
+      ...values.value,
+      edit,
+      isState: dry_run !== undefined,
+      objections: refuseStandIns(values.value),
+    },
+  };
 }
 
 // i[impl grove.secrets]

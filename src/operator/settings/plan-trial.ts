@@ -9,12 +9,13 @@ import {
   describePlaces,
   type FailedValue,
   guarded,
+  isOutsidersOwn,
   type Objections,
   refusalOf,
   refuseField,
   someOf,
 } from '../../protocol/index.ts';
-import type { Payload, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
 import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
 import type { WaveRequest } from '../contract/params.ts';
 import type { Refused } from '../errors.ts';
@@ -96,13 +97,16 @@ export function planTrial(
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
     return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
   }
-  const { members, unfollowed, untested, untestedApps = [] } = call.control.firstWave(held, after, first);
-  const notes =
-    unfollowed.length === 0
-      ? []
-      : [
-          `No app follows the change of ${describePlaces(after, unfollowed)}, so it needs no member to try it.`,
-        ];
+  const wave = call.control.firstWave(held, after, first);
+  const { untestedApps = [] } = wave;
+  const own = wave.untested.filter((place) => isOutsidersOwn(place, wave.members));
+  const untested = wave.untested.filter((place) => !own.includes(place));
+  // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
+  const changed = changedPlaces(held, after);
+  const isIdle = wave.untested.length > 0 && wave.members.every((fp) => changed.of(fp).length === 0);
+  const members = isIdle ? [] : wave.members;
+  const notes = untriedNotes(after, wave.unfollowed, own);
+  const failed = refuseFailed(failuresOfUntried(call, previewed, own, members));
   const needsNobody = members.length === 0 && untested.length === 0;
   if (held.trial !== undefined && change.aborts === undefined)
     return needsNobody && promotes && changesNoGroup(change)
@@ -113,9 +117,10 @@ export function planTrial(
     return settled(
       { ...change, tryOn: { ...plan, members, bakeSeconds: Math.min(bake_secs, answerWithinMs / 1_000) } },
       notes,
+      [failed],
     );
   if (untested.length + untestedApps.length === 0)
-    return settled({ ...change, tryOn: { ...plan, members } }, notes);
+    return settled({ ...change, tryOn: { ...plan, members } }, notes, [failed]);
   const lacking =
     untested.length === 0
       ? `runs ${describeApps(untestedApps)}`
@@ -126,14 +131,45 @@ export function planTrial(
     untested: untested.map((place) => describePlace(after, place)),
     ...(untestedApps.length > 0 && { untested_apps: [...new Set(untestedApps.map(({ app }) => app))] }),
   };
-  // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
-  const changed = changedPlaces(held, after);
-  const testers = members.some((fp) => changed.of(fp).length > 0) ? members : [];
   return settled(
-    { ...change, tryOn: { ...plan, members: testers, promotes: false } },
+    { ...change, tryOn: { ...plan, members, promotes: false } },
     [...notes, `No reachable member of the trial ${lacking}, so the trial is not promoted by itself.`],
-    [guarded('untried', { lacking, isNamed: typeof first !== 'number' }, details)],
+    [failed, guarded('untried', { lacking, isNamed: typeof first !== 'number' }, details)],
   );
+}
+
+function untriedNotes(
+  after: Payload,
+  unfollowed: readonly Place[],
+  own: readonly Place[],
+): readonly string[] {
+  return [
+    ...(unfollowed.length === 0
+      ? []
+      : [
+          `No app follows the change of ${describePlaces(after, unfollowed)}, so it needs no member to try it.`,
+        ]),
+    ...(own.length === 0
+      ? []
+      : [
+          `The change of ${describePlaces(after, own)} is for a member outside the trial, and goes out untried with the promotion.`,
+        ]),
+  ];
+}
+
+// g[impl trial.own-value]
+/** The earlier failures of those own values whose param no member of this trial tries again. */
+function failuresOfUntried(
+  { control }: Caller,
+  { held, after }: Previewed,
+  own: readonly Place[],
+  members: readonly string[],
+): readonly FailedValue[] {
+  if (own.length === 0) return [];
+  const tried = new Set(members.flatMap(changedPlaces(held, after).of).map(({ name }) => name));
+  return control
+    .failedValues(held, after)
+    .filter(({ name }) => !tried.has(name) && own.some((place) => place.name === name));
 }
 
 // g[impl trial.remembered]

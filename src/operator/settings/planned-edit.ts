@@ -8,6 +8,8 @@ export interface PlannedEdit {
   readonly secretValues: readonly string[];
   /** The id of the running trial, which the same version aborts. */
   readonly aborts?: number;
+  /** The edit describes a state, as a file does, so a later run makes up for a part that is left out. */
+  readonly isState?: boolean;
   /** The guards that were met while the edit was planned. */
   readonly objections?: Objections;
 }

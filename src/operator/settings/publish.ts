@@ -5,6 +5,7 @@
 
 import {
   type Accepting,
+  accepts,
   diffPayloads,
   guardsOf,
   isNoteInPreview,
@@ -31,10 +32,11 @@ import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
+import { placesToLeaveOut, withLeftOut } from './left-out.ts';
 import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
-import type { PlannedEdit } from './planned-edit.ts';
+import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
 import { refuseBadApps } from './signed-values.ts';
 import type { NamedMember, Published } from './types.ts';
 
@@ -55,9 +57,10 @@ type PublishVerdict = Verdict<Published, Refusal>;
 export async function publishSettings(
   call: Caller,
   held: Payload,
-  { edit, secretValues, aborts, objections: met = [] }: PlannedEdit,
+  planned: PlannedEdit,
   options: SettingsOptions,
 ): Promise<PublishVerdict> {
+  const { edit, secretValues, aborts, isState = false, objections: met = [] } = planned;
   const refusal =
     refuseGuesses(call, edit) ??
     refuseGroupEdits(call, edit) ??
@@ -74,6 +77,18 @@ export async function publishSettings(
   // A job that applies an unchanged file again has nothing to try.
   if (after.value === null) return publishChange(call, wanted, options, { secretValues, objections });
   const previewed = { change: wanted, held, after: after.value };
+  if (isState && members.value !== null && !accepts(options, 'untried')) {
+    const places = placesToLeaveOut(call, previewed, members.value);
+    const rest = await publishSettings(
+      call,
+      held,
+      { ...withoutPlaces(planned, places), isState: false },
+      options,
+    );
+    if (!rest.ok) return rest;
+    const fresh = options.dry_run === true ? [] : call.control.noteLeftOut(held, after.value, places);
+    return { ok: true, value: withLeftOut(rest.value, after.value, places, fresh) };
+  }
   const settled =
     members.value === null
       ? planUntried(call, previewed, options)

@@ -6,13 +6,23 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
-import { byPlace, describePlace, placeKey, placeOf, refusalOf, refuseField } from '../../protocol/index.ts';
+import {
+  byPlace,
+  describePlace,
+  placeKey,
+  placeOf,
+  refusalOf,
+  refuseField,
+  refuseWithSteps,
+  say,
+  step,
+} from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { CompleteControl } from '../complete-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { HistoryEntry } from '../control.ts';
-import { refuse } from '../errors.ts';
+import { type Refused, refuse } from '../errors.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
 import { publishChange, publishSettings } from './publish.ts';
@@ -31,7 +41,7 @@ interface ThreeVersions {
 
 /** All the versions that a node keeps. */
 const versionsMax = 200;
-/** Versions that are searched for the newest change. */
+/** Versions that are searched first. */
 const recentMax = 20;
 
 // i[impl settings.undo]
@@ -54,7 +64,10 @@ export async function undoVersion(call: Caller, request: UndoRequest): Promise<V
     message: request.message ?? `Undo version ${seq.value}`,
   };
   const published = await undo(call, held.value, seq.value, options);
-  return published.ok ? { ok: true, value: { ...published.value, undone: seq.value } } : published;
+  if (!published.ok) return published;
+  if (published.value.changes.length > 0)
+    return { ok: true, value: { ...published.value, undone: seq.value } };
+  return nothingToUndo(`the values of version ${seq.value} are as before it already`);
 }
 
 async function meantVersion(
@@ -64,7 +77,9 @@ async function meantVersion(
 ): Promise<Verdict<number, Refusal>> {
   if (failed_on === undefined) {
     if (seq !== undefined) return { ok: true, value: seq };
-    const newest = (await entriesOf(control, recentMax)).find((entry) => !isRoutine(entry));
+    const newest =
+      (await entriesOf(control, recentMax)).find(isByPerson) ??
+      (await entriesOf(control, versionsMax)).find(isByPerson);
     return { ok: true, value: newest?.seq ?? held.seq };
   }
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
@@ -77,14 +92,18 @@ async function meantVersion(
 }
 
 /**
- * The leader hands out keys and takes a trial onward in versions of its own. Such a routine version can come between an
- * operator's mistake and the `undo`, and so can a retry.
+ * The leader hands out keys, lets machines with a token in, and takes a trial onward or aborts it, in versions of its own. Any of them can
+ * come between an operator's mistake and the `undo`, and so can a retry. A change of leaders always counts, so that `undo` stops there.
  */
-function isRoutine({ actor, changes, leader, retry }: HistoryEntry): boolean {
-  if (retry !== undefined) return true;
-  if (leader !== undefined || (actor !== null && actor.kind !== 'node')) return false;
-  return changes.every(({ change }) => change === 'trial-asked' || change === 'trial-widened');
+function isByPerson({ actor, changes, leader, retry }: HistoryEntry): boolean {
+  if (retry !== undefined) return false;
+  if (leader !== undefined) return true;
+  if (actor !== null) return actor.kind !== 'node' && actor.kind !== 'token';
+  // This node does not know who asked for the versions of another leader, nor for those that its log no longer has.
+  return changes.some((change) => !ownSteps.includes(change.change) && !('tried' in change));
 }
+
+const ownSteps: readonly string[] = ['trial-asked', 'trial-widened', 'trial-aborted'];
 
 async function undo(call: Caller, held: Payload, seq: number, options: UndoRequest): Outcome {
   const { control } = call;
@@ -99,8 +118,8 @@ async function undo(call: Caller, held: Payload, seq: number, options: UndoReque
   const before = control.version(previous.seq);
   if (!before.ok) return before;
   if (!changesSettings(entry)) {
-    const step = entry.changes.findLast((change) => 'trial' in change);
-    if (step !== undefined) return undoTrial(call, held, step.trial, options);
+    const ofTrial = entry.changes.findLast((change) => 'trial' in change);
+    if (ofTrial !== undefined) return undoTrial(call, held, ofTrial.trial, options);
     const last = (await entriesOf(control, recentMax)).find(changesSettings);
     const hint =
       last === undefined
@@ -132,10 +151,15 @@ async function undoTrial(call: Caller, held: Payload, id: number, options: UndoR
       entry.changes.some((change) => change.change === 'trial-promoted' && change.trial === id),
   );
   if (promotion !== undefined) return undo(call, held, promotion.seq, options);
-  return {
-    ok: true,
-    value: { seq: held.seq, changes: [], notes: [`Trial ${id} was aborted, which took its values back.`] },
-  };
+  return nothingToUndo(`trial ${id} was aborted, which took its values back`);
+}
+
+/** A success would tell an operator that the mistake is gone, while it may be in another version. */
+function nothingToUndo(why: string): Refused {
+  return refuseWithSteps(
+    'requirements_invalid',
+    say`nothing was taken back: ${why}. Find the version that you mean in ${step('grove history')}, and give its number`,
+  );
 }
 
 async function undoSettings(call: Caller, versions: ThreeVersions, options: UndoRequest): Outcome {

@@ -151,7 +151,8 @@ function appsWithoutTester(
   testers: readonly JudgedMember[],
 ): readonly FollowingApp[] {
   const lacking = new Map(changed.all.map((place) => [place, new Set<string>()]));
-  for (const member of members)
+  // A site that is off for a month must not hold up every change of a param that it shares with the others.
+  for (const member of members.filter(({ verdict }) => !awayStates.includes(verdict.state)))
     for (const place of followedPlaces(member, changed))
       for (const app of appsFollowing(member, place)) lacking.get(place)?.add(app);
   for (const tester of testers)
@@ -160,6 +161,8 @@ function appsWithoutTester(
         if (tries(tester, { app, place })) lacking.get(place)?.delete(app);
   return [...lacking].flatMap(([place, apps]) => [...apps].sort().map((app) => ({ app, place })));
 }
+
+const awayStates: readonly string[] = ['off', 'silent', 'behind'];
 
 /** Such an app runs no value until an operator of its machine acts. */
 const idleCodes: readonly string[] = ['not-installed', 'value-missing'];

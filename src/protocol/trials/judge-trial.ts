@@ -31,6 +31,7 @@ import {
 } from './changed-places.ts';
 import { nextWave } from './choose-members.ts';
 import { judgeTesters, questionOf, type Tester, type TrialMember } from './judge-tester.ts';
+import { isOutsidersOwn } from './own-values.ts';
 import type { KeptPlan } from './trial-notes.ts';
 
 export {
@@ -179,12 +180,13 @@ function doubtOf({ removed }: Trial, testers: readonly Tester[]): Outcome | null
 
 // g[impl trial.evidence] g[impl trial.silence]
 function lackOfEvidence(facts: Facts): Outcome | null {
-  const { payload, grove, changed, testers } = facts;
-  const { untested, untestedApps = [] } = coverageOf(
+  const { payload, trial, grove, changed, testers } = facts;
+  const { untested: lacking, untestedApps = [] } = coverageOf(
     changed,
     grove.members,
     testers.filter(({ state }) => state !== 'no-evidence'),
   );
+  const untested = lacking.filter((place) => !isOutsidersOwn(place, trial.members));
   // An app that was added a moment ago is missing from a tester's last report. The answer to the trial's version has it.
   const awaitsAnswer = testers.some(({ state, report }) => state === 'waiting' && report === null);
   if (untested.length + untestedApps.length === 0 || awaitsAnswer)

@@ -5,14 +5,17 @@
  * know. So the payload of a trial with waves never says `promotes`: a successor, which lacks the plan, must not skip the waves.
  */
 import type { SealedReason } from '../gossip/report-apps.ts';
-import { byPlace, placeKey, placeOf } from '../levels/places.ts';
+import { allValues, byPlace, differenceOf, placeKey, placeOf } from '../levels/places.ts';
 import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
-import { triedPlaces } from './changed-places.ts';
 
 export interface TrialNotes {
   readonly plan: KeptPlan | null;
   /** Oldest first. */
   readonly failed: readonly FailedValue[];
+  /** Names the term in which `failed` was last completed from the stored history. */
+  readonly historyReadIn?: string;
+  /** The values of a file that trials have left out, and that the operator was told of. */
+  readonly leftOut?: readonly DigestedValue[];
   /** Why members failed in the last aborted trial. The members recover after the abort, so their reports lose the reasons. */
   readonly reasons?: readonly TesterReason[];
 }
@@ -83,25 +86,69 @@ export function nextTrialNotes(
     const begun = [...plan.begun, { name: change.widening.name, membersCount: after.trial.members.length }];
     return { ...notes, plan: { ...plan, begun, ahead: plan.ahead.slice(change.widening.plannedCount) } };
   }
-  const others = (values: readonly DigestedValue[]) =>
-    notes.failed.filter((failed) => !values.some((value) => isSameFailure(value, failed)));
-  const triedAt = (places: readonly Place[]) => {
-    const keys = byPlace(places);
-    return digestedValues(trial, digestOf).filter((value) => keys.has(placeKey(value)));
-  };
-  // A promoted value that no member of the trial had, such as one for an empty group, stays suspect.
-  if (change.step === 'promote')
-    return {
-      ...notes,
-      failed: others(triedAt([...new Set(trial.members.flatMap(triedPlaces(before, trial).of))])),
-    };
   if (change.failed === undefined) return null;
-  const failed = triedAt(change.failed).map((value) => ({
-    ...value,
+  const blamed = byPlace(change.failed);
+  const values = digestedValues(trial, digestOf).filter((value) => blamed.has(placeKey(value)));
+  return {
+    ...notes,
+    failed: withFailures(notes.failed, values, { trial: trial.id, reason: change.message ?? '' }),
+  };
+}
+
+function withFailures(
+  known: readonly FailedValue[],
+  values: readonly DigestedValue[],
+  cause: Pick<FailedValue, 'trial' | 'reason'>,
+): readonly FailedValue[] {
+  const others = known.filter((failed) => !values.some((value) => isSameFailure(value, failed)));
+  return [...others, ...values.map((value) => ({ ...value, ...cause }))].slice(-failedValuesMax);
+}
+
+/** Two versions that follow each other in a node's history. */
+export interface Succeeding {
+  readonly before: Payload;
+  readonly after: Payload;
+  readonly digestIn: (payload: Payload) => (value: Value) => string;
+}
+
+// g[impl trial.forgotten]
+/** Without the earlier failures whose values `after` puts in force. A value on an empty group reaches nobody, and stays suspect. */
+export function withoutInForce(
+  known: readonly FailedValue[],
+  { before, after, digestIn }: Succeeding,
+): readonly FailedValue[] {
+  const names = new Set(known.flatMap(({ name, trial }) => (trial < after.seq ? [name] : [])));
+  if (names.size === 0) return known;
+  const empty = new Set(after.groups?.flatMap(({ name, members }) => (members.length === 0 ? [name] : [])));
+  const suspect = (payload: Payload) =>
+    allValues(payload).filter(({ name, on = '' }) => names.has(name) && !empty.has(on));
+  const inForce = digestedValues(differenceOf(suspect(before), suspect(after)), digestIn(after));
+  return known.filter(
+    (failed) => failed.trial >= after.seq || !inForce.some((value) => isSameFailure(value, failed)),
+  );
+}
+
+// g[impl trial.inherited]
+/**
+ * With the values of the trial that `after`, a version of another leader, has aborted. Only that leader knew whether the trial had
+ * failed and which value was to blame, so all of them count.
+ */
+export function withAborted(
+  known: readonly FailedValue[],
+  { before, after, digestIn }: Succeeding,
+): readonly FailedValue[] {
+  const { trial } = before;
+  if (trial === undefined || trial.id === after.trial?.id) return known;
+  const kept = byPlace(allValues(after));
+  const isInForce = (value: DigestedValue) => {
+    const present = kept.get(placeKey(value));
+    return value.digest === (present === undefined ? null : digestIn(after)(present));
+  };
+  const values = digestedValues(trial, digestIn(before)).filter((value) => !isInForce(value));
+  return withFailures(known, values, {
     trial: trial.id,
-    reason: change.message ?? '',
-  }));
-  return { ...notes, failed: [...others(failed), ...failed].slice(-failedValuesMax) };
+    reason: 'it was aborted under an earlier leader, which alone knew why',
+  });
 }
 
 export function digestedValues(

@@ -585,13 +585,52 @@ describe('the evidence for a change', () => {
     await other.stop();
     grove.advance(5_000);
     const onBoth = { set: both, ...job, try_on: ['north', 'south'] };
-    for (const request of [{ set: both, ...job }, onBoth])
-      expect(await apply(request)).toMatchObject(needsForce('release on south'));
-    await apply({ ...onBoth, force: true });
+    expect(await apply(onBoth)).toMatchObject(needsForce('release on south'));
+    expect(await settings().set({ ...release('1.7', 'south'), ...job }, actor)).toMatchObject(
+      needsForce('release on south'),
+    );
+    await apply({ ...onBoth, accept: ['untried'] });
     other = started(other);
     grove.advance(2 * bakeMs);
     expect(await status()).toMatchObject({ state: 'passed', promotes: false });
   });
+
+  // g[verify trial.left-out]
+  it("is missing for a group that is off: a file's value for it is left out until a member is back, and the rest is promoted", async () => {
+    await other.stop();
+    grove.advance(5_000);
+    const leftOut = (is_new: boolean) => ({
+      value: { left_out: [{ name: 'release', group: 'south', is_new }] },
+    });
+    expect(await apply({ set: both, ...job, dry_run: true })).toMatchObject(leftOut(false));
+    expect(await apply({ set: both, ...job })).toMatchObject(leftOut(true));
+    grove.advance(bakeMs + 20_000);
+    expect(ranWith(one)).toEqual(['1.5', '1.6']);
+    expect(await apply({ set: both, ...job })).toMatchObject(leftOut(false));
+    expect(await apply({ set: [release('1.8', 'south')], ...job })).toMatchObject(leftOut(true));
+    other = started(other);
+    grove.advance(bakeMs);
+    expect(ranWith(other)).not.toContain('1.7');
+    expect(await apply({ set: both, ...job })).not.toHaveProperty('value.left_out');
+    expect(await testers()).toEqual(['node-4']);
+  });
+
+  // g[verify trial.own-value]
+  it.each([1, ['north']])(
+    'is not needed for the own value of a member that is off, with --try-on %j',
+    async (try_on) => {
+      await other.stop();
+      grove.advance(5_000);
+      for (const set of [[release('own', 'node-4')], [release('own again', 'node-4'), release('1.6')]]) {
+        expect(await apply({ set, ...job, try_on })).toMatchObject({ ok: true });
+        grove.advance(bakeMs + 20_000);
+        expect((await status()).state).toBe('promoted');
+      }
+      other = started(other);
+      grove.advance(bakeMs);
+      expect(ranWith(other)).toContain('own again');
+    },
+  );
 
   it('can be added by a wave to a trial that was forced on members which get no change', async () => {
     await apply({ set: [release('1.7', 'south')], ...job, try_on: ['north'], force: true });
@@ -811,6 +850,53 @@ it.each([false, true])(
   },
 );
 
+describe('a release that failed on trial', () => {
+  const bad = release('breaks confirm');
+  const failed = needsForce('--accept failed-value');
+
+  beforeEach(async () => {
+    await install();
+    await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
+    await leader.change({ kind: 'standby', add: true, fp: other.fingerprint });
+    await apply({ set: [bad], ...job });
+    grove.advance(30_000);
+  });
+
+  async function replaceLeader(): Promise<void> {
+    grove.advance(5_000);
+    await leader.crash();
+    expect(await other.change({ kind: 'take-over' })).toMatchObject({ ok: true });
+    leader = other;
+    grove.advance(40_000);
+  }
+
+  // g[verify trial.forgotten]
+  it.each([false, true])('is forgotten once it has been in force (new leader: %s)', async (isReplaced) => {
+    expect(await apply({ set: [bad] })).toMatchObject(failed);
+    await apply({ set: [bad], accept: ['failed-value'] });
+    await apply({ set: [release('1.7')] });
+    if (isReplaced) await replaceLeader();
+    expect(await apply({ set: [bad] })).toMatchObject({ ok: true });
+  });
+
+  // g[verify trial.inherited]
+  it('is known to a new leader, unlike one that was promoted', async () => {
+    await apply({ set: [release('1.6')], ...job });
+    grove.advance(bakeMs + 20_000);
+    await apply({ set: [release('1.7')] });
+    await replaceLeader();
+    expect(await apply({ set: [bad] })).toMatchObject(failed);
+    expect(await apply({ set: [release('1.6')] })).toMatchObject({ ok: true });
+  });
+
+  // g[verify trial.own-value]
+  it('does not go out untried as the own value of a member that is off', async () => {
+    await other.stop();
+    grove.advance(5_000);
+    expect(await apply({ set: [{ ...bad, on: 'node-4' }], ...job })).toMatchObject(failed);
+  });
+});
+
 it('a tried secret reaches the members of a later wave', async () => {
   const key = (value: string) => ({ name: 'key', value, secret: true });
   await apply({ set: [key('the earlier one')] });
@@ -951,6 +1037,14 @@ describe('two apps that follow one param', () => {
     expect(await tryOn(['node-2'])).toMatchObject({
       reason: { message: expect.stringContaining('runs till, which follows release') },
     });
+  });
+
+  it('hold up no trial while the only member with one of them is off', async () => {
+    await other.stop();
+    grove.advance(5_000);
+    expect(await apply({ set: [release('1.6')], ...job })).toMatchObject({ ok: true });
+    grove.advance(bakeMs + 20_000);
+    expect((await status()).state).toBe('promoted');
   });
 
   it('pause a trial that lacks one of them', async () => {

@@ -1,0 +1,44 @@
+/**
+ * A job that tries a file ends with 4 in the run that brings a value which nobody can confirm, and not again. Otherwise one site that is
+ * off for a month would keep every commit red, and a real failure would go unnoticed among them.
+ */
+import type { PlannedRequest } from '../../settings/index.ts';
+import type { PublishedAnswer } from '../answer-types.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { labelList } from '../output.ts';
+import type { PublishOptions } from '../publish-options.ts';
+
+type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
+
+// i[impl ctl.unconfirmed-once]
+/** The values that `--wait` judges if nothing was published: not those that are left out, nor the own values of members that are away. */
+export async function awaitedValues(
+  { request }: CommandContext,
+  values: PlannedRequest['set'],
+  { changes, left_out = [] }: Answer,
+  { tryOn, wait, all }: PublishOptions,
+): Promise<PlannedRequest['set']> {
+  if (changes.length > 0 || tryOn === undefined || wait !== true || all === true) return values;
+  const { members } = await request('/grove/rollout');
+  const away = new Set(
+    members.flatMap(({ fingerprint, state }) => (awayStates.includes(state) ? [fingerprint] : [])),
+  );
+  return values.filter(
+    ({ name, on }) =>
+      !away.has(on ?? '') && !left_out.some((place) => place.name === name && place.group === on),
+  );
+}
+
+const awayStates: readonly string[] = ['off', 'silent', 'invited'];
+
+// i[impl ctl.unconfirmed-once]
+export function failIfLeftOut({ left_out = [] }: Answer): void {
+  const fresh = left_out.filter(({ is_new }) => is_new);
+  if (fresh.length === 0) return;
+  const names = labelList(
+    fresh.map(({ name, group }) => (group === undefined ? name : `${name} on ${group}`)),
+  );
+  const message = `not published, because no reachable member can try it: ${names}. Later runs only note this, and try it when a member is back`;
+  throw new CtlError(exitCodes.unfollowed, 'left_out', message, { details: { left_out: fresh } });
+}
