@@ -31,6 +31,7 @@ export function completePorts(ports: GrovePorts): NodePorts {
   };
   const noVerifier: DefinitionVerifier = {
     offer: (_offer, done) => soon(() => done({ ok: false, reason: unverifiable })),
+    followedBy: () => [],
     hasSigners: () => false,
     signers: () => null,
     watchSigners: () => nothing,

@@ -173,6 +173,7 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
+  'src/settings/read-flat': { 'src/protocol/payload/names': ['paramNameOf'] },
   'machines/supervisor/supervisor-context': { 'machines/links/links-context': ['toLinks'] },
   'machines/supervisor/supervisor-links': {
     'machines/links/links-context': ['membersToDial', 'isCatchingUp', 'doubtOf'],

@@ -21,10 +21,10 @@ const settleMs = 100;
 const lookMs = 2_000;
 
 export function watchTrialActor({
-  ports: { clock, store },
+  ports: { clock, store, verifier },
   shelf,
   reporter,
-}: Needs<'shelf' | 'reporter', 'clock' | 'store'>) {
+}: Needs<'shelf' | 'reporter', 'clock' | 'store' | 'verifier'>) {
   return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const node = { supervisor: system.get(supervisorName), shelf, reporter };
     let told = '';
@@ -49,6 +49,7 @@ export function watchTrialActor({
         {
           ...running,
           ownReasonOf: (fp, listed) => reporter.reasonOf(fp, listed)?.own ?? '',
+          followedBy: verifier.followedBy,
           plan: planOf(store.notes().trials, running.trial),
         },
         bake,

@@ -39,7 +39,7 @@ const restartActions = [
   'try-restart',
 ] as const satisfies readonly AppRestartAction[];
 
-/** YAML makes numbers and truth values of bare words: `mode: 0640` is not what it looks like. */
+/** In a request a number has lost its spelling, so it is refused: `0640` would arrive as 640. A file keeps the spelling. */
 export const text = z
   .string({
     error: ({ input }) => {

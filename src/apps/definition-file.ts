@@ -1,16 +1,27 @@
-/** The file of `apps create --from`: YAML or JSON, and for every mistake the line and the field it is in. */
+/** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
+import { memberLabelName, nameInFile } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
-import { type FileProblem, YamlFile, YamlValues } from '../text/yaml/index.ts';
-import { appDefinitionSchema } from './definition-schema.ts';
+import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../text/yaml/index.ts';
+import { type Doubt, definitionDoubts } from './definition-doubts.ts';
+import { appDefinitionSchema, defaultProblem } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
 import { definitionFileBytesMax } from './rules/index.ts';
+import { everyPart, readTemplate } from './template-syntax.ts';
 
 export type DefinitionFile =
-  /** `warnings`: values that the author may have meant differently. */
-  | { readonly ok: true; readonly definition: AppDefinition; readonly warnings: readonly FileProblem[] }
+  | {
+      readonly ok: true;
+      readonly definition: AppDefinition;
+      /** What the author may have meant differently. */
+      readonly warnings: readonly FileProblem[];
+      /** What the text has that Grove 0.3.0 refuses, to follow the word "has". Absent: nothing. */
+      readonly novelty?: string;
+    }
   | { readonly ok: false; readonly problems: readonly FileProblem[] };
+
+type Fields = { readonly [field: string]: Json };
 
 // i[impl app.definition-file]
 /** Reads a definition and returns every mistake in it. Never throws. */
@@ -19,13 +30,87 @@ export function parseDefinitionFile(source: string): DefinitionFile {
   if (file.problems.length > 0) return { ok: false, problems: file.problems };
   const values = new YamlValues(file);
   if (file.problems.length > 0) return { ok: false, problems: file.problems };
-  const checked = appDefinitionSchema.safeParse(values.value);
-  if (checked.success) {
-    warnOfValues(values);
-    return { ok: true, definition: checked.data, warnings: file.warnings };
+  // A text that earlier releases take must mean the same here, because it may be signed and running.
+  const strict = appDefinitionSchema.safeParse(values.value);
+  const given = strict.success ? values.value : withNames(values.asTyped());
+  const checked = strict.success ? strict : appDefinitionSchema.safeParse(given);
+  if (!checked.success) {
+    report(values, checked.error.issues);
+    return { ok: false, problems: file.problems };
   }
-  report(values, checked.error.issues);
-  return { ok: false, problems: file.problems };
+  const definition = checked.data;
+  warnOfValues(values);
+  const doubts = definitionDoubts(definition).map((doubt) =>
+    locate({ ...doubt, path: pathInFile(doubt.path, definition, given) }, file, values),
+  );
+  const novelty = strict.success
+    ? noveltyOf(definition)
+    : 'a number or a truth value without quotes, or a name such as ntp_server';
+  return {
+    ok: true,
+    definition,
+    warnings: [...file.warnings, ...doubts].slice(0, problemsMax),
+    ...(novelty !== null && { novelty }),
+  };
+}
+
+// i[impl text.param-names]
+/** Turns `ntp_server` into `ntp-server` in the names of the app, of its params, and of the params that they follow. */
+function withNames(given: Json): Json {
+  if (!isFields(given)) return given;
+  const named = (name: Json = null) => (typeof name === 'string' ? nameInFile(name) : name);
+  const { app = null, params = null, follow = null } = given;
+  const followed = Object.entries(isFields(follow) ? follow : {});
+  // A misspelt `member.label` and a second spelling of one param stay as they are, and are refused.
+  const isLabel = (name: Json) => String(name).startsWith(memberLabelName.replace(/\w+$/, ''));
+  const isTwice = (name: string) =>
+    followed.some(([other]) => other !== name && nameInFile(other) === nameInFile(name));
+  const follows = followed.map(([name, to]) => [
+    isTwice(name) ? name : named(name),
+    isLabel(to) ? to : named(to),
+  ]);
+  return {
+    ...given,
+    // The prefix that lengthens a short name is meant for variables.
+    app: String(app).length < 3 ? app : named(app),
+    params: Array.isArray(params)
+      ? params.map((param) => (isFields(param) ? { ...param, name: named(param.name) } : param))
+      : params,
+    follow: isFields(follow) ? Object.fromEntries(follows) : follow,
+  };
+}
+
+function isFields(value: Json): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** A definition has its params sorted by name, and a file has them in any order. */
+function pathInFile(path: Doubt['path'], { params }: AppDefinition, given: Json): Doubt['path'] {
+  const [field, index, ...rest] = path;
+  if (field !== 'params') return path;
+  const written = (given as { readonly params: readonly Fields[] }).params;
+  return [field, written.findIndex(({ name }) => name === params[Number(index)]?.name), ...rest];
+}
+
+function locate({ path, message, text = '', line }: Doubt, file: YamlFile, values: YamlValues): FileProblem {
+  const from = values.offsetOf(path);
+  const inBlock = line === undefined ? null : file.lineInBlock(from, line);
+  return { line: inBlock ?? file.lineOf(text, from), field: `${shownPath(path)}:`, problem: message };
+}
+
+// i[impl signing.newer-definition]
+function noveltyOf({ params, render }: AppDefinition): string | null {
+  if (params.some((param) => defaultProblem(param) !== null))
+    return 'an empty default for a secret param, or for one whose values cannot be empty';
+  const names = params.map(({ name }) => name);
+  const tags = render.flatMap(({ template }) => {
+    const read = readTemplate(template ?? '', names);
+    return read.ok ? everyPart(read.value.parts).filter((part) => part.is !== 'text') : [];
+  });
+  const tag = tags.find(({ reads, name, written }) =>
+    reads === 'param' ? name !== written : reads !== 'item',
+  );
+  return tag === undefined ? null : `the tag ${tag.shown}`;
 }
 
 /**

@@ -67,13 +67,17 @@ const paramField = z
     }),
   )
   .superRefine((param, context) => {
-    const { default_value, secret } = param;
-    if (default_value === null) return;
-    const problem = secret
-      ? 'cannot be there: whoever reads the definition could read the secret'
-      : appValueProblem(param, default_value);
+    // i[impl app.empty-default]
+    const problem = param.default_value === '' ? null : defaultProblem(param);
     if (problem !== null) context.addIssue({ code: 'custom', path: ['default_value'], message: problem });
   });
+
+export function defaultProblem(param: AppParam): string | null {
+  if (param.default_value === null) return null;
+  return param.secret
+    ? 'cannot be there: whoever reads the definition could read the secret'
+    : appValueProblem(param, param.default_value);
+}
 
 const filledSchema = z
   .strictObject(

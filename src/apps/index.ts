@@ -9,7 +9,17 @@ export {
   readAppSigners,
   writtenListProblem,
 } from './app-signers.ts';
+export { assignedDefinition, followedBy } from './assigned-definitions.ts';
 export type { ClosableChanges } from './changes/index.ts';
+export {
+  type CheckedApps,
+  type CheckOptions,
+  checkApps,
+  findingOf,
+  type MembersProblem,
+  uncheckedFinding,
+} from './check-apps.ts';
+export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
 export {
@@ -24,11 +34,13 @@ export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts'
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { comparedTexts } from './render-file.ts';
+export type { ResolvedApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export {
   checkAppValue,
   isUnchangedSince,
+  nameProblem,
   readSignableApp,
   type SignableApp,
   signedDefinitionProblem,
@@ -46,6 +58,6 @@ export {
   type TemplateProblem,
   templateProblem,
 } from './template.ts';
-export { anchorTemplates, rewriteTemplateFiles } from './template-files.ts';
+export { anchorTemplates, rewriteTemplateFiles, templateFileDoubts } from './template-files.ts';
 export { unreadVariables } from './unread-variables.ts';
 export { watchFiles } from './watch-files.ts';

@@ -1,7 +1,7 @@
 /** What a definition must be like to be signed, and the text that is signed for a definition's file. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
-import { type Document, isMap, isSeq, parseDocument, Scalar } from 'yaml';
+import { type Document, isMap, isSeq, parseDocument, Scalar, type Tags } from 'yaml';
 import { fileReason, readTextFile } from '../files/index.ts';
 import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
@@ -11,7 +11,7 @@ import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from
 import type { Environment } from './scrubbed-environment.ts';
 import { type SignatureRefusal, verifySignedApp } from './ssh-signatures.ts';
 import { templateProblem } from './template.ts';
-import { anchorTemplates } from './template-files.ts';
+import { anchorTemplates, templateFileDoubts } from './template-files.ts';
 
 export interface SignableApp {
   /** The file with its templates inside, and with line feeds whatever the editor or git wrote. */
@@ -19,6 +19,8 @@ export interface SignableApp {
   readonly definition: AppDefinition;
   /** Full paths of the templates. */
   readonly templates: readonly string[];
+  /** Sentences that begin with the file and the line. */
+  readonly warnings: readonly string[];
 }
 
 // i[impl signing.signable]
@@ -26,7 +28,8 @@ export interface SignableApp {
 export function readSignableApp(path: string): SignableApp {
   const source = readTextFile(path, definitionFileBytesMax).replace(/\n?$/, '\n');
   const directory = dirname(resolve(path));
-  const { render, params } = parse(anchorTemplates(source, directory), path);
+  const written = parse(anchorTemplates(source, directory), path);
+  const { render, params } = written.definition;
   if ((parseDocument(source).get('confirm') ?? '') === '')
     throw new Error(
       `${path} does not say how a change is judged: add \`confirm\` with a health check, or \`confirm: false\``,
@@ -37,10 +40,11 @@ export function readSignableApp(path: string): SignableApp {
     template_file === null ? null : readTemplate(template_file, path, names),
   );
   const text = templates.length === 0 ? source : withTemplates(source, contents);
-  const definition = parse(text, `${path}, with its templates inside`);
+  const { definition } = parse(text, `${path}, with its templates inside`);
   const problem = signedDefinitionProblem(definition);
   if (problem !== null) throw new Error(`${path} ${problem}`);
-  return { text, definition, templates };
+  const warnings = written.warnings.map((doubt) => describeProblems([doubt], path));
+  return { text, definition, templates, warnings: [...warnings, ...templateFileDoubts(written.definition)] };
 }
 
 /** Why a definition cannot be a signed app, to end a sentence that begins with its name; null when it can. */
@@ -71,16 +75,16 @@ export async function checkAppValue(
   return message === null ? verified : { ok: false, reason: { code: 'bad-signature', message } };
 }
 
-function nameProblem(param: string, { name }: AppDefinition): string | null {
+export function nameProblem(param: string, { name }: AppDefinition): string | null {
   return param === paramOfApp(name)
     ? null
     : `defines the app ${name}, so its param must be called ${paramOfApp(name)}`;
 }
 
-function parse(text: string, name: string): AppDefinition {
+function parse(text: string, name: string) {
   const parsed = parseDefinitionFile(text);
   if (!parsed.ok) throw new Error(describeProblems(parsed.problems, name));
-  return parsed.definition;
+  return parsed;
 }
 
 /** A pull request could name the signer's private key as a template, directly or through a link. */
@@ -106,7 +110,7 @@ function readTemplate(template: string, definitionPath: string, params: readonly
 
 /** `contents` has an entry for each file of `render`. */
 function withTemplates(source: string, contents: readonly (string | null)[]): string {
-  const document = parseDocument(source);
+  const document = parseAsTyped(source);
   const render = document.get('render');
   for (const [index, file] of isSeq(render) ? render.items.entries() : []) {
     const content = contents[index] ?? null;
@@ -124,6 +128,13 @@ function withTemplates(source: string, contents: readonly (string | null)[]): st
   return print(document);
 }
 
+// i[impl text.scalars]
+/** Without YAML's numbers, which the library would print in its own way: `007` as `7`. */
+function parseAsTyped(text: string): Document {
+  const isNumber = (tag: Tags[number]) => typeof tag !== 'string' && /:(?:int|float)$/.test(tag.tag);
+  return parseDocument(text, { customTags: (tags) => tags.filter((tag) => !isNumber(tag)) });
+}
+
 /** The library does not keep every blank of a quoted or folded text that it spreads over several lines. */
 function print(document: Document): string {
   return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
@@ -132,6 +143,6 @@ function print(document: Document): string {
 /** Another version of the YAML library may have laid out a text with templates, so that text is compared in today's layout. */
 export function isUnchangedSince(signedText: string, { text, templates }: SignableApp): boolean {
   if (signedText === text) return true;
-  const signed = parseDocument(signedText);
+  const signed = parseAsTyped(signedText);
   return templates.length > 0 && signed.errors.length === 0 && print(signed) === text;
 }

@@ -1,7 +1,10 @@
-/** Changes the paths of `template_file` in the text of a definition, and leaves its comments and lines as they are. */
+/** The `template_file` fields of a definition: changes their paths in its text, keeping comments and lines, and warns of their content. */
 import { resolve } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import { definitionFileBytesMax } from './rules/index.ts';
+import { readTextFile } from '../files/index.ts';
+import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from './rules/index.ts';
+import { templateDoubts } from './template-doubts.ts';
+import { readTemplate } from './template-syntax.ts';
 
 // i[impl app.template-beside]
 /** A relative path is one in `directory`, where the definition lies. */
@@ -26,4 +29,21 @@ export function rewriteTemplateFiles(text: string, rewrite: (path: string) => st
       rewritten = rewritten.slice(0, from) + JSON.stringify(path) + end + rewritten.slice(to);
   }
   return rewritten;
+}
+
+// i[impl app.doubts]
+/** Sentences that begin with the file and the line. A template that cannot be read here may lie on the node's machine, which judges it. */
+export function templateFileDoubts({ render, params }: AppDefinition): readonly string[] {
+  const names = params.map(({ name }) => name);
+  return [...new Set(render.flatMap(({ template_file }) => template_file ?? []))].flatMap((path) => {
+    let text: string;
+    try {
+      text = readTextFile(path, templateFileBytesMax);
+    } catch {
+      return [];
+    }
+    const read = readTemplate(text, names);
+    const doubts = read.ok ? templateDoubts(read.value, params) : [read.reason];
+    return doubts.map(({ line, message }) => `${path}:${line}: ${message}`);
+  });
 }

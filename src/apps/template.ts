@@ -1,36 +1,23 @@
-/**
- * Templates of config files: mustache's syntax, read by its parser, without what would make a program of it. Values
- * are data and never read as a template; a name the app does not have is an error with its line.
- *
- * `{{name}}` `{{name | helper}}` `{{{name}}}` `{{#name}}…{{/name}}` (there is a value, and it is not empty)
- * `{{^name}}…{{/name}}` (there is none) `{{! comment }}` `{{=<% %>=}}` (other delimiters, for files full of braces)
- * `{{%crlf}}` at the very beginning (lines end in CRLF) `{{#name?}}…{{/name?}}` (the value is true)
- * `{{#name}}…{{.}}…{{/name}}` (once for each line of the value; a section without `{{.}}` appears only once)
- */
-import Mustache from 'mustache';
-import { memberLabelName, printable } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+/** Fills a template with an app's values. Values are data, and are never read as a template. */
+import { type ListRecord, looksLikeRecord, paramNameOf, readRecord } from '../protocol/index.ts';
+import type { Json, Verdict } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
+import { bytesHelperName, decodedBytes, renderedBytesMax, withCrlf } from './rules/index.ts';
 import {
-  bytesHelperName,
-  decodedBytes,
-  type Helper,
-  helperNames,
-  helpers,
-  plain,
-  renderedBytesMax,
-  templateDepthMax,
-  withCrlf,
-} from './rules/index.ts';
+  attempt,
+  type Part,
+  Problem,
+  readTemplate,
+  type Section,
+  show,
+  type Tag,
+  type Template,
+  type TemplateProblem,
+  type ValueTag,
+} from './template-syntax.ts';
 
-export interface TemplateProblem {
-  readonly kind: 'template' | 'value';
-  /** Of the template, from 1. */
-  readonly line: number;
-  /** Says which tag; never holds a value. */
-  readonly message: string;
-}
+export type { TemplateProblem };
 
 export interface Rendered {
   readonly text: string;
@@ -42,202 +29,77 @@ export interface Rendered {
   readonly named: readonly string[];
 }
 
-/** A token of mustache's parser. */
-type Token = readonly [
-  kind: string,
-  value: string,
-  start: number,
-  end: number,
-  inner?: readonly Token[] | string | number,
-  ...rest: readonly unknown[],
-];
+export interface Filled extends Omit<Rendered, 'named'> {
+  /** The sections that took a text such as `false` for a value, each with the param that has the text. */
+  readonly falseSections: ReadonlyMap<Section, string>;
+}
 
-const shownCharactersMax = 80;
 /** Tags visited and characters read. Nested lists multiply them, also where nothing is written. */
 const workMax = 4 * renderedBytesMax;
-const lineName = '.';
-/** As Ansible, Hiera and .env files write it. */
-const trueFlag = /^(?:true|yes|on|1)\n?$/i;
-const crlfRequest = /^(\ufeff?)\{\{%crlf\}\}/;
-const labelHint = `. For the member's label, give the app a param such as site, and \`follow: {site: ${memberLabelName}}\``;
-const bracesHint =
-  'To keep the braces of another program, begin the template with {{=<% %>=}} and write params as <% name %>';
+/** As Ansible, Hiera and .env files write them. */
+export const trueFlag = /^(?:true|yes|on|1)\n?$/i;
+export const falseFlag = /^(?:false|no|off|0)\n?$/i;
 
-/** Thrown and caught in this file only: a template is walked in many small steps. */
-class Problem extends Error {
-  readonly kind: TemplateProblem['kind'];
-  readonly at: number;
-  constructor(kind: TemplateProblem['kind'], at: number, message: string) {
-    super(message);
-    this.kind = kind;
-    this.at = at;
-  }
-}
-
-/** A tag that is no tag of this app, and may be meant for another program. */
-class ForeignTag extends Problem {
-  constructor(at: number, message: string) {
-    super('template', at, message);
-  }
-}
-
-// i[impl app.template-names]
 /** What is wrong with a template whatever the values; null when nothing is. */
 export function templateProblem(template: string, names: readonly string[]): TemplateProblem | null {
-  const known = new Set(names);
-  const found = attempt(template, (tokens) => checkTokens(tokens, known));
-  return found.ok ? null : found.reason;
+  const read = readTemplate(template, names);
+  return read.ok ? null : read.reason;
 }
 
-/** `masked`: params that have a mark in place of their value, which is not decoded. */
+/** `masked`: params that have a mark in place of their value. The mark is not decoded, and stands for every field. */
 export function renderTemplate(
   template: string,
   values: AppValues,
   masked: readonly string[] = [],
 ): Verdict<Rendered, TemplateProblem> {
-  return attempt(template, (tokens) => {
-    checkTokens(tokens, new Set(Object.keys(values)));
-    const writer = new Writer(values, masked, crlfRequest.test(template) ? withCrlf : (text) => text);
-    writer.write(tokens);
-    return { ...writer.content(), used: [...writer.used], named: namesIn(tokens) };
+  const read = readTemplate(template, Object.keys(values));
+  if (!read.ok) return read;
+  const filled = fillTemplate(read.value, values, masked);
+  if (!filled.ok) return filled;
+  const { falseSections: _, ...content } = filled.value;
+  return { ok: true, value: { ...content, named: namesIn(read.value.parts, []) } };
+}
+
+/** For a template that was read once, and is filled for many members. */
+export function fillTemplate(
+  { source, parts, wantsCrlf }: Template,
+  values: AppValues,
+  masked: readonly string[],
+): Verdict<Filled, TemplateProblem> {
+  return attempt(source, () => {
+    const writer = new Writer(values, masked, wantsCrlf ? withCrlf : (text) => text);
+    writer.write(parts, null);
+    return writer.filled();
   });
 }
 
-function attempt<Value>(
-  template: string,
-  act: (tokens: readonly Token[]) => Value,
-): Verdict<Value, TemplateProblem> {
-  try {
-    // As a comment of the same length, the request leaves no empty line and moves no position.
-    return { ok: true, value: act(parse(template.replace(crlfRequest, '$1{{!crlf}}'))) };
-  } catch (error) {
-    if (!(error instanceof Problem)) throw error;
-    const line = template.slice(0, error.at).split('\n').length;
-    // i[impl app.template-braces]
-    const isHinted = error instanceof ForeignTag && !template.includes('{{=');
-    const message = isHinted ? `${error.message.replace(/[^?]$/, '$&.')} ${bracesHint}` : error.message;
-    return { ok: false, reason: { kind: error.kind, line, message } };
-  }
-}
-
-function parse(template: string): readonly Token[] {
-  try {
-    // Uses a new writer for each template, because the library's shared writer caches every template for ever.
-    return new Mustache.Writer().parse(template) as unknown as readonly Token[];
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    const [, reason = message, at = '0'] = /^(.*?) at (\d+)$/s.exec(message) ?? [];
-    throw new ForeignTag(Number(at), syntaxProblem(reason));
-  }
-}
-
-/** The parser's complaint in words for somebody who knows no mustache. */
-function syntaxProblem(reason: string): string {
-  const name = show(/"(.*)"$/s.exec(reason)?.[1] ?? '');
-  if (reason.startsWith('Unclosed section'))
-    return `what {{#${name}}} or {{^${name}}} begins has no end: {{/${name}}} is missing`;
-  if (reason.startsWith('Unopened section'))
-    return `{{/${name}}} ends what never began: {{#${name}}} or {{^${name}}} is missing before it`;
-  if (reason.startsWith('Invalid tags'))
-    return 'other delimiters are written as two marks with a blank between them, such as {{=<% %>=}}';
-  return 'a tag has no end: the closing braces are missing, }}, or }}} after {{{';
-}
-
-function checkTokens(tokens: readonly Token[], known: ReadonlySet<string>, depth = 0, hasLine = false): void {
-  for (const token of tokens) {
-    const [kind, , at, , inner] = token;
-    if (kind === 'text' || kind === '!' || kind === '=') continue;
-    if (kind === '>') throw new ForeignTag(at, `${shownTag(token)}: one template cannot include another`);
-    const { name } = tagOf(token);
-    if (isLineTag(token)) {
-      if (hasLine) continue;
-      throw new ForeignTag(
-        at,
-        `${shownTag(token)} is a line of a list, and must stand between {{#name}} and {{/name}}`,
-      );
-    }
-    if (!known.has(name)) {
-      if (name === '%crlf')
-        throw new Problem('template', at, '{{%crlf}} must stand at the very beginning of the template');
-      throw new ForeignTag(
-        at,
-        name === ''
-          ? `${shownTag(token)} names no param`
-          : withHint(
-              `${shownTag(token)}: the app has no param ${show(name)}${name === memberLabelName ? labelHint : ''}`,
-              name,
-              [...known],
-            ),
-      );
-    }
-    if (!Array.isArray(inner)) continue;
-    if (depth >= templateDepthMax)
-      throw new Problem(
-        'template',
-        at,
-        `${shownTag(token)}: sections are nested more than ${templateDepthMax} deep`,
-      );
-    checkTokens(inner, known, depth + 1, hasLine || mayRepeat(token));
-  }
-}
-
-interface Tag {
-  readonly name: string;
-  readonly helper: Helper | typeof bytesHelperName;
-}
-
-const asItIs: Helper = (value) => ({ ok: true, text: value });
-
-function tagOf(token: Token): Tag {
-  const [kind, content, at] = token;
-  if (isFlagSection(token)) return { name: content.slice(0, -1), helper: asItIs };
-  if (kind !== 'name') return { name: content, helper: asItIs };
-  const [name = '', helperName, ...more] = content.split('|').map((part) => part.trim());
-  if (helperName === undefined) return { name, helper: plain };
-  if (helperName === bytesHelperName && more.length === 0) return { name, helper: helperName };
-  const helper = Object.hasOwn(helpers, helperName) ? helpers[helperName] : undefined;
-  if (helper === undefined || more.length > 0) {
-    const problem = withHint(
-      `after the bar comes one of ${[...helperNames, bytesHelperName].join(', ')}`,
-      helperName,
-      helperNames,
+/** `lists`: the params of the repeating sections around the parts, the innermost last. */
+function namesIn(parts: readonly Part[], lists: readonly string[]): readonly string[] {
+  return parts.flatMap((part) => {
+    if (part.is === 'text') return [];
+    if (part.is === 'value') return part.reads === 'param' ? [part.name] : lists;
+    return namesIn(
+      part.parts,
+      part.reads === 'param' && part.itemReads.size > 0 ? [...lists, part.name] : lists,
     );
-    throw new ForeignTag(at, `${shownTag(token)}: ${problem}`);
-  }
-  return { name, helper };
-}
-
-function isFlagSection([kind, content]: Token): boolean {
-  return (kind === '#' || kind === '^') && content.endsWith('?');
-}
-
-function isLineTag(token: Token): boolean {
-  return (token[0] === 'name' || token[0] === '&') && tagOf(token).name === lineName;
-}
-
-function mayRepeat(token: Token): boolean {
-  return token[0] === '#' && !isFlagSection(token);
-}
-
-/** Whether a section has a `{{.}}` of its own. As in mustache, the tag belongs to the innermost section that may repeat. */
-function usesLine([, , , , inner]: Token): boolean {
-  return (
-    Array.isArray(inner) && inner.some((token) => isLineTag(token) || (!mayRepeat(token) && usesLine(token)))
-  );
-}
-
-function namesIn(tokens: readonly Token[], list = ''): readonly string[] {
-  return tokens.flatMap((token) => {
-    const [kind, content, , , inner] = token;
-    if (kind === 'name' || kind === '&') return [isLineTag(token) ? list : tagOf(token).name];
-    return Array.isArray(inner) ? namesIn(inner, mayRepeat(token) ? content : list) : [];
   });
 }
 
-/** One line of the param `name`, for `{{.}}`. */
-interface Line {
-  readonly name: string;
-  readonly value: string;
+/** What a tag reads. */
+interface Found {
+  readonly value: Json;
+  /** The param that the value is, or is a part of. */
+  readonly param: string;
+}
+
+/** One line of a list, or one item of a list in a record. */
+interface Item extends Found {
+  /** From 1, of the line in the param. */
+  readonly line: number;
+  readonly isLast: boolean;
+  readonly outer: Item | null;
+  /** Read at first use. Null: the item is no record. */
+  fields?: ReadonlyMap<string, Json> | null;
 }
 
 class Writer {
@@ -245,10 +107,10 @@ class Writer {
   readonly #masked: readonly string[];
   readonly #withLineEnds: (text: string) => string;
   readonly #parts: (string | Uint8Array)[] = [];
-  readonly #repeats = new Map<Token, boolean>();
+  readonly #used = new Set<string>();
+  readonly #falseSections = new Map<Section, string>();
   #characters = 0;
   #work = 0;
-  readonly used = new Set<string>();
 
   constructor(values: AppValues, masked: readonly string[], withLineEnds: (text: string) => string) {
     this.#withLineEnds = withLineEnds;
@@ -257,62 +119,95 @@ class Writer {
   }
 
   // i[impl app.template-binary]
-  content(): Pick<Rendered, 'text' | 'bytes'> {
+  filled(): Filled {
     const text = this.#parts.filter((part) => typeof part === 'string').join('');
+    const filled = { text, used: [...this.#used], falseSections: this.#falseSections };
     const decoded = this.#parts.filter((part) => typeof part !== 'string');
-    if (decoded.length === 0) return { text };
+    if (decoded.length === 0) return filled;
     // Editors and YAML end a template with a line break, which would damage a binary file.
     const parts = decoded.length === 1 && text.trim() === '' ? decoded : this.#parts;
     const encoder = new TextEncoder();
     const bytes = parts.flatMap((part) => [...(typeof part === 'string' ? encoder.encode(part) : part)]);
-    return { text, bytes: Uint8Array.from(bytes) };
+    return { ...filled, bytes: Uint8Array.from(bytes) };
   }
 
-  write(tokens: readonly Token[], line: Line | null = null): void {
-    for (const token of tokens) {
-      const [kind, content, at, , inner] = token;
-      this.#spend(1, at);
+  write(parts: readonly Part[], item: Item | null): void {
+    for (const part of parts) {
+      this.#spend(1, part.at);
       // i[impl app.template-line-ends]
-      if (kind === 'text') this.#push(this.#withLineEnds(content), at);
-      else if (kind === '&' || kind === 'name') this.#push(this.#written(token, line), at);
-      else if (Array.isArray(inner)) this.#section(token, inner, line);
+      if (part.is === 'text') this.#push(this.#withLineEnds(part.text), part.at);
+      else if (part.is === 'value') this.#push(this.#written(part, item), part.at);
+      else this.#section(part, item);
     }
   }
 
   // i[impl app.template-lists] i[impl app.template-flags]
-  #section(token: Token, inner: readonly Token[], line: Line | null): void {
-    const [kind, , at] = token;
-    const { name } = tagOf(token);
-    const value = this.#values[name] ?? '';
-    const holds = isFlagSection(token) ? trueFlag.test(value) : value !== '';
-    if (holds !== (kind === '#')) return;
-    if (!this.#repeats.has(token)) this.#repeats.set(token, mayRepeat(token) && usesLine(token));
-    if (this.#repeats.get(token)) {
-      this.#spend(value.length, at);
-      for (const item of value.split(/\r?\n/))
-        if (item.trim() !== '') this.write(inner, { name, value: item });
-    } else this.write(inner, line);
+  #section(section: Section, outer: Item | null): void {
+    const { value, param } = this.#find(section, outer);
+    const text = textOf(value);
+    this.#spend(typeof value === 'object' ? text.length : 0, section.at);
+    const holds = section.isFlag ? trueFlag.test(text) : value !== false && text !== '';
+    if (holds && !section.isFlag && falseFlag.test(text)) this.#falseSections.set(section, param);
+    if (holds === section.isInverted) return;
+    const { reads, itemReads } = section;
+    // In `{{#.admin}}{{.name}}{{/.admin}}` the field is a condition, and `.name` is still that of the record.
+    const isCondition = reads === 'field' && typeof value !== 'object' && !itemReads.has('item');
+    if (itemReads.size === 0 || isCondition) {
+      this.write(section.parts, outer);
+      return;
+    }
+    this.#spend(text.length, section.at);
+    const items = [...itemsOf(value).entries()].filter(([, one]) => textOf(one).trim() !== '');
+    for (const [index, one] of items) {
+      const line = reads === 'param' ? index + 1 : (outer?.line ?? 1);
+      this.write(section.parts, { value: one, param, line, isLast: index === items.at(-1)?.[0], outer });
+    }
   }
 
-  #written(token: Token, line: Line | null): string | Uint8Array {
-    const { name: written, helper } = tagOf(token);
-    const [kind, , at] = token;
-    const { name, value } =
-      written === lineName && line !== null ? line : { name: written, value: this.#values[written] ?? null };
-    const refusal = (problem: string) => new Problem('value', at, `${shownTag(token)}: ${problem}`);
-    if (value === null)
-      throw refusal(`${name} has no value: set one, or write {{#${name}}}…{{/${name}}} around what needs it`);
-    this.used.add(name);
-    this.#spend(value.length, at);
-    if (helper === bytesHelperName) {
-      const bytes = this.#masked.includes(name) ? value : decodedBytes(value);
-      if (bytes !== null) return bytes;
-      throw refusal(`the value of ${name} is not base64: set the output of \`base64 -w0 FILE\``);
+  // i[impl app.template-records] i[impl app.template-separators]
+  /** A field that the item lacks is looked for in the items around it, as in mustache. */
+  #find(tag: Tag, item: Item | null): Found {
+    const { reads, name } = tag;
+    if (reads === 'param' || item === null) return { value: this.#values[name] ?? null, param: name };
+    if (reads !== 'field') return reads === 'item' ? item : { value: item.isLast, param: item.param };
+    for (let around: Item | null = item; around !== null; around = around.outer) {
+      if (this.#masked.includes(around.param)) return around;
+      const fields = this.#fieldsOf(around, tag);
+      const value = fields?.get(fields.has(name) ? name : paramNameOf(name));
+      if (value !== undefined) return { value, param: around.param };
     }
-    const quoted = helper(value);
-    if (!quoted.ok) throw refusal(`the value of ${name} ${quoted.problem}`);
+    return { value: null, param: item.param };
+  }
+
+  /** By their names as they are written, and as names of params: `{{.public-key}}` also reads `public_key`. */
+  #fieldsOf(item: Item, tag: Tag): ReadonlyMap<string, Json> | null {
+    if (item.fields !== undefined) return item.fields;
+    const { value } = item;
+    const record = typeof value === 'string' ? readRecord(value) : isRecord(value) ? value : null;
+    if (record === null && typeof value === 'string' && looksLikeRecord(value)) throw noRecord(tag, item);
+    const written = Object.entries(record ?? {});
+    const named = written.map(([name, field]) => [paramNameOf(name), field] as const);
+    item.fields = record === null ? null : new Map([...named, ...written]);
+    return item.fields;
+  }
+
+  #written(tag: ValueTag, item: Item | null): string | Uint8Array {
+    const { value, param } = this.#find(tag, item);
+    if (value === null) throw noValue(tag, item);
+    const text = textOf(value);
+    const subject =
+      tag.reads === 'field' ? `${show(tag.name)} in line ${item?.line} of ${param}` : `the value of ${param}`;
+    this.#used.add(param);
+    this.#spend(text.length, tag.at);
+    if (tag.helper === bytesHelperName) {
+      const bytes = this.#masked.includes(param) ? text : decodedBytes(text);
+      if (bytes !== null) return bytes;
+      throw refusal(tag, `${subject} is not base64: set the output of \`base64 -w0 FILE\``);
+    }
+    const quoted = tag.helper(text);
+    if (!quoted.ok) throw refusal(tag, `${subject} ${quoted.problem}`);
     // A line break between the quotes of a helper is part of the value, and stays as it is.
-    return kind === '&' ? this.#withLineEnds(quoted.text) : quoted.text;
+    return tag.isRaw ? this.#withLineEnds(quoted.text) : quoted.text;
   }
 
   #spend(work: number, at: number): void {
@@ -330,11 +225,38 @@ class Writer {
   }
 }
 
-function shownTag([kind, content]: Token): string {
-  if (kind === 'name') return `{{${show(content)}}}`;
-  return kind === '&' ? `{{{${show(content)}}}}` : `{{${kind}${show(content)}}}`;
+/** A list inside a record reads like any other list: one item on each line. */
+function textOf(value: Json): string {
+  if (Array.isArray(value)) return value.map(textOf).join('\n');
+  return isRecord(value) ? JSON.stringify(value) : String(value ?? '');
 }
 
-function show(text: string): string {
-  return printable(text, shownCharactersMax);
+function itemsOf(value: Json): readonly Json[] {
+  if (typeof value === 'string') return value.split(/\r?\n/);
+  return Array.isArray(value) ? value : [value];
+}
+
+function isRecord(value: Json): value is ListRecord {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function noValue(tag: Tag, item: Item | null): Problem {
+  const [name, written] = [show(tag.name), show(tag.written)];
+  const remedy = `set one, or write {{#${written}}}…{{/${written}}} around what needs it`;
+  if (tag.reads === 'param' || item === null) return refusal(tag, `${name} has no value: ${remedy}`);
+  if (!item.fields && item.outer === null) return noRecord(tag, item);
+  const problem = `line ${item.line} of ${item.param} has no ${name}: ${remedy}`;
+  return refusal(tag, withHint(problem, tag.name, [...(item.fields?.keys() ?? [])].map(show)));
+}
+
+function noRecord(tag: Tag, { line, param }: Item): Problem {
+  const example = `{"${show(tag.name)}": "…"}`;
+  return refusal(
+    tag,
+    `line ${line} of ${param} is no JSON object: write each record on one line, as ${example}`,
+  );
+}
+
+function refusal({ at, shown }: Tag, problem: string): Problem {
+  return new Problem('value', at, `${shown}: ${problem}`);
 }

@@ -19,29 +19,31 @@ const variables = [
 const readers = /^(?:(?:ba|da|a|z|k|mk|fi|c|tc)?sh|busybox|envsubst|perl|awk|gawk|mawk)$/;
 const shownCharactersMax = 200;
 
-// i[impl app.unread-variable]
 /** A sentence for each command that names one of our variables or a home directory in vain, with what works. */
 export function unreadVariables(definition: AppDefinition): readonly string[] {
-  const { params, prepare = null, install, on_change, on_first_undo = null } = definition;
-  const known = new Set([...variables, ...params.map(({ name }) => paramVariable(name))]);
-  return Object.entries({ prepare, install, on_change, on_first_undo }).flatMap(([field, command]) =>
-    command === null ? [] : (warningOf(field, command, known) ?? []),
-  );
+  const { prepare = null, install, on_change, on_first_undo = null } = definition;
+  return Object.entries({ prepare, install, on_change, on_first_undo }).flatMap(([field, command]) => {
+    const problem = command === null ? null : unreadWords(definition, command.command);
+    return problem === null ? [] : `${field}: ${problem}`;
+  });
 }
 
-function warningOf(field: string, { command }: AppCommand, known: ReadonlySet<string>): string | null {
+// i[impl app.unread-variable]
+/** Null unless the command names one of our variables or a home directory in vain. */
+export function unreadWords({ params }: AppDefinition, command: AppCommand['command']): string | null {
+  const known = new Set([...variables, ...params.map(({ name }) => paramVariable(name))]);
   if (command.some((word) => readers.test(basename(word)))) return null;
   const named = command.flatMap((word) => variablesIn(word)).find((name) => known.has(name));
   const atHome = command.find((word) => word === '~' || word.startsWith('~/'));
   if (named === undefined && atHome !== undefined)
-    return `${field}: no shell reads this command, so ${printable(atHome, shownCharactersMax)} stays as it is written. Write the whole path`;
+    return `no shell reads this command, so ${printable(atHome, shownCharactersMax)} stays as it is written. Write the whole path`;
   if (named === undefined) return null;
   const script = command.map((word) => shellWord(word, known)).join(' ');
   const form = `sh -c '${script.replaceAll("'", "'\\''")}'`;
-  return `${field}: no shell reads this command, so $${named} stays as it is written. To have its value, use ${printable(form, shownCharactersMax)}`;
+  return `no shell reads this command, so $${named} stays as it is written. To have its value, use ${printable(form, shownCharactersMax)}`;
 }
 
-function variablesIn(word: string): readonly string[] {
+export function variablesIn(word: string): readonly string[] {
   return [...word.matchAll(/\$(?:\{([A-Z0-9_]+)|([A-Z0-9_]+))/g)].map(
     ([, braced, plain]) => braced ?? plain ?? '',
   );

@@ -20,6 +20,7 @@ export const commandGroups: readonly CommandGroup[] = [
     names: ['set', 'get', 'unset', 'params'],
     load: async () => (await import('./commands/params.ts')).addDailyParamCommands,
   },
+  { names: ['check'], load: async () => (await import('./commands/check.ts')).addCheckCommand },
   { names: ['retry'], load: async () => (await import('./commands/retry.ts')).addRetryCommand },
   { names: ['version'], load: async () => (await import('./commands/version.ts')).addVersionCommand },
   {

@@ -1,10 +1,10 @@
 /** The end of a command that prints its changes as the history does. */
 import type { PublishedAnswer } from './answer-types.ts';
 import { showChanges, showConcerned } from './change-lines.ts';
-import { finishPublish, type WaitOptions } from './commands/rollout.ts';
+import { answerWarnings, finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
 import { showBakeTime } from './durations.ts';
-import { showNotes } from './output.ts';
+import { showNotes, showWarnings } from './output.ts';
 
 export async function finishChange(
   context: CommandContext,
@@ -15,6 +15,7 @@ export async function finishChange(
   const { seq, changes = [], notes = [] } = answer;
   showChanges(output, changes);
   if (changes.length === 0) output.line('nothing differs: nothing published');
+  showWarnings(output, answerWarnings(answer));
   if (options.dryRun === true) {
     showConcerned(output, answer);
     showBakeTime(context);

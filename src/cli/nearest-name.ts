@@ -1,6 +1,8 @@
 /** Adds the nearest name to the refusal of a param or an app that does not exist. The node does so itself for members and groups. */
+
 import type { Command } from 'commander';
 import { OperatorError } from '../operator/index.ts';
+import { paramNameOf } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { namesFor, placeholdersAt } from './completion.ts';
 import type { CommandContext } from './context.ts';
@@ -36,8 +38,6 @@ export async function withNearestName(
 /** People also type a name as it stands in their file, such as `TZ`, which `apply` made `env-tz`. */
 async function hintAmong(names: readonly string[], typed: string): Promise<string | null> {
   if (names.includes(typed)) return null;
-  // Loaded only after a refusal, so that commands start without the readers of files.
-  const { paramNameOf } = await import('../settings/index.ts');
   const applied = paramNameOf(typed);
   return names.includes(applied) ? `did you mean ${applied}?` : didYouMean(typed, names);
 }

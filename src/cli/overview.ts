@@ -36,6 +36,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
   [
     'Change settings safely',
     [
+      ['check', 'find the mistakes in a file of settings and its apps'],
       ['apply', 'publish a file of settings as one version'],
       ['export', 'print the settings as such a file'],
       ['trial', 'show, promote or abort a change made with --try-on'],

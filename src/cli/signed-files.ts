@@ -2,32 +2,57 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { expandHome } from '../files/index.ts';
-import { appOfParam, parseAppSigners, type SignerList } from '../protocol/index.ts';
+import { appOfParam, parseAppSigners, plainValue, type SignerList } from '../protocol/index.ts';
 import type { Level, ParsedSettings, WantedParam } from '../settings/types.ts';
+import type { PublishedAnswer } from './answer-types.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError, exitCodes, usageError } from './exit.ts';
 import { inputName, readInput } from './read-input.ts';
 
 export const signedSuffix = '.signed';
 
+/** The warnings of the definitions that a command has read, by their paths. */
+export type SourceDoubts = Map<string, { readonly app: string; readonly warnings: readonly string[] }>;
+
 // i[impl signing.publish]
 /** The value for the param of an app. `file` is the definition or its signed file, which may also be there alone. */
-export async function readSignedFile(io: CtlIo, param: string, file: string): Promise<string> {
+export async function readSignedFile(
+  io: CtlIo,
+  param: string,
+  file: string,
+  doubts: SourceDoubts,
+): Promise<string> {
   const { checkAppValue, isUnchangedSince, readSignableApp } = await import('../apps/index.ts');
   const source = sourceOf(io, file);
   const signed = source + signedSuffix;
   const remedy = `run \`seedling-ctl apps sign ${source} --key KEY\``;
   if (!existsSync(expandHome(file, io.env))) throw usageError(`${file} does not exist`);
   if (!existsSync(signed)) throw refusal(`${source} is not signed: ${remedy}`);
-  const value = await readInput(io, signed);
+  const value = plainValue('app', await readInput(io, signed));
   const checked = await checkAppValue(param, value, io.env);
   if (!checked.ok) throw refusal(`${signed} ${checked.reason.message}`);
-  if (
-    existsSync(source) &&
-    !isUnchangedSince(checked.value.text, await refusing(() => readSignableApp(source)))
-  )
+  if (!existsSync(source)) return value;
+  const read = await refusing(() => readSignableApp(source));
+  if (!isUnchangedSince(checked.value.text, read))
     throw refusal(`${source} or a template of it has changed since it was signed: ${remedy}`);
+  doubts.set(source, { app: read.definition.name, warnings: read.warnings });
   return value;
+}
+
+// i[impl app.doubts]
+/** The leader knows only the lines of the signed text, so its doubts give way to those that name the author's files. */
+export function withSourceDoubts<Answer extends Pick<PublishedAnswer, 'findings'>>(
+  answer: Answer,
+  doubts: SourceDoubts,
+): Answer {
+  const read = [...doubts.values()];
+  const findings = [
+    ...read.flatMap(({ app, warnings }) => warnings.map((message) => ({ code: 'doubt', app, message }))),
+    ...(answer.findings ?? []).filter(
+      ({ code, app }) => code !== 'doubt' || !read.some((one) => one.app === app),
+    ),
+  ];
+  return findings.length === 0 ? answer : { ...answer, findings };
 }
 
 /** Whether `set` without a kind means an app. Publishing the definition as plain text would run nothing. */
@@ -35,25 +60,24 @@ export function isSignedFile(io: CtlIo, param: string, file: string | undefined)
   return file !== undefined && appOfParam(param) !== null && existsSync(sourceOf(io, file) + signedSuffix);
 }
 
-function sourceOf(io: CtlIo, file: string): string {
+export function sourceOf(io: CtlIo, file: string): string {
   return expandHome(file.endsWith(signedSuffix) ? file.slice(0, -signedSuffix.length) : file, io.env);
 }
 
-/** The settings with the signed text in place of each `{kind: app, file: …}`. Paths are relative to the settings file. */
-export async function withSignedFiles(
+/** The settings with the text that `read` gives in place of each `{kind: app, file: …}`. Paths are relative to the settings file. */
+export async function withAppFiles(
   io: CtlIo,
   settingsPath: string,
   parsed: ParsedSettings,
+  read: (param: string, file: string) => Promise<string>,
 ): Promise<ParsedSettings> {
   const directory = dirname(expandHome(settingsPath, io.env));
   async function readParam(param: WantedParam): Promise<WantedParam> {
     if (param.kind !== 'app' || !('source' in param) || !('file' in param.source)) return param;
-    const { name, kind, line } = param;
+    const { source: _, ...named } = param;
     return {
-      name,
-      kind,
-      line,
-      value: await readSignedFile(io, name, resolve(directory, expandHome(param.source.file, io.env))),
+      ...named,
+      value: await read(param.name, resolve(directory, expandHome(param.source.file, io.env))),
     };
   }
   const readLevel = async <Some extends Level>(level: Some) => ({

@@ -1,7 +1,7 @@
 /** The daemon's port for signed definitions: it passes offers on, and watches root's list of signers. */
 import { accessSync, constants } from 'node:fs';
 import { dirname } from 'node:path';
-import { appDefinitionSchema, readAppSigners, watchFiles } from '../apps/index.ts';
+import { appDefinitionSchema, followedBy, readAppSigners, watchFiles } from '../apps/index.ts';
 import { isCode } from '../files/index.ts';
 import { type Answer, type Perform, problemOf } from '../helper/index.ts';
 import type { DefinitionVerifier, Offer, OfferAnswer } from '../ports/index.ts';
@@ -11,6 +11,7 @@ import { type ReportedSigners, readSignedApp, reportedSigners } from '../protoco
 export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {
   let listed = listedSigners(signersPath);
   return {
+    followedBy,
     hasSigners: () => listed !== null,
     signers: () => (listed === 'unreadable' ? null : listed),
     offer: (offer, done) =>

@@ -381,9 +381,10 @@ export interface NodeControl extends TrialControl, SignersControl {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /**
    * On the leader: members whose program knows no groups, own values or trials. Waits a few seconds for the first report of a
-   * linked member. With `app-kind`: those whose program knows no signed apps.
+   * linked member. With `app-kind`: those whose program knows no signed apps. With `records`: those whose
+   * program reads definitions as 0.3.0 does.
    */
-  olderMembers(feature?: 'levels' | 'app-kind'): Promise<readonly NamedMember[]>;
+  olderMembers(feature?: 'levels' | 'app-kind' | 'records'): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

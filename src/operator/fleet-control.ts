@@ -13,6 +13,8 @@ export interface RunningValue {
   readonly name: string;
   /** The first 60 characters. Null for a secret. */
   readonly value: string | null;
+  /** The member has no value of this param, and its signed app runs with the default. */
+  readonly is_default?: true;
 }
 
 export interface SignedDefinition {
@@ -30,7 +32,7 @@ export interface MemberApp {
   readonly since?: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /** Of the first three params that the app follows. Empty when the report or the history does not have them. */
+  /** Of the first three params that the app follows, and up to three defaults. Empty when the report or the history does not have them. */
   readonly values: readonly RunningValue[];
   /** `values` or `seq` as text, such as `release=1.6`. */
   readonly runs: string;

@@ -33,6 +33,8 @@ export interface Offer {
 export interface DefinitionVerifier {
   /** Calls `done` once, never inside the call, and never after the returned cancel function. */
   offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
+  /** The grove params that the text follows. It is not verified, so this serves only the leader's choice of a trial's evidence. */
+  readonly followedBy: (value: string) => readonly string[];
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;
   /** The keys that root lists. Null without any, and when only root can read them. Reads no file. */

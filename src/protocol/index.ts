@@ -72,6 +72,7 @@ export * from './payload/payload-diff.ts';
 export * from './payload/payload-order.ts';
 export * from './payload/payload-patch.ts';
 export * from './payload/payload-room.ts';
+export * from './payload/records.ts';
 export * from './payload/retries.ts';
 export * from './payload/signed-app.ts';
 export * from './payload/unknown-parts.ts';

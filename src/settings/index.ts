@@ -10,6 +10,5 @@ export {
   planSettings,
   type SettingsPlan,
 } from './plan-settings.ts';
-export { paramNameOf } from './read-flat.ts';
 export type * from './types.ts';
 export { exportSettings, writeSettingsFile } from './write-settings-file.ts';

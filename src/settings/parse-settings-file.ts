@@ -1,11 +1,11 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a settings file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
-import { paramsMax } from '../protocol/index.ts';
+import { paramNameOf, paramsMax } from '../protocol/index.ts';
 import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
 import { holdsSecret } from './choose-secrets.ts';
 import { isEnvFile, readEnvFile } from './read-env-file.ts';
-import { flatSettings, paramNameOf, readFlatMap } from './read-flat.ts';
+import { flatSettings, readFlatMap } from './read-flat.ts';
 import { hasLevels, readLevels } from './read-levels.ts';
 import type { ParsedSettings } from './types.ts';
 

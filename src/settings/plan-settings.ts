@@ -34,6 +34,8 @@ export interface PlanOptions extends SecretChoices {
   readonly on?: string | undefined;
   /** The fingerprints of revoked members, and their labels in lower case. Needed only if `namesStrangers`. */
   readonly revoked?: readonly string[] | undefined;
+  /** Definitions that are taken without a signature. Only for a plan that is not sent. */
+  readonly unsigned?: ReadonlySet<string>;
   /** The value, or why there is none, to end a sentence that begins with the param. */
   readSource(source: ValueSource): Verdict<string, string>;
 }
@@ -62,7 +64,7 @@ export interface SettingsPlan {
   readonly request: PlannedRequest;
   /** As in the options. */
   readonly on?: string | undefined;
-  /** The names of a flat file that are no names of params as they are written. */
+  /** The names of the file that are no names of params as they are written. */
   readonly renamed: readonly { readonly from: string; readonly to: string }[];
   /** The names of the file that are secrets. */
   readonly secrets: readonly string[];
@@ -207,7 +209,7 @@ class Planner {
       [from, name].find((spelling) => this.#kinds.has(spelling)) ??
       [...this.#kinds.keys()].find((known) => known.toLowerCase() === name) ??
       name;
-    if (to !== from) this.#renamed.push({ from, to });
+    if (to !== from && !this.#renamed.some((known) => known.from === from)) this.#renamed.push({ from, to });
     return to;
   }
 
@@ -300,6 +302,7 @@ class Planner {
   // i[impl ctl.apply-unfit]
   #unfit(wanted: Wanted, on: string | undefined): string | null {
     const { kind, value } = wanted;
+    if (kind === 'app' && this.#options.unsigned?.has(value)) return paramValueProblem('multiline', value);
     return this.#holds(wanted, on) || !isParamKind(kind) ? null : paramValueProblem(kind, value);
   }
 

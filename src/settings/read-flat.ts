@@ -1,6 +1,6 @@
 /** Flat files, which were written for other programs: reads a map of names and values, and makes names of params of their names. */
 import { isAlias, isMap, isSeq, type YAMLMap } from 'yaml';
-import { isName, nameRule, paramsMax, printable } from '../protocol/index.ts';
+import { isName, nameRule, paramNameOf, paramsMax, printable } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
 import { type Field, flattened } from './flatten.ts';
@@ -37,8 +37,7 @@ export function readFlatMap(yaml: YamlFile, root: YAMLMap, flatten = false): Fla
       leftOut.push({ line, field, problem: 'has no value, and is left out' });
       return [];
     }
-    if (isSeq(node))
-      return readList(yaml, node, field, !flatten).map((read) => ({ ...names, line, ...read }));
+    if (isSeq(node)) return readList(yaml, node, field).map((read) => ({ ...names, line, ...read }));
     const value = isEmpty(node) ? null : textOf(node);
     return value === null
       ? yaml.report(at, field, whyNoValue(names.name, node))
@@ -85,16 +84,6 @@ export function flatSettings({ entries, problems: found, warnings }: FlatFile): 
     problems: problems.sort((left, right) => left.line - right.line).slice(0, problemsMax),
     warnings: warnings.slice(0, problemsMax),
   };
-}
-
-/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be invalid. */
-export function paramNameOf(written: string): string {
-  if (isName(written) && /[a-z]/.test(written)) return written;
-  const name = written
-    .toLowerCase()
-    .replace(/(?:[\s_.-]|::)+/g, '-')
-    .replace(/^-|-$/g, '');
-  return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
 }
 
 /** Names that differ in letter case alone collide too: a changed name takes the spelling that the grove has. */

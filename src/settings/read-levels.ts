@@ -1,6 +1,14 @@
 /** Reads Grove's own form of the settings file: the values of the grove, of groups and of members. Each mistake gets its line and field. */
 import { isAlias, isMap, isScalar, isSeq, type Pair, type YAMLMap } from 'yaml';
-import { isName, isParamKind, isSecretKind, nameRule, paramsMax, printable } from '../protocol/index.ts';
+import {
+  isName,
+  isParamKind,
+  isSecretKind,
+  nameInFile,
+  nameRule,
+  paramsMax,
+  printable,
+} from '../protocol/index.ts';
 import type { ParamKind } from '../protocol/types.ts';
 import { didYouMean, plainLabel, secretIn } from '../text/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
@@ -100,9 +108,13 @@ class Reader {
 
   #param(name: string, { key, value: node }: Pair, prefix: string): WantedParam[] {
     const field = `${prefix}set.${name}`;
-    const line = this.#yaml.lineAt(offset(key));
-    if (!isMap(node))
-      return this.#value(name, node, field, key).map((read) => ({ name, kind: null, ...read, line }));
+    const writtenName = textOf(key) ?? name;
+    const named = {
+      name,
+      ...(writtenName !== name && { writtenName }),
+      line: this.#yaml.lineAt(offset(key)),
+    };
+    if (!isMap(node)) return this.#value(node, field, key).map((read) => ({ ...named, kind: null, ...read }));
     const fields = this.#fields(node, `${field}.`, 'a param', [
       'kind',
       'value',
@@ -119,12 +131,12 @@ class Reader {
     const [part, pair] = origin;
     if (second !== undefined) return this.#problem(key, field, `has ${part} and ${second[0]}: keep one`);
     const isSecret = kind !== null && isSecretKind(kind);
-    const wanted = { name, kind, ...this.#readers(fields, field, isSecret && prefix === ''), line };
+    const wanted = { ...named, kind, ...this.#readers(fields, field, isSecret && prefix === '') };
     if (part !== 'value')
       return this.#source(part, pair, field, kind).map((source) => ({ ...wanted, source }));
     // i[impl settings.secrets]
     if (isSecret) return this.#problem(written, `${field}.kind`, inlineSecretProblem);
-    return this.#value(name, pair.value, `${field}.value`, pair.key).map((read) => ({ ...wanted, ...read }));
+    return this.#value(pair.value, `${field}.value`, pair.key).map((read) => ({ ...wanted, ...read }));
   }
 
   #kind(node: unknown, field: string): ParamKind[] {
@@ -169,22 +181,20 @@ class Reader {
     return readers.length > 0 ? { for: readers } : refuse('must name a member, or be left out');
   }
 
-  /** Accepts a text or a list. The author has to quote a single `true`, `010` or `1.0`, which YAML would otherwise change. */
-  #value(name: string, node: unknown, field: string, key: unknown): { readonly value: string }[] {
+  // i[impl text.scalars]
+  #value(node: unknown, field: string, key: unknown): { readonly value: string }[] {
     if (isSeq(node)) return readList(this.#yaml, node, field);
-    if (isScalar(node) && typeof node.value === 'string') return [{ value: node.value }];
-    const written = isEmpty(node) ? null : textOf(node);
+    const value = isEmpty(node) ? null : textOf(node);
+    if (value !== null) return [{ value }];
     const problem = isAlias(node)
       ? 'must be written out: aliases are not read'
-      : written === null
-        ? 'must be text; to take a param away, name it under unset'
-        : `must be text: put it in quotes${secretIn(name, written) === null ? `, "${written}"` : ''}`;
+      : 'must be text; to take a param away, name it under unset';
     return this.#problem(isScalar(node) && node.range ? node : key, field, problem);
   }
 
   #name(node: unknown, list: string, names: Map<string, string>): string[] {
-    const name = textOf(node) ?? '?';
-    const field = `${list}.${printable(name, shownCharactersMax)}`;
+    const written = textOf(node) ?? '?';
+    const [name, field] = [nameInFile(written), `${list}.${printable(written, shownCharactersMax)}`];
     if (!isName(name)) return this.#problem(node, field, `is no name: ${nameRule}`);
     const earlier = names.get(name);
     if (earlier !== undefined) return this.#problem(node, field, `is named under ${earlier} already`);

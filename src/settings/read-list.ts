@@ -1,30 +1,52 @@
-/** A list of plain values in YAML or JSON, as one value with an item on each line. */
-import { isCollection, type YAMLSeq } from 'yaml';
+/** A list in YAML or JSON, as one value with an item on each line. An item that is a map becomes a record. */
+import { isAlias, isMap, isScalar, isSeq, type YAMLSeq } from 'yaml';
+import { isExactNumber, recordDepthMax } from '../protocol/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
 
 // i[impl settings.lists]
-/** Reports to `yaml` the first item that is not one line of text, and then returns nothing. No message quotes an item. */
+/** Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an item. */
 export function readList(
   yaml: YamlFile,
   list: YAMLSeq,
   field: string,
-  offersFlatten = false,
 ): { readonly value: string; readonly list: { readonly lastLine: number } }[] {
   const lines: string[] = [];
   for (const item of list.items) {
     const refuse = (problem: string) => yaml.report(offset(item), field, `is a list with ${problem}`);
     if (isEmpty(item)) return refuse('an item that has no value: delete the item');
-    if (offersFlatten && isCollection(item))
-      return refuse('a map or a list in it: add --flatten, which gives each value a numbered name');
     // A block such as `- >` ends in a line break.
-    const line = textOf(item)?.replace(/\n$/, '');
-    if (line === undefined)
+    const line = isMap(item) ? jsonOf(item, 1) : (textOf(item)?.replace(/\n$/, '') ?? null);
+    if (line === null)
       return refuse(
-        'a map, a list or an alias in it: write each item as one text, or give it a name at the top',
+        isMap(item)
+          ? `a map that has an alias in it, or is nested more than ${recordDepthMax} deep: write it out, with fewer levels`
+          : 'a list or an alias in it: write each item as one text or as a map. In a flat file, --flatten gives each value a numbered name',
       );
     if (/[\r\n]/.test(line))
       return refuse('an item of several lines, which would become several items: give it a name at the top');
     lines.push(line);
   }
-  return [{ value: lines.join('\n'), list: { lastLine: yaml.lineAt(offset(list.items.at(-1) ?? list)) } }];
+  const end = Math.max(offset(list), (list.range?.[1] ?? 0) - 1);
+  return [{ value: lines.join('\n'), list: { lastLine: yaml.lineAt(end) } }];
+}
+
+// i[impl settings.records]
+/** A scalar stays the text that was typed: it is a number or a truth value only where JSON spells it the same. */
+function jsonOf(node: unknown, depth: number): string | null {
+  if (isEmpty(node)) return 'null';
+  if (isScalar(node)) {
+    const text = textOf(node) ?? '';
+    const isJson = typeof node.value !== 'string' && (isExactNumber(text) || /^(?:true|false)$/.test(text));
+    return isJson ? text : JSON.stringify(text);
+  }
+  if (isAlias(node) || depth > recordDepthMax) return null;
+  if (isSeq(node)) {
+    const items = node.items.map((item) => jsonOf(item, depth + 1));
+    return items.includes(null) ? null : `[${items.join()}]`;
+  }
+  const fields = (isMap(node) ? node.items : []).map(({ key, value }) => {
+    const [name, json] = [textOf(key), jsonOf(value, depth + 1)];
+    return name === null || json === null ? null : `${JSON.stringify(name)}:${json}`;
+  });
+  return fields.includes(null) ? null : `{${fields.join()}}`;
 }

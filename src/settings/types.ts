@@ -7,7 +7,7 @@ export type ValueSource = { readonly file: string } | { readonly env: string };
 
 export type WantedParam = {
   readonly name: string;
-  /** In a flat file: the name as it is written there, when that differs. */
+  /** The name as the file has it, when that differs. */
   readonly writtenName?: string;
   /** In a flattened file: the names around the value, such as `passwords`, which may mark it as a secret. */
   readonly outerNames?: readonly string[];

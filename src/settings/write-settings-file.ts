@@ -1,6 +1,6 @@
 /** Writes the settings of a version as a file. Reading it gives exactly the same groups, kinds and values. */
-import { Document, Scalar } from 'yaml';
-import { allValues, isFingerprint, isSealed } from '../protocol/index.ts';
+import { Document, Scalar, visit } from 'yaml';
+import { allValues, isFingerprint, isSealed, type ListRecord, readRecord } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import { nameFinder } from '../text/index.ts';
 
@@ -18,6 +18,9 @@ interface Levels {
   }[];
   readonly members: readonly { readonly name: string; readonly set: readonly PlainParam[] }[];
 }
+
+/** Fields of all records that are written as maps. With more, the file could have more entries than `apply` reads. */
+const recordEntriesMax = 8_000;
 
 // i[impl ctl.export] i[impl settings.export]
 /**
@@ -51,8 +54,14 @@ export function writeSettingsFile(
   params: readonly PlainParam[],
   { groups, members }: Levels = { groups: [], members: [] },
 ): string {
+  const lists = recordLists([params, ...[...groups, ...members].map(({ set }) => set)].flat());
   const setOf = (set: readonly PlainParam[]) =>
-    new Map(set.map(({ name, kind, value }) => [name, { kind, value: valueScalar(value) }]));
+    new Map(
+      set.map((param) => [
+        param.name,
+        { kind: param.kind, value: lists.get(param) ?? valueScalar(param.value) },
+      ]),
+    );
   const groupEntries = groups.map(({ name, members: labels, set }) => {
     const fields = { members: labels?.map(labelScalar), set: set.length === 0 ? undefined : setOf(set) };
     return [labelScalar(name), fields] as const;
@@ -63,8 +72,32 @@ export function writeSettingsFile(
     groups: groups.length === 0 ? undefined : new Map(groupEntries),
     members: members.length === 0 ? undefined : new Map(memberEntries),
   });
+  visit(document, {
+    Scalar: (_key, scalar) => {
+      // The texts of records have no style yet.
+      if (scalar.type === undefined && typeof scalar.value === 'string' && !/^\w[\w./-]*$/.test(scalar.value))
+        scalar.type = Scalar.QUOTE_DOUBLE;
+    },
+  });
   // In quotes over several lines the library loses blanks between two line ends.
   return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
+}
+
+// i[impl settings.records]
+/** The values that `apply` makes of lists of maps. A value in another layout stays text, or applying the file would change it. */
+function recordLists(params: readonly PlainParam[]): ReadonlyMap<PlainParam, readonly ListRecord[]> {
+  const lists = new Map<PlainParam, readonly ListRecord[]>();
+  let entries = 0;
+  for (const param of params.filter(({ kind, value }) => kind === 'multiline' && value.startsWith('{'))) {
+    const records = param.value
+      .split('\n')
+      .map(readRecord)
+      .filter((record) => record !== null);
+    if (records.map((record) => JSON.stringify(record)).join('\n') !== param.value) continue;
+    entries += param.value.split(/[{[,]/).length;
+    if (entries <= recordEntriesMax) lists.set(param, records);
+  }
+  return lists;
 }
 
 function asJson(params: readonly PlainParam[], { groups, members }: Levels) {

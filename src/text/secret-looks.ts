@@ -30,6 +30,10 @@ const plainValues =
 const assignments =
   /^[ \t]{0,32}(?:export |- |ENV |Environment=)?["']?([\w.-]{1,64})["']?[ \t]{0,32}[:=][ \t]{0,9}["']?([^\s"'][^\n"']{3,99})/gm;
 
+/** A field of a record, and the pair `"name": "DB_PASSWORD", "value": "…"`. */
+const recordFields =
+  /"(?:(?:name|key)": ?"([\w.-]{1,64})", ?"value|([\w.-]{1,64}))" ?: ?\[?"?((?<=")[^"\n]{4,99}|\d{4,99})/g;
+
 /** What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its length. */
 const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/-----BEGIN (?:[A-Z0-9]{1,16} ){0,3}PRIVATE KEY|\bAGE-SECRET-KEY-1/, 'a private key'],
@@ -49,6 +53,8 @@ export function secretIn(name: string, value: string): string | null {
   if (content !== undefined) return content[1];
   for (const [, inner = '', text = ''] of value.matchAll(assignments))
     if (isNamedSecret(inner, text)) return 'a password';
+  for (const [, label, field = '', text = ''] of value.matchAll(recordFields))
+    if (isNamedSecret(label ?? field, text)) return 'a password';
   return isNamedSecret(name, value) ? `a secret, by its name ${name}` : null;
 }
 

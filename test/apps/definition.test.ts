@@ -115,7 +115,7 @@ describe('a definition', () => {
       'app: a',
       '1 app: must be 3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen',
     ],
-    ['app: 123', '1 app: must be text: put it in quotes'],
+    ['app: [web]', '1 app: must be text'],
     ['app: web\non-change: [true]', '2 on-change: no such field'],
     ['app: web\nname: web', '2 name: no such field'],
     ['app: web\nparams:\n  port: 80', '2 params: must be a list of params'],
@@ -127,10 +127,7 @@ describe('a definition', () => {
       'app: web\nparams:\n  - name: port\n    kind: number',
       '4 params[0].kind: must be one of text, multiline, email, password, weak-password',
     ],
-    [
-      'app: web\nparams:\n  - name: port\n    default_value: 80',
-      '4 params[0].default_value: must be text: put it in quotes',
-    ],
+    ['app: web\nparams:\n  - name: port\n    default_value: [80]', '4 params[0].default_value: must be text'],
     [
       'app: web\nparams:\n  - name: port\n    default_value: "a\\nb"',
       '4 params[0].default_value: has a line break or a control character, and its kind is text, one line',
@@ -154,7 +151,7 @@ describe('a definition', () => {
       'app: web\non_change:\n  - ./hook',
       '2 on_change.command: must begin with a full path, or the name of a program in PATH',
     ],
-    ['app: web\non_change: [sleep, 5]', '2 on_change.command[1]: must be text: put it in quotes'],
+    ['app: web\non_change: [sleep, [5]]', '2 on_change.command[1]: must be text'],
     [
       'app: web\ninstall:\n  command: ["true"]\n  timeout_ms: 5',
       '4 install.timeout_ms: must be at least 100',
@@ -175,8 +172,8 @@ describe('a definition', () => {
     ],
     ['app: web\nrender:\n  - target: /etc/\n    template: x', '3 render[0].target: must name a file'],
     [
-      'app: web\nrender:\n  - target: /etc/x\n    template: x\n    mode: 0640',
-      '5 render[0].mode: must be text: put it in quotes',
+      'app: web\nrender:\n  - target: /etc/x\n    template: x\n    mode: 0648',
+      '5 render[0].mode: must be octal digits',
     ],
     [
       'app: web\nrender:\n  - target: /etc/x\n    template: x\n    mode: "4755"',
@@ -227,8 +224,8 @@ describe('a definition', () => {
   // i[verify app.definition-file]
   it('names all mistakes of a file, in bounds', () => {
     expect(problemsOf('app: web\nport: 80\nhost: x')).toHaveLength(2);
-    expect(problemsOf('app: web\nparams:\n  - name: x\n  - kind: y\nfoo: bar')).toHaveLength(4);
-    const many = `app: web\nparams:\n${'  - name: x\n'.repeat(100)}`;
+    expect(problemsOf('app: web\nparams:\n  - name: 1\n  - kind: y\nfoo: bar')).toHaveLength(4);
+    const many = `app: web\nparams:\n${'  - name: 1\n'.repeat(100)}`;
     expect(problemsOf(many)).toHaveLength(20);
   });
 

@@ -60,3 +60,52 @@ it('a secret is hidden in its decoded form', () => {
     '[secret]!',
   );
 });
+
+const users = [
+  '{"name": "ana", "uid": 1.10, "admin": true, "ssh_keys": ["a1", "a2"], "home": {"dir": "/a"}}',
+  '',
+  '{"name": "bo b", "uid": 12345678901234567890, "admin": false, "note": "one\\ntwo", "ssh_keys": []}',
+  '',
+].join('\n');
+
+// i[verify app.template-records] i[verify app.template-separators]
+it.each([
+  ['[{{#users}}{{.name | json}}{{^-last}}, {{/-last}}{{/users}}]', '["ana", "bo b"]'],
+  ['{{#hosts}}{{.}}{{^-last}},{{/-last}}{{#-last}};{{/-last}}{{/hosts}}', 'a,b;'],
+  ['{{#users}}{{.uid}} {{/users}}', '1.10 12345678901234567890 '],
+  [
+    '{{#users}}{{#.admin}}+{{.name}}{{^-last}},{{/-last}}{{/.admin}}{{^.admin}}-{{/.admin}}{{/users}}',
+    '+ana,-',
+  ],
+  [
+    '{{#users}}<{{#.ssh-keys}}{{.name}}:{{.}}{{^-last}} {{/-last}}{{/.ssh-keys}}>{{/users}}',
+    '<ana:a1 ana:a2><>',
+  ],
+  ['{{#users}}{{#.home}}{{.dir}}{{/.home}}{{#.note}}{{{.note}}}{{/.note}}{{/users}}', '/aone\ntwo'],
+  [
+    '{{#users}}{{#.note}}{{.note}}{{/.note}}{{/users}}',
+    expect.stringContaining('note in line 3 of users has a line break'),
+  ],
+  ['{{#users}}{{.nmae}}{{/users}}', expect.stringMatching(/line 1 of users has no nmae.*did you mean name/)],
+  ['{{#users}}{{.constructor}}{{/users}}', expect.stringContaining('has no constructor')],
+  ['{{#hosts}}{{.name}}{{/hosts}}', expect.stringContaining('line 1 of hosts is no JSON object')],
+  [
+    '{{#broken}}{{#.name}}x{{/.name}}{{/broken}}',
+    expect.stringContaining('line 1 of broken is no JSON object'),
+  ],
+  ['{{ .Name }}', expect.stringMatching(/must stand between.*braces of another program/)],
+  ['{{^-last}},{{/-last}}', expect.stringContaining('must stand between')],
+])('records and separators: %j', (template, text) => {
+  expect(rendered(template, { users, hosts: 'a\nb\n\n', broken: '{name: ana}' })).toEqual(text);
+});
+
+// i[verify app.template-records]
+it('a secret list makes its file private, and each of its fields is hidden', () => {
+  const template = '{{#peers}}psk={{.psk | url}}{{/peers}}';
+  const peers = '{"psk":"top/secret"}';
+  expect(renderTemplate(template, { peers })).toMatchObject({ value: { named: ['peers'] } });
+  expect(hideSecrets(String(rendered(template, { peers })), [peers])).toBe('psk=[secret]');
+  expect(renderTemplate(template.replace(' | url', ''), { peers: '[secret]' }, ['peers'])).toMatchObject({
+    value: { text: 'psk=[secret]' },
+  });
+});

@@ -33,3 +33,21 @@ it('publishes a pasted signed file, shows its digest and changed lines, and give
     `apps trust "${key.publicKey.replace(/ key$/, '')}" && sudo seedling-ctl join `,
   );
 });
+
+// w[verify view.asks-first]
+it('asks before it publishes a value that a signed app will refuse', async ({ place, browser }) => {
+  const [leader] = await growGrove(place, ['office']);
+  const text = 'app: shop\nuser: root\nparams: [{name: port, pattern: "[0-9]+"}]\nfollow: {port: port}\n';
+  await leader.ask('set', 'port', '80');
+  await leader.ask('set', 'app-shop', makeSigningKey(place.path).sign(text));
+  const page = await browser.open(leader, { view: 'params' });
+  await page.getByRole('button', { name: 'Change port' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Value', { exact: true }).fill('eighty');
+  await dialog.getByRole('button', { name: 'Publish', exact: true }).click();
+  await dialog.getByText('shop on office: port will refuse the value of port').waitFor();
+  expect((await leader.ctl('get', 'port')).stdout).toBe('80\n');
+  await dialog.getByRole('button', { name: 'Publish anyway' }).click();
+  await dialog.waitFor({ state: 'detached' });
+  expect((await leader.ctl('get', 'port')).stdout).toBe('eighty\n');
+});

@@ -90,7 +90,7 @@ on_change: [/usr/local/bin/changed]
   // i[verify ctl.app-file]
   it('reports every mistake of a file with its line and field, and sends nothing', async () => {
     const file = join(node.directory, 'web.yaml');
-    writeFileSync(file, `${yaml.replace('hello', '7')}on_chnage: [x]\n`);
+    writeFileSync(file, `${yaml.replace('hello', '[7]')}on_chnage: [x]\n`);
     const { exitCode, stderr } = await run(['apps', 'create', '--from', file]);
     expect(exitCode).toBe(2);
     expect(stderr).toContain(`${file}:4: params[0].default_value must be text`);

@@ -424,7 +424,7 @@ describe('grove apply', () => {
   // i[verify ctl.apply-file]
   it('names the line and field of every mistake and sends nothing', async () => {
     await lead();
-    const path = file('set:\n  greeting: 7\n  x: y\nunset:\n  - greeting\nand: more\n');
+    const path = file('set:\n  greeting:\n  9: y\nunset:\n  - greeting\nand: more\n');
     const { exitCode, stderr } = await run(['grove', 'apply', path]);
     expect(exitCode).toBe(2);
     expect(
@@ -433,8 +433,8 @@ describe('grove apply', () => {
         .trimEnd()
         .split('\n'),
     ).toEqual([
-      `${path}:2: set.greeting must be text: put it in quotes, "7"`,
-      `${path}:3: set.x is no name: 3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen`,
+      `${path}:2: set.greeting must be text; to take a param away, name it under unset`,
+      `${path}:3: set.9 is no name: 3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen`,
       `${path}:5: unset.greeting is named under set already`,
       `${path}:6: and no such field: a file has set, unset, groups and members`,
     ]);

@@ -1,4 +1,6 @@
-/** Signed apps in a grove with real members of 0.1.0 and 0.2.0. `test/protocol/levels/assigned-apps.test.ts` has the rules alone. */
+/** Signed apps in a grove with real members of earlier releases. `test/protocol/levels/assigned-apps.test.ts` has the rules alone. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { isLongRun } from '../long-run.ts';
@@ -12,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => place.clear());
 
-const released = (release: 'ea6f906' | '961862f5') => ({
+const released = (release: 'ea6f906' | '961862f5' | '57524ec9') => ({
   program: unpackReleased(place.directory(release), release),
 });
 
@@ -81,3 +83,45 @@ it.runIf(isLongRun)(
     expect(texts[1]).toBe(texts[0]);
   },
 );
+
+// i[verify signing.newer-definition] i[verify fleet.defaults]
+it('a member of 0.3.0 gets no definition that it would refuse, and the fleet marks its default', {
+  timeout: 120_000,
+}, async () => {
+  const key = makeSigningKey(place.path);
+  writeFileSync(place.directory('signers'), `me ${key.publicKey}\n`);
+  const env = { SEEDLING_APP_SIGNERS: place.directory('signers') };
+  const [leader, old] = await Promise.all([
+    place.start('leader', { env }),
+    place.start('old', { ...released('57524ec9'), env }),
+  ]);
+  await formGrove(place, leader, old);
+  const target = place.directory('port');
+  const shop = (param: string, template = '{{port}}') =>
+    key.sign(`app: shop
+user: ${userInfo().username}
+params: [{name: port, ${param}}]
+follow: {port: shop-port}
+render: [{target: ${target}, template: "${template}"}]
+`);
+  const quoted = 'default_value: "80"';
+  for (const [value, cause] of [
+    [shop('default_value: 80'), 'a number or a truth value without quotes'],
+    [shop('default_value: "", pattern: "[0-9]+"'), 'an empty default'],
+    [shop(quoted, '{{#port}}{{.number}}{{/port}}'), 'the tag {{.number}}'],
+    [shop(quoted, '{{Port_}}'), 'the tag {{Port_}}'],
+  ] as const) {
+    const { stderr } = await leader.ctl('--json', 'set', 'app-shop', value);
+    expect(JSON.parse(stderr).error.message).toContain(
+      `on member 0 is older, so it would refuse app-shop, which has ${cause}`,
+    );
+  }
+  await leader.ask('set', 'app-shop', shop('default_value: 80'), '--on', 'leader', '--dry-run');
+
+  await leader.ask('set', 'app-shop', `${shop(quoted)}\n`, '--on', 'member 0', '--wait');
+  expect(readFileSync(target, 'utf8')).toBe('80');
+  const fleet = async () => (await leader.ctl('apps', 'fleet', 'shop')).stdout;
+  await expect.poll(fleet, { timeout: 30_000 }).toContain('shop-port=80 (default)');
+  await leader.ask('set', 'shop-port', '80', '--wait');
+  await expect.poll(fleet, { timeout: 30_000 }).toMatch(/shop-port=80$/m);
+});

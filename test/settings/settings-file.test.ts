@@ -121,14 +121,12 @@ members:
     ],
     ['unset: {greeting: x}', 1, 'unset', 'must be a list of names'],
     ['set:\n  greeting: no', null, 'set.greeting', null],
-    ['set:\n  greeting: true', 2, 'set.greeting', 'must be text: put it in quotes, "true"'],
-    ['set:\n  greeting: 010', 2, 'set.greeting', 'must be text: put it in quotes, "010"'],
     ['set:\n  greeting:', 2, 'set.greeting', 'must be text; to take a param away, name it under unset'],
     [
       'set:\n  greeting: [[a]]',
       2,
       'set.greeting',
-      'is a list with a map, a list or an alias in it: write each item as one text, or give it a name at the top',
+      'is a list with a list or an alias in it: write each item as one text or as a map. In a flat file, --flatten gives each value a numbered name',
     ],
     ['set:\n  greeting:\n    kind: text', 2, 'set.greeting', 'has no value'],
     [
@@ -197,4 +195,15 @@ it('a file that sets more params than a grove can have is refused with that limi
   expect(problems(1_024)).toEqual([]);
   expect(problems(1_025)).toEqual(['has 1025 params: a grove has at most 1024 params']);
   expect(problems(11_000)).toEqual(['has more than 32768 fields and items: a grove has at most 1024 params']);
+});
+
+// i[verify text.scalars] i[verify text.param-names]
+it('a settings file and a flat map read scalars and names alike', () => {
+  const values = '{ntp_server: 010, TZ: true, db.port: 1.10}';
+  for (const text of [values, `set: ${values}`])
+    expect(parseSettingsFile(text).file.set).toMatchObject([
+      { name: 'ntp-server', value: '010' },
+      { name: 'env-tz', value: 'true' },
+      { name: 'db-port', value: '1.10' },
+    ]);
 });

@@ -11,7 +11,7 @@ export interface AppParam {
   readonly kind: ParamKind;
   /** Without a value and a default the app has nothing to run with. */
   readonly required: boolean;
-  /** The value while none is set; null for none. Always null for a secret param. */
+  /** The value while none is set; null for none. Null or empty for a secret param. */
   readonly default_value: string | null;
   readonly description: string;
   /** Encrypted at rest and never shown. Always true for kinds `password` and `weak-password`. */

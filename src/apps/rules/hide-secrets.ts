@@ -2,6 +2,7 @@
  * Hides the values of secret params in the output of commands, in diffs and in copies of files. A file has a value as a
  * template helper wrote it, so every helper's form of the value is hidden.
  */
+import { readRecord, textsInRecord } from '../../protocol/index.ts';
 import type { HeldApp } from './app-plan.ts';
 import { lineDiff } from './line-diff.ts';
 import { decodedBytes, writtenForms } from './template-helpers.ts';
@@ -11,6 +12,8 @@ export const secretMark = '[secret]';
 const secretLinesMax = 512;
 /** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
 export const secretLineCharactersMin = 8;
+/** A template writes each field of a secret record by itself. A shorter one, such as a prefix length, is no password. */
+const secretFieldCharactersMin = 4;
 /** Any password of four letters is valid base64, and its three bytes would be found in other text by chance. */
 const decodedBytesMin = 4;
 
@@ -24,7 +27,9 @@ export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition
 // i[impl app.secret-forms]
 /** The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them. */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
-  const forms = secrets.flatMap((secret) => withLines(secret, lineCharactersMin).flatMap(writtenForms));
+  const forms = withFields(secrets).flatMap((secret) =>
+    withLines(secret, lineCharactersMin).flatMap(writtenForms),
+  );
   const decoded = decodedForms(secrets, (bytes) => new TextDecoder().decode(bytes), lineCharactersMin);
   return [...new Set([...forms, ...decoded])].filter((form) => form !== '');
 }
@@ -35,11 +40,19 @@ export function decodedForms(
   toText: (bytes: Uint8Array) => string,
   lineCharactersMin = 1,
 ): readonly string[] {
-  return secrets.flatMap((secret) => {
+  return withFields(secrets).flatMap((secret) => {
     const bytes = decodedBytes(secret);
     if (bytes === null || bytes.length < decodedBytesMin) return [];
     return withLines(toText(bytes), Math.max(lineCharactersMin, secretLineCharactersMin));
   });
+}
+
+// i[impl app.template-records]
+function withFields(secrets: readonly string[]): readonly string[] {
+  const fields = secrets.flatMap((secret) =>
+    secret.split('\n').flatMap((line) => textsInRecord(readRecord(line))),
+  );
+  return [...secrets, ...new Set(fields.filter(({ length }) => length >= secretFieldCharactersMin))];
 }
 
 function withLines(secret: string, lineCharactersMin: number): readonly string[] {

@@ -10,6 +10,7 @@ export * from './app-trial.ts';
 export type * from './app-types.ts';
 export * from './definition-change.ts';
 export { reportsDeniedRights } from './denied-rights.ts';
+export type * from './finding.ts';
 export * from './hide-secrets.ts';
 export * from './hook-input.ts';
 export * from './line-diff.ts';

@@ -33,9 +33,9 @@ import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
-import { withSignedFiles } from '../signed-files.ts';
+import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
-import { countingDown, finishPublish, unfollowedWarnings } from './rollout.ts';
+import { answerWarnings, countingDown, finishPublish } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
@@ -60,7 +60,7 @@ The file is YAML or JSON, as \`export\` writes it:
   members:
     clinic-7: { set: { greeting: hello } }
 
-A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line. New values that look like passwords become secrets. --prune unsets the other values of that level only.
+A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line, and a map in it a JSON object. New values that look like passwords become secrets. --prune unsets the other values of that level only.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
@@ -100,10 +100,12 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const { request, output } = context;
   if (options.exitCode === true && options.dryRun !== true)
     throw usageError('--exit-code tells whether something would change: add --dry-run');
-  const parsed = await withSignedFiles(
+  const doubts: SourceDoubts = new Map();
+  const parsed = await withAppFiles(
     context.io,
     path,
     parseFile(inputName(path), await readInput(context.io, path), options),
+    (param, file) => readSignedFile(context.io, param, file, doubts),
   );
   const params = await publishParams(context, options);
   const optionsNow = countingDown(options);
@@ -113,7 +115,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     // Only the leader knows who follows a param, and only while the param exists.
     const followed = await request('/grove/params');
     const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
-    return { payload, plan, followed, answer };
+    return { payload, plan, followed, answer: withSourceDoubts(answer, doubts) };
   });
 
   const { seq } = answer;
@@ -125,8 +127,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const shown = withoutSecretLooks(changes, plan.secrets);
   const warnings = [
     ...plan.warnings.map((doubt) => describeProblems([doubt], inputName(path))),
-    ...unfollowedWarnings(answer),
-    ...(answer.empty_required ?? []),
+    ...answerWarnings(answer),
     ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
   ];

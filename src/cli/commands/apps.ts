@@ -135,7 +135,11 @@ async function createApp(
       ? { wanted: fromOptions(name, options), doubts: [] }
       : await fromFile(io, options.from, name, options);
   const answer = await request('/apps/create', wanted);
-  const { generation, warnings = [] } = answer;
+  const { generation } = answer;
+  // The file's doubts have lines, and the node repeats them without.
+  const warnings = (answer.warnings ?? []).filter(
+    (warning) => !doubts.some((doubt) => doubt.endsWith(warning.replace(/^\S+/, ''))),
+  );
   output.result(withWarnings(answer, [...doubts, ...warnings]));
   if (output.json) return;
   const app = safe(String(wanted.app));
@@ -158,13 +162,18 @@ async function fromFile(
   if (param.length + secretParam.length + require.length > 0 || (onChange ?? install) !== undefined)
     throw usageError('give --from, or the app in options, not both');
   const source = inputName(path);
-  const { definitionToRequest, parseDefinitionFile } = await import('../../apps/index.ts');
+  const { definitionToRequest, parseDefinitionFile, templateFileDoubts } = await import(
+    '../../apps/index.ts'
+  );
   const parsed = parseDefinitionFile(await readInput(io, path));
   if (!parsed.ok) throw usageError(describeProblems(parsed.problems, source));
   const { definition } = parsed;
   return {
     wanted: definitionToRequest(name === undefined ? definition : { ...definition, name }),
-    doubts: parsed.warnings.map((doubt) => describeProblems([doubt], source)),
+    doubts: [
+      ...parsed.warnings.map((doubt) => describeProblems([doubt], source)),
+      ...templateFileDoubts(definition),
+    ],
   };
 }
 

@@ -12,7 +12,7 @@ import { describeProblems } from '../../text/yaml/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, showWarnings, table } from '../output.ts';
+import { type Output, safe, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName } from '../read-input.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
@@ -120,11 +120,11 @@ async function applyApps(
   for (const source of sources) {
     try {
       const answer = await applyDefinition(context, source, dryRun);
-      answers.push(answer);
+      const warnings = [...(answer.warnings ?? []), ...(await doubtsOfTemplates(source))];
+      answers.push(withWarnings(answer, warnings));
       if (output.json) continue;
       if ('files' in answer) showPreview(output, answer);
       else showApplied(output, answer);
-      const { warnings = [] } = answer;
       showWarnings(
         output,
         warnings.map((warning) => `${source.path}: ${warning}`),
@@ -149,6 +149,13 @@ async function mistakesOf({ path, text }: Source): Promise<readonly string[]> {
   const { parseDefinitionFile } = await import('../../apps/index.ts');
   const parsed = parseDefinitionFile(text);
   return parsed.ok ? [] : [describeProblems(parsed.problems, path)];
+}
+
+/** The node warns of the definition's text, and reads a template file only when it writes the target. */
+async function doubtsOfTemplates({ text }: Source): Promise<readonly string[]> {
+  const { parseDefinitionFile, templateFileDoubts } = await import('../../apps/index.ts');
+  const parsed = parseDefinitionFile(text);
+  return parsed.ok ? templateFileDoubts(parsed.definition) : [];
 }
 
 function showApplied(output: Output, answer: AppApplied): void {

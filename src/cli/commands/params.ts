@@ -35,9 +35,9 @@ import {
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readsYes, readValue } from '../read-input.ts';
-import { isSignedFile, readSignedFile } from '../signed-files.ts';
+import { isSignedFile, readSignedFile, type SourceDoubts, withSourceDoubts } from '../signed-files.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
-import { finishPublish, unfollowedWarnings } from './rollout.ts';
+import { answerWarnings, finishPublish } from './rollout.ts';
 
 /** Help text on values, shared by `grove param set` and `apps param set`. */
 export const valueHelp = `A value is kept as it is, blanks too. CRLF becomes LF; a value of one line is kept without its line end, except
@@ -364,15 +364,18 @@ async function setParam(
   const own = (await request('/grove/params')).filter((param) => param.name === name);
   const known = [...own, ...((await allValues(request, name)) ?? [])];
   const kind = options.kind ?? known[0]?.kind ?? (isSignedFile(io, name, file) ? 'app' : kindOfValue(read));
+  const doubts: SourceDoubts = new Map();
   const value =
-    kind === 'app' && file !== undefined && file !== '-' ? await readSignedFile(io, name, file) : read;
+    kind === 'app' && file !== undefined && file !== '-'
+      ? await readSignedFile(io, name, file, doubts)
+      : read;
   const isSecret = isParamKind(kind) && isSecretKind(kind);
   const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
   if (flag !== null && !isSecret)
     throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
   if (!isSecret && options.kind === undefined && dryRun !== true)
     await confirmPlainText(context, name, value);
-  const answer = await request('/grove/params/set', {
+  const published = await request('/grove/params/set', {
     name,
     // A kind that only a newer node knows goes back to that node unchanged.
     kind: kind as ParamKind,
@@ -382,10 +385,10 @@ async function setParam(
     dry_run: dryRun,
     ...publishing,
   });
+  const answer = withSourceDoubts(published, doubts);
   const warnings = [
     ...(isSecret ? emptyWarnings(name, value) : secretWarnings(name, value)),
-    ...unfollowedWarnings(answer),
-    ...(answer.empty_required ?? []),
+    ...answerWarnings(answer),
   ];
   if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq, overridden = 0 } = answer;
@@ -470,10 +473,12 @@ async function unsetParam(context: CommandContext, name: string, options: UnsetO
   const warnings = followerWarnings(own.find((param) => param.name === name));
   if (dryRun !== true) showWarnings(output, warnings);
   const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
-  if (dryRun === true) return showPreview(context, answer, warnings);
+  const all = [...warnings, ...answerWarnings(answer)];
+  if (dryRun === true) return showPreview(context, answer, all);
   const { seq } = answer;
   output.line(`unset ${safe(name)}${onLevel(on)}, version ${seq}`);
-  await finishPublish(context, answer, seq, options, warnings);
+  showWarnings(output, answerWarnings(answer));
+  await finishPublish(context, answer, seq, options, all);
 }
 
 // i[impl ctl.followers]

@@ -390,11 +390,14 @@ function waitWarnings(ended: EndedRollout | null, cause: string): readonly strin
   ];
 }
 
-// i[impl settings.unfollowed]
-export function unfollowedWarnings({
+// i[impl settings.unfollowed] i[impl check.publish]
+/** The leader's warnings about a change. */
+export function answerWarnings({
   unfollowed = [],
-}: Pick<PublishedAnswer, 'unfollowed'>): readonly string[] {
-  return unfollowed.map(unfollowedText);
+  empty_required = [],
+  findings = [],
+}: Pick<PublishedAnswer, 'unfollowed' | 'empty_required' | 'findings'>): readonly string[] {
+  return [...unfollowed.map(unfollowedText), ...empty_required, ...findings.map(({ message }) => message)];
 }
 
 // i[impl ctl.trial-wait]

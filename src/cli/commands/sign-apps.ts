@@ -8,6 +8,7 @@ import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
 import {
   paramOfApp,
   paramValueProblem,
+  plainValue,
   type SignedApp,
   safeKeyOf,
   sha256Hex,
@@ -18,7 +19,7 @@ import type { CommandContext } from '../context.ts';
 import { tellDroppedFiles } from '../dropped-files.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { count, safe, showWarnings, terminalText } from '../output.ts';
+import { count, safe, showWarnings, terminalText, withWarnings } from '../output.ts';
 import { readInput, readsYes } from '../read-input.ts';
 import { refusal, refusing, signedSuffix } from '../signed-files.ts';
 
@@ -66,6 +67,8 @@ async function signApps(
     const dropped = await tellDroppedFiles(context, reviewed.file, source.definition, definitions);
     reviews.push({ ...reviewed, dropped_files: dropped });
   }
+  const warnings = sources.flatMap((source) => source.warnings);
+  showWarnings(output, warnings);
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
   for (const { text, file, digest } of due) {
@@ -76,7 +79,7 @@ async function signApps(
     output.line(`signed ${safe(file)}: ${shortDigest(digest)}`);
   }
   if (due.length > 0) output.line(`signer: ${signer}`);
-  output.result({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) });
+  output.result(withWarnings({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) }, warnings));
 }
 
 /** Reads all files before anything is signed, and reports all of their mistakes together. */
@@ -132,7 +135,7 @@ async function lastSigned(
   const file = path + signedSuffix;
   if (!existsSync(file)) return null;
   const { verifySignedApp } = await import('../../apps/index.ts');
-  const verified = await verifySignedApp(await readInput(io, file), 'any', io.env);
+  const verified = await verifySignedApp(plainValue('app', await readInput(io, file)), 'any', io.env);
   if (verified.ok && verified.value.signer === signer) return verified.value;
   const why = verified.ok ? `is signed by another key, ${verified.value.signer}` : verified.reason.message;
   showWarnings(output, [`${file} ${why}, so the whole text is shown`]);

@@ -4,11 +4,11 @@ import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { showAdvice, withWarnings } from '../output.ts';
+import { showAdvice, showWarnings, withWarnings } from '../output.ts';
 import { bakeOption, waveIn } from '../publish-options.ts';
 import { showTrial } from '../trial-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
-import { addWaitOptions, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
+import { addWaitOptions, answerWarnings, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
 
 const steps = {
   promote: {
@@ -110,6 +110,7 @@ async function takeStep(
       ? `trial ${id} ${steps[step].needless}: nothing published`
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
+  showWarnings(context.output, answerWarnings(answer));
   const followsTrial = step === 'resume' || step === 'widen' || (step === 'promote' && options.wait === true);
   await finishPublish(context, answer, seq, options, [], followsTrial ? id : null);
 }

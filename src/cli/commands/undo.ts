@@ -12,7 +12,7 @@ import { count, type Output, safe, showNotes, showWarnings } from '../output.ts'
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
-import { finishPublish } from './rollout.ts';
+import { answerWarnings, finishPublish } from './rollout.ts';
 
 export function addUndoCommand(parent: Command, run: Run): void {
   const undo = parent
@@ -102,6 +102,7 @@ async function revertParams(
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
   else showApplied(output, changes, current);
   showSecretsLeft(output, answer, version);
+  showWarnings(output, answerWarnings(answer));
   if (options.dryRun === true) {
     showConcerned(output, answer);
     showBakeTime(context);

@@ -1,5 +1,6 @@
 /** Answers questions about single changes from the members' reports and the stored history. */
 import { verdictsOf } from '../../../actors/index.ts';
+import { followedBy } from '../../apps/index.ts';
 import type { ChangeControl, UnfollowedName } from '../../operator/change-control.ts';
 import type { HistoryEntry } from '../../operator/index.ts';
 import {
@@ -15,12 +16,12 @@ import {
   judgeRetry,
   likelyCause,
   listsName,
+  paramsOfApps,
   payloadView,
   placeKey,
   placeOf,
   type RelayState,
   retryOf,
-  willFollow,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
 import { editDistance, oneEditAway } from '../../text/index.ts';
@@ -125,11 +126,17 @@ function concerns(
   )
     return [];
   const own = parts.store.apps.followedParams();
+  // A plain value brings no member an app.
+  const hasNewApps = changes.some((one) => !('kind' in one) || one.kind === 'app');
   // Most members run the same apps, so each different list is searched once for a name.
   const found = new Map<string, Map<string, boolean>>();
   return concernsOf({ before, after }, changes, (fingerprint, name) => {
     const report = known.get(fingerprint)?.report;
-    if (appObstacle(report) === null && willFollow(arrivingApps(before, after, fingerprint), name))
+    if (
+      hasNewApps &&
+      appObstacle(report) === null &&
+      paramsOfApps(arrivingApps(before, after, fingerprint), followedBy).includes(name)
+    )
       return true;
     if (fingerprint === parts.ownFingerprint) return own.includes(name);
     if (report === undefined) return null;

@@ -1,10 +1,14 @@
 /** Looks up the values that the members' apps run with. A report names only a version and the digests of params. */
+import { assignedDefinition } from '../../apps/index.ts';
 import type { MemberApp, RunningValue } from '../../operator/fleet-control.ts';
 import {
   allValues,
+  assignedApps,
   isSealed,
   listsName,
+  memberLabelName,
   narrowedTo,
+  paramOfApp,
   payloadView,
   printable,
   readableValues,
@@ -17,6 +21,7 @@ export type Running = Pick<MemberApp, 'values' | 'runs'>;
 
 export interface RunningApp {
   readonly fingerprint: string;
+  readonly app: string;
   readonly seq: number | null;
   /** The digests of the params that the app follows. */
   readonly follows: string;
@@ -43,7 +48,7 @@ export async function readRunning(
   const kept = caches.get(current);
   const cache = kept === undefined || kept.size > cachedMax ? new Map<string, Running>() : kept;
   caches.set(current, cache);
-  const keyOf = ({ fingerprint, seq, follows }: RunningApp) => `${fingerprint} ${seq} ${follows}`;
+  const keyOf = ({ fingerprint, app, seq, follows }: RunningApp) => `${fingerprint} ${app} ${seq} ${follows}`;
   const missing = new Map<number, RunningApp[]>();
   for (const app of apps) {
     if (app.seq === null || cache.has(keyOf(app))) continue;
@@ -54,11 +59,17 @@ export async function readRunning(
     const stored = seq === current.seq ? null : parts.store.payloadAt(seq);
     const payload = seq === current.seq ? current : stored && payloadView(stored.signed.payload);
     const valuesOf = payload === null ? () => [] : valuesIn(payload);
+    const defaultsOf = payload === null ? () => [] : defaultsIn(payload);
     const shared = new Map<string, Running>();
     for (const app of unread) {
-      const values = valuesOf(app);
+      const values = [...valuesOf(app), ...defaultsOf(app)];
       const runs =
-        values.map(({ name, value }) => `${name}=${value ?? '(secret)'}`).join(', ') || `version ${seq}`;
+        values
+          .map(
+            ({ name, value, is_default }) =>
+              `${name}=${value ?? '(secret)'}${is_default ? ' (default)' : ''}`,
+          )
+          .join(', ') || `version ${seq}`;
       const running = shared.get(runs) ?? { values, runs };
       shared.set(runs, running);
       cache.set(keyOf(app), running);
@@ -83,5 +94,35 @@ function valuesIn(payload: Payload): (app: RunningApp) => readonly RunningValue[
         name: one.name,
         value: isSealed(one) ? null : printable(one.value, valueCharactersMax),
       }));
+  };
+}
+
+// i[impl fleet.defaults]
+/** The leader has the definitions of signed apps only. */
+function defaultsIn(payload: Payload): (app: RunningApp) => readonly RunningValue[] {
+  const lookups = new Map<string, (fingerprint: string) => readonly RunningValue[]>();
+  return ({ fingerprint, app }) => {
+    const value = assignedApps(payload, fingerprint).get(paramOfApp(app));
+    if (value === undefined) return [];
+    const lookup = lookups.get(value) ?? defaultsOfApp(payload, value);
+    lookups.set(value, lookup);
+    return lookup(fingerprint);
+  };
+}
+
+function defaultsOfApp(payload: Payload, value: string): (fingerprint: string) => readonly RunningValue[] {
+  const file = assignedDefinition(value);
+  if (!file.ok) return () => [];
+  const { params, follow = {} } = file.definition;
+  const defaults = params.flatMap(({ name: own, default_value }): RunningValue[] => {
+    const name = follow[own] ?? memberLabelName;
+    if (name === memberLabelName || default_value === null) return [];
+    return [{ name, value: printable(default_value, valueCharactersMax), is_default: true }];
+  });
+  if (defaults.length === 0) return () => [];
+  const narrowed = narrowedTo(payload, new Set(defaults.map(({ name }) => name)));
+  return (fingerprint) => {
+    const values = readableValues(narrowed(fingerprint), fingerprint);
+    return defaults.filter(({ name }) => !values.has(name)).slice(0, valuesMax);
   };
 }

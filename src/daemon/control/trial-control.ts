@@ -1,5 +1,6 @@
 /** Answers the operator interface about trials, from the members' reports and the leader's notes. */
 import { disownTrial, verdictsOf } from '../../../actors/index.ts';
+import { followedBy } from '../../apps/index.ts';
 import type { TrialControl } from '../../operator/index.ts';
 import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -16,13 +17,20 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
     trial: (id) => trialStatusOf(parts, id),
     trialOutputs: (trial) => outputsOfTrial(parts, trial),
     firstWave: (before, after, wanted) =>
-      firstWave({ members: members(), payload: before, changed: changedPlaces(before, after) }, wanted),
+      firstWave(
+        { members: members(), payload: before, changed: { ...changedPlaces(before, after), followedBy } },
+        wanted,
+      ),
     canWiden: true,
     nextWave: (wave) => {
       const payload = currentPayload(parts);
       if (payload?.trial === undefined) return null;
       const { trial } = payload;
-      const choosing = { members: members(), payload, changed: triedPlaces(payload, trial) };
+      const choosing = {
+        members: members(),
+        payload,
+        changed: { ...triedPlaces(payload, trial), followedBy },
+      };
       if (wave === undefined)
         return nextWave(choosing, trial.members, planOf(store.notes().trials, trial).ahead);
       const unplanned = nextWave(choosing, trial.members, [wave]);

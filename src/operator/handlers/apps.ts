@@ -1,12 +1,12 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
-import { definitionToJson, parseDefinitionFile, unreadVariables } from '../../apps/index.ts';
+import { definitionDoubts, definitionToJson, parseDefinitionFile } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import { boundValueProblem, withKnownFields } from '../../apps/rules/index.ts';
 import { memberLabelName, problemOf } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
-import { describeProblems, type FileProblem } from '../../text/yaml/index.ts';
+import { describeProblems, type FileProblem, shownPath } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
 import type { ResultOf } from '../contract/methods.ts';
 import type { AppApplied, Mapped, ShownApp, Warned } from '../contract/results.ts';
@@ -17,12 +17,14 @@ import { showsOutput } from './fleet.ts';
 
 // i[impl apps.methods]
 export const appsMethods = [
-  implement('/apps/create', (call, definition) => create(call, definition, ['generation'])),
+  implement('/apps/create', (call, definition) =>
+    create(call, definition, ['generation'], unplacedDoubts(definition)),
+  ),
   // i[impl app.definition-text]
   implement('/apps/create-from', async (call, { text }) => {
     const file = parseDefinitionFile(text);
     if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-    return create(call, file.definition, ['app', 'generation'], file.warnings);
+    return create(call, file.definition, ['app', 'generation'], placed(file.warnings));
   }),
   // g[impl apps.apply]
   implement('/apps/apply', async (call, { text, dry_run }) => {
@@ -34,7 +36,7 @@ export const appsMethods = [
     const outcome: Verdict<ResultOf<'/apps/apply'>, Refusal> = dry_run
       ? await call.control.apps.preview(definition)
       : await ask(call, definition.name, { what: 'apply', definition }, applied);
-    return withWarnings(call, outcome, definition, warnings, left);
+    return withWarnings(call, outcome, definition, placed(warnings), left);
   }),
   implement('/apps/diff', (call, { app }) => call.control.apps.diff(app)),
   implement('/apps/overwritten', (call, { app }) => call.control.apps.overwritten(app)),
@@ -88,7 +90,7 @@ async function create<Field extends keyof Settled>(
   call: MethodCall,
   definition: AppDefinition,
   answered: readonly Field[],
-  doubts: readonly FileProblem[] = [],
+  doubts: readonly string[],
 ): Promise<Verdict<Pick<Settled, Field> & Warned, Refusal>> {
   if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
   const created = await ask(call, definition.name, { what: 'create', definition }, answered);
@@ -106,19 +108,27 @@ function notFromAfar({ name: app, user }: AppDefinition): Refused {
   return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
 }
 
+function placed(doubts: readonly FileProblem[]): readonly string[] {
+  return doubts.map((doubt) => describeProblems([doubt], null));
+}
+
+/** A definition that came as JSON has no lines. */
+function unplacedDoubts(definition: AppDefinition): readonly string[] {
+  return definitionDoubts(definition).map(({ path, message }) => `${shownPath(path)}: ${message}`);
+}
+
 /** Adds warnings about the parts of a definition that will probably not work as their author meant. */
 function withWarnings<Value extends object>(
   call: MethodCall,
   outcome: Verdict<Value, Refusal>,
   definition: AppDefinition,
-  doubts: readonly FileProblem[],
+  doubts: readonly string[],
   more: readonly string[] = [],
 ): Verdict<Value & Warned, Refusal> {
   const warnings = [
     ...more,
     ...call.control.apps.doubts(definition),
-    ...doubts.map((doubt) => describeProblems([doubt], null)),
-    ...unreadVariables(definition),
+    ...doubts,
     ...followDoubts(call, definition),
   ];
   if (!outcome.ok || warnings.length === 0) return outcome;

@@ -1,5 +1,6 @@
 /** What a change does that its operator may not expect: values that change with a group, new names that no app follows, and empty values. */
 
+import { followedBy } from '../../apps/index.ts';
 import {
   allValues,
   changedNames,
@@ -9,7 +10,6 @@ import {
   listedValue,
   printable,
   readableValues,
-  willFollow,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Value } from '../../protocol/types.ts';
 import { naturalOrder, secretIn } from '../../text/index.ts';
@@ -33,10 +33,10 @@ export function unfollowedNames(
   );
   if (names.size === 0) return {};
   for (const { name } of [...allValues(before), ...(before.trial?.set ?? [])]) names.delete(name);
-  const apps = changes.flatMap((one) =>
-    one.change === 'param-set' && one.kind === 'app' ? [[one.name, one.new_value ?? ''] as const] : [],
+  const ofApps = changes.flatMap((one) =>
+    one.change === 'param-set' && one.kind === 'app' ? [one.name, ...followedBy(one.new_value ?? '')] : [],
   );
-  const unfollowed = control.unfollowed([...names].filter((name) => !willFollow(apps, name)));
+  const unfollowed = control.unfollowed([...names].filter((name) => !ofApps.includes(name)));
   return unfollowed.length === 0 ? {} : { unfollowed };
 }
 

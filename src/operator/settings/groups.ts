@@ -92,16 +92,6 @@ export async function moveBetweenGroups(
   return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
 }
 
-// i[impl settings.prune]
-/**
- * A token's first machine makes its group, so a file can lack the group without meaning to remove it. Withdrawn tokens count too,
- * because a revocation withdraws the member's token.
- */
-export function groupsOfTokens({ enrolment }: Caller): readonly string[] {
-  const tokens = enrolment?.desk.list() ?? [];
-  return tokens.flatMap(({ state, used, groups = [] }) => (state === 'valid' || used > 0 ? groups : []));
-}
-
 /** The group loses its last member, and has no value. */
 function isLeftEmpty(
   { groups = [], values = [], trial }: Payload,

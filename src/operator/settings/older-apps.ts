@@ -1,5 +1,6 @@
-/** Protects members whose program knows no signed apps: they would not run one, and could not lead a grove that has one. */
-import { appValues, arrivingApps, guarded, placeKey, usesApps } from '../../protocol/index.ts';
+/** Protects members whose program knows no signed apps, or not all that a definition may have: they would not run the app. */
+import { assignedDefinition } from '../../apps/index.ts';
+import { appValues, arrivingApps, guarded, placeKey, plainValue, usesApps } from '../../protocol/index.ts';
 import type { Change, Payload } from '../../protocol/types.ts';
 import type { NodeControl } from '../control.ts';
 import type { Refused } from '../errors.ts';
@@ -39,8 +40,51 @@ export function refuseOlderApps(
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
+/** The members whose program refuses some definitions of this release. Empty unless the change may assign such a definition. */
+export async function membersBehindDefinitions(
+  control: NodeControl,
+  change: Change,
+): Promise<readonly NamedMember[]> {
+  if (!mayAssignApps(control, change)) return [];
+  const held = control.version();
+  const values = [
+    ...(held.ok ? appValues(held.value) : []),
+    ...((change.kind === 'settings' && change.set) || []),
+  ];
+  const hasNovelty = values.some(
+    ({ kind, value }) => kind === 'app' && noveltyOf(plainValue(kind, value)) !== undefined,
+  );
+  return hasNovelty ? control.olderMembers('records') : [];
+}
+
+// i[impl signing.newer-definition]
+export function refuseNewerDefinitions(
+  behind: readonly NamedMember[],
+  before: Payload,
+  after: Payload,
+): Refused | null {
+  if (behind.length === 0) return null;
+  const [earlier, later] = [asPromoted(before), asPromoted(after)];
+  const refused = behind.flatMap((member) =>
+    [...arrivingApps(earlier, later, member.fingerprint)].flatMap(([param, value]) => {
+      const novelty = noveltyOf(value);
+      return novelty === undefined ? [] : [{ member, cause: `${param}, which has ${novelty}` }];
+    }),
+  );
+  if (refused.length === 0) return null;
+  const named = [...new Set(refused.map(({ member }) => member))];
+  const causes = [...new Set(refused.map(({ cause }) => cause))].join(', and ');
+  const facts = { labels: labelsOf(named), lacks: 'is older', harms: `it would refuse ${causes}` };
+  return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
+}
+
+function noveltyOf(value: string): string | undefined {
+  const file = assignedDefinition(value);
+  return file.ok ? file.novelty : undefined;
+}
+
 /** A trial is judged by where it leads, because no operator may be there when it is promoted. */
-function asPromoted(payload: Payload): Payload {
+export function asPromoted(payload: Payload): Payload {
   const { trial, members } = payload;
   return trial === undefined
     ? payload

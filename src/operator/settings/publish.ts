@@ -32,8 +32,14 @@ import { refuseBelow } from '../roles.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
+import { findingsOf } from './findings.ts';
 import { placesToLeaveOut, withLeftOut } from './left-out.ts';
-import { mayAssignApps, refuseOlderApps } from './older-apps.ts';
+import {
+  mayAssignApps,
+  membersBehindDefinitions,
+  refuseNewerDefinitions,
+  refuseOlderApps,
+} from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
 import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
@@ -146,15 +152,18 @@ export async function publishChange(
   const { control } = call;
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
+  const behind = await membersBehindDefinitions(control, wanted);
   const held = control.version();
   const objections = [...met];
-  if (options.dry_run === true || older.length + withoutApps.length > 0) {
+  const hasOlder = older.length + withoutApps.length + behind.length > 0;
+  if (options.dry_run === true || hasOlder) {
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
     if (!after.ok) return after;
-    if (after.value !== null && older.length + withoutApps.length > 0)
+    if (after.value !== null && hasOlder)
       objections.push(
-        refuseOlderApps(withoutApps, held.value, after.value),
+        refuseOlderApps(withoutApps, held.value, after.value) ??
+          refuseNewerDefinitions(behind, held.value, after.value),
         refuseOlder(older, after.value, listChanges(diffPayloads(held.value, after.value))),
       );
     if (options.dry_run === true) {
@@ -162,7 +171,7 @@ export async function publishChange(
       if (!foreseen.ok) return foreseen;
       const told =
         after.value === null
-          ? { changes: [] }
+          ? unchangedAnswer(call, wanted, held.value)
           : describe(call, wanted, held.value, after.value, older, options, foreseen.value);
       return { ok: true, value: { seq: held.value.seq, ...told } };
     }
@@ -171,7 +180,11 @@ export async function publishChange(
   if (!outcome.ok) return outcome;
   const { unchanged, ...fields } = outcome.value;
   const seq = Number(fields.seq);
-  if (unchanged === true) return { ok: true, value: { ...fields, seq, changes: [] } };
+  if (unchanged === true)
+    return {
+      ok: true,
+      value: { ...fields, seq, ...(held.ok ? unchangedAnswer(call, wanted, held.value) : { changes: [] }) },
+    };
   const after = control.version(seq);
   if (!after.ok) return after;
   // Other changes may have been published while this one waited. After a jump of the number no version is in between.
@@ -205,6 +218,15 @@ function preview(
   return after.ok ? after : { ok: false, reason: namingTheLeader(call, after.reason) };
 }
 
+/** A file that is applied again has the same mistakes. */
+function unchangedAnswer(
+  call: Caller,
+  wanted: Change,
+  held: Payload,
+): Pick<Published, 'changes' | 'findings'> {
+  return { changes: [], ...findingsOf(call, wanted, { before: held, after: held, changes: [] }) };
+}
+
 // i[impl guards.preview]
 /** What a dry run does about the guards: it is refused, or it succeeds and tells of the refusal that the change would get, if any. */
 function foresee(
@@ -221,7 +243,7 @@ function foresee(
 
 /** `refusal`: the one that a previewed change would get. */
 function describe(
-  { control }: Caller,
+  call: Caller,
   wanted: Change,
   before: Payload,
   after: Payload,
@@ -230,8 +252,9 @@ function describe(
   refusal: Refusal | null,
 ): Pick<
   Published,
-  'changes' | 'unfollowed' | 'empty_required' | 'concerns' | 'notes' | 'new_readers' | 'guards'
+  'changes' | 'unfollowed' | 'empty_required' | 'findings' | 'concerns' | 'notes' | 'new_readers' | 'guards'
 > {
+  const { control } = call;
   const readers = describeReaderChanges(before, after, dry_run, refusal);
   const changes = listChanges(diffPayloads(before, after));
   const notes = [
@@ -247,6 +270,7 @@ function describe(
     changes,
     ...unfollowedNames(control, before, changes),
     ...emptyRequired(control, after, changes),
+    ...findingsOf(call, wanted, { before, after, changes }),
     ...(concerns.length > 0 && { concerns }),
     ...(refusal?.details?.guards !== undefined && { guards: guardsOf(refusal) }),
   };

@@ -1,5 +1,6 @@
 /** The answers about groups, levels and published changes, for the operator interface and for embedding programs. */
 
+import type { Finding } from '../../apps/rules/index.ts';
 import type { Concern } from '../../protocol/gossip/concerned-members.ts';
 import type { ShownGuard } from '../../protocol/index.ts';
 import type { HistoryChange, Param } from '../../protocol/types.ts';
@@ -72,6 +73,8 @@ export interface Published {
   readonly unfollowed?: readonly UnfollowedName[];
   /** Warnings about params that the change leaves empty although an app requires them. Absent without any. */
   readonly empty_required?: readonly string[];
+  /** Mistakes in the signed apps and groups that the change concerns, at most 40. Absent without any. */
+  readonly findings?: readonly Finding[];
   /** For the first 20 changed params: how many of the members that get the value follow it. Absent in a grove without apps. */
   readonly concerns?: readonly Concern[];
   /** The version asks members to try again. */

@@ -13,7 +13,7 @@ import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './repor
 import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
 /** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
-export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry'];
+export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry', 'records'];
 
 /** Why one app does not run with the grove's values. */
 export interface AppTrouble {

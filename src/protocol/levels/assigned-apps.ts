@@ -45,24 +45,23 @@ function lookupIn(payload: Payload): (fingerprint: string) => AssignedApps {
   };
 }
 
+/** By the apps after and before. Members with the same levels share both, so a large grove has few pairs. */
+const arrivals = new WeakMap<AssignedApps, WeakMap<AssignedApps, AssignedApps>>();
+
 /** The definitions that are new or changed for a member. */
 export function arrivingApps(before: Payload, after: Payload, fingerprint: string): AssignedApps {
-  const earlier = assignedApps(before, fingerprint);
-  return new Map(
-    [...assignedApps(after, fingerprint)].filter(([name, value]) => earlier.get(name) !== value),
-  );
+  const [earlier, later] = [assignedApps(before, fingerprint), assignedApps(after, fingerprint)];
+  const known = arrivals.get(later) ?? new WeakMap<AssignedApps, AssignedApps>();
+  const arriving =
+    known.get(earlier) ?? new Map([...later].filter(([name, value]) => earlier.get(name) !== value));
+  arrivals.set(later, known.set(earlier, arriving));
+  return arriving;
 }
 
-/**
- * Whether a member will follow a param once it runs these apps. No report can say so before the apps arrive, and these
- * rules parse no definition. So a name counts when it stands after a colon, as it does under `follow`.
- */
-export function willFollow(
-  apps: Iterable<readonly [param: string, definition: string]>,
-  name: string,
-): boolean {
-  return [...apps].some(
-    ([param, definition]) =>
-      param === name || new RegExp(`:\\s*["']?${name}["']?[ \\t]*[\\n,}#]`).test(definition),
-  );
+/** The grove params that a value of the kind `app` follows. The parser of definitions is handed in, because it is no rule of the protocol. */
+export type FollowedBy = (definition: string) => readonly string[];
+
+/** The params that reach a member through these apps, their own included. No report can name them before the apps arrive. */
+export function paramsOfApps(apps: AssignedApps, followedBy: FollowedBy): readonly string[] {
+  return [...apps].flatMap(([param, definition]) => [param, ...followedBy(definition)]);
 }

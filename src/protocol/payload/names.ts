@@ -84,3 +84,22 @@ export function isFollowable(name: string): boolean {
 /** The rule for names, to end a sentence that refuses one. */
 export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
+
+// i[impl text.param-names]
+/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be invalid. */
+export function paramNameOf(written: string): string {
+  if (isName(written) && /[a-z]/.test(written)) return written;
+  const name = written
+    .toLowerCase()
+    .replace(/(?:[\s_.-]|::)+/g, '-')
+    .replace(/^-|-$/g, '');
+  return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
+}
+
+/**
+ * The name that a settings file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
+ * that cannot become a name stays too, so that its refusal quotes the file.
+ */
+export function nameInFile(written: string): string {
+  return isName(written) || !isName(paramNameOf(written)) ? written : paramNameOf(written);
+}

@@ -17,12 +17,14 @@ const emailCharactersMax = 254;
 
 // g[impl param.plain-value]
 /**
- * Normalises a value before it is stored: CRLF becomes LF, and a one-line kind drops a single trailing line end. All other
- * characters stay, including blanks.
+ * Normalises a value before it is stored: CRLF becomes LF, and a one-line kind drops a single trailing line end. A signed
+ * app loses the blank lines after its signature. All other characters stay, including blanks.
  */
 export function plainValue(kind: string, value: string): string {
   if (!value.includes('\n')) return value;
   const text = value.replaceAll('\r\n', '\n');
+  if (kind === 'app' && text.trimEnd().endsWith('-----END SSH SIGNATURE-----') && text !== text.trimEnd())
+    return `${text.trimEnd()}\n`;
   return kind !== 'multiline' && /^[^\n]*\n$/.test(text) ? text.slice(0, -1) : text;
 }
 

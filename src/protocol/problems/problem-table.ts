@@ -64,6 +64,7 @@ type Following = { readonly app: string; readonly appParam: string };
 
 /** Names of one kind in a message. */
 const namedMax = 10;
+const emptyDefault = 'A param that needs no value gets default_value: "" in its definition';
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
 /** The entry for one reason why a member does not take a signed definition. */
@@ -277,18 +278,18 @@ export const problemTable = {
         const how = othersHaveIt
           ? 'for the grove or with --on for these members or their groups'
           : 'or correct the name on these members';
-        return say`apps on ${follower.members} follow ${missing}. ${run(set, 'Run')}, ${how}`;
+        return say`apps on ${follower.members} follow ${missing}. ${run(set, 'Run')}, ${how}. ${emptyDefault}`;
       }
       const { app, appParam } = follower;
       const how = othersHaveIt
         ? 'for the grove or with --on for this member or its group'
         : "correct the name in the app's definition";
-      return say`${appParam} of ${app} follows ${missing}. Set ${name} on the leader${unquoted(at({ on: 'leader' }, set))}, ${how}, or ${run(step('grove unmap', app, appParam))}`;
+      return say`${appParam} of ${app} follows ${missing}. Set ${name} on the leader${unquoted(at({ on: 'leader' }, set))}, ${how}, or ${run(step('grove unmap', app, appParam))}. ${emptyDefault}`;
     },
     memberIs: 'failing',
     ofApp: ({ app, names }) => ({
       reason: `${app} follows ${names}, which the grove does not have for this member`,
-      next: say`set the param on the leader, or correct the name that ${app} follows`,
+      next: say`set the param on the leader, correct the name that ${app} follows, or give an optional param default_value: ""`,
     }),
   },
   'file-shared': {

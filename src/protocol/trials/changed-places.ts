@@ -6,7 +6,13 @@ import { appObstacle } from '../gossip/app-readiness.ts';
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
 import { listedAppsOf } from '../gossip/report-apps.ts';
 import { detailsOf, digestCharacters, listsName, troubleParamsMax } from '../gossip/report-details.ts';
-import { arrivingApps, assignedApps, usesApps, willFollow } from '../levels/assigned-apps.ts';
+import {
+  arrivingApps,
+  assignedApps,
+  type FollowedBy,
+  paramsOfApps,
+  usesApps,
+} from '../levels/assigned-apps.ts';
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
 import {
   allValues,
@@ -25,6 +31,8 @@ export interface ChangedPlaces {
   readonly of: (fingerprint: string) => readonly Place[];
   /** The two payloads. Absent unless one of them has signed apps. */
   readonly withApps?: { readonly before: Payload; readonly after: Payload };
+  /** Absent: an arriving app counts as following nothing. */
+  readonly followedBy?: FollowedBy;
 }
 
 /** The places whose values in force differ between two payloads. */
@@ -91,13 +99,13 @@ export function followedPlaces(
   const { before, after } = changed.withApps;
   const arriving = arrivingApps(before, after, fp);
   const canRun = report === undefined || appObstacle(report) === null;
+  const arrivingNames = canRun ? paramsOfApps(arriving, changed.followedBy ?? (() => [])) : [];
   // An app that ends runs nothing, so no member could give evidence of it.
   const isApp = (name: string) => arriving.has(name) || assignedApps(before, fp).has(name);
   return changed
     .of(fp)
     .filter(
-      (place) =>
-        (canRun && willFollow(arriving, place.name)) || (!isApp(place.name) && reported.includes(place)),
+      (place) => arrivingNames.includes(place.name) || (!isApp(place.name) && reported.includes(place)),
     );
 }
 

@@ -14,10 +14,12 @@
  *
  * What must always hold: silence never proves a change, and every wait has a bound after which it becomes a doubt.
  */
+
 import type { GroveVerdicts } from '../gossip/grove-verdicts.ts';
 import { listedApp, type SealedReason } from '../gossip/report-apps.ts';
 import { detailsOf, listsName, troubleParamsMax } from '../gossip/report-details.ts';
 import { withOwnReason } from '../gossip/trouble-words.ts';
+import type { FollowedBy } from '../levels/assigned-apps.ts';
 import { describePlaces } from '../levels/level-rules.ts';
 import { placeKey } from '../levels/places.ts';
 import type { Payload, Place, Trial, Widening } from '../types.ts';
@@ -69,6 +71,7 @@ export interface WatchedTrial {
   readonly plan: KeptPlan;
   readonly grove: GroveVerdicts;
   readonly nowMs: number;
+  readonly followedBy: FollowedBy;
   /** Opens Grove's own reason in a member's report. */
   ownReasonOf(fingerprint: string, listed: SealedReason): string;
 }
@@ -90,7 +93,7 @@ export function judgeWatchedTrial(
   earlier: Bake | null,
 ): { readonly judgement: TrialJudgement; readonly bake: Bake } {
   const { payload, trial, plan, grove, nowMs } = watched;
-  const changed = triedPlaces(payload, trial);
+  const changed = { ...triedPlaces(payload, trial), followedBy: watched.followedBy };
   const testers = judgeTesters(trial, grove, nowMs);
   const bake = advanceBake(
     earlier,

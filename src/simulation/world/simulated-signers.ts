@@ -44,6 +44,10 @@ export class SimulatedSigners {
   /** The port of one process. `lastGood` is the value that stays usable after the removal of its key. */
   verifier(clock: Clock, lastGood: () => string | undefined): DefinitionVerifier {
     return {
+      followedBy: (value) => {
+        const read = definitionIn(value);
+        return read.ok ? Object.values(read.value.follow ?? {}) : [];
+      },
       hasSigners: () => (this.keys ?? []).length > 0,
       signers: () => null,
       offer: ({ value }, done) => {

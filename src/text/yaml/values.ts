@@ -14,6 +14,7 @@ const depthMax = 64;
 const shownCharactersMax = 60;
 
 export class YamlValues {
+  /** With YAML's numbers and truth values. */
   readonly value: Json;
   readonly #file: YamlFile;
   readonly #positions = new Map<string, number>();
@@ -38,7 +39,23 @@ export class YamlValues {
 
   /** Warns of the value at `path`, which may have been meant differently. */
   warn(path: Path, problem: string): void {
-    this.#file.warn(nearest(this.#positions, path) ?? 0, problem, shownPath(path));
+    this.#file.warn(this.offsetOf(path), problem, shownPath(path));
+  }
+
+  /** Where the field at `path` begins in the file. */
+  offsetOf(path: Path): number {
+    return nearest(this.#positions, path) ?? 0;
+  }
+
+  // i[impl text.scalars]
+  /** `value` with each number and truth value as the text that was typed: `0644` and `1.10` stay so. */
+  asTyped(value = this.value, path: Path = []): Json {
+    if (value === null || typeof value === 'string') return value;
+    if (typeof value !== 'object') return this.#scalars.get(keyOf(path)) ?? String(value);
+    if (Array.isArray(value)) return value.map((item, index) => this.asTyped(item, [...path, index]));
+    return Object.fromEntries(
+      Object.entries(value).map(([name, field]) => [name, this.asTyped(field, [...path, name])]),
+    );
   }
 
   #read(node: Node | null, path: Path): Json {
@@ -55,8 +72,6 @@ export class YamlValues {
     if (isAlias(node)) return this.#readAlias(node, path);
     const value = isScalar(node) ? node.value : null;
     if (value !== null) this.#scalars.set(keyOf(path), textOf(node) ?? '');
-    if (typeof value === 'number' && !Number.isFinite(value))
-      return this.#refuse(node, path, 'must be a number');
     return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
       ? value
       : null;
@@ -102,7 +117,7 @@ function keyOf(path: Path): string {
 }
 
 /** `render[0].target`; `file` for the whole. */
-function shownPath(path: Path): string {
+export function shownPath(path: Path): string {
   const text = path.reduce<string>(
     (before, part) =>
       typeof part === 'number'

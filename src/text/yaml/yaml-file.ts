@@ -69,6 +69,18 @@ export class YamlFile {
     return Math.max(1, this.#lines.linePos(at).line);
   }
 
+  /** The line of the first `text` from an offset on, or the line of that offset. */
+  lineOf(text: string, from: number): number {
+    return this.lineAt(Math.max(from, this.#text.indexOf(text, from)));
+  }
+
+  /** The line of the file that has this line of a block (`name: |`); null when no block begins at the offset. */
+  lineInBlock(from: number, line: number): number | null {
+    return /^[^\n:]*: +\|/.test(this.#text.slice(from, from + shownTextCharactersMax))
+      ? this.lineAt(from) + line
+      : null;
+  }
+
   report(at: number, field: string, problem: string): never[] {
     const line = this.lineAt(at);
     this.#problems.push({ line, field, problem: printable(problem, problemCharactersMax) });

@@ -1,5 +1,7 @@
 /** How the leader judges members to which signed apps are assigned, and whom it has try one. */
+
 import { expect, it } from 'vitest';
+import { followedBy } from '../../../src/apps/index.ts';
 import { refuseOlderApps } from '../../../src/operator/settings/older-apps.ts';
 import {
   ByFingerprint,
@@ -37,7 +39,8 @@ const empty: Payload = {
   params: [],
   secrets: [],
 };
-const app = { name: 'app-shop', kind: 'app', value: 'follow: {port: shop-port}\n' } as const;
+const definition = 'app: shop\nparams: [{name: port}]\nfollow: {port: shop-port}\n';
+const app = { name: 'app-shop', kind: 'app', value: definition } as const;
 const port = { name: 'shop-port', kind: 'text', value: '80' } as const;
 const forAll: Payload = { ...empty, params: [app] };
 const trial = {
@@ -125,7 +128,11 @@ it('the retry of an app fails on an older program to which the app is assigned',
 it('members with signers try a new app and the values that it follows, and nobody tries its removal', () => {
   const chosen = (before: Payload, after: Payload, count: number) =>
     firstWave(
-      { members: judge(before).members, payload: before, changed: changedPlaces(before, after) },
+      {
+        members: judge(before).members,
+        payload: before,
+        changed: { ...changedPlaces(before, after), followedBy },
+      },
       count,
     ).members;
   expect(chosen(empty, forAll, 6)).toEqual([fp('north'), fp('south'), fp('leader')]);

@@ -40,19 +40,40 @@ const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/apply-file',
 ]);
 
+/** The changes whose dialogs have no preview with findings. */
+const checkedFirst: ReadonlySet<MethodName> = new Set([
+  '/grove/params/set',
+  '/grove/params/unset',
+  '/grove/params/apply',
+  '/grove/groups/add',
+  '/grove/groups/move',
+  '/grove/groups/remove',
+  '/grove/revert',
+  '/grove/undo',
+]);
+
 export function canWithdraw(method: MethodName): boolean {
   return withdrawable.has(method) && can('/grove/withdraw');
 }
 
 // w[impl view.expects]
-/** A change of something else that came first is no reason to ask again: the same change is sent on top of it. */
+/**
+ * A change of something else that came first is no reason to ask again: the same change is sent on top of it.
+ * `asksFirst`: a change whose dry run has findings is not sent, and its refusal has them in `details.findings`.
+ */
 export function ask<Name extends MethodName>(
   method: Name,
   params: RequestOf<Name>,
   basis: Basis | null,
+  asksFirst = false,
 ): Waiting<ResultOf<Name>> {
   const name = canWithdraw(method) ? { request_id: randomHex(16) } : {};
+  let stage: 'checking' | 'withdrawn' | 'sent' = 'checking';
   async function send(): Promise<Answer<ResultOf<Name>>> {
+    const findings = asksFirst && checkedFirst.has(method) ? await findingsOf(method, params) : [];
+    if (stage === 'withdrawn') return unsent({ withdrawn: true });
+    if (findings.length > 0) return unsent({ findings });
+    stage = 'sent';
     let expected = basis?.seq ?? null;
     for (let tries = 0; ; tries += 1) {
       const expects = expected === null ? {} : { expect_seq: expected };
@@ -68,11 +89,30 @@ export function ask<Name extends MethodName>(
   return {
     answer: send(),
     withdraw: async () => {
+      if (stage !== 'sent') {
+        stage = 'withdrawn';
+        return true;
+      }
       if (name.request_id === undefined) return false;
       const answer = await request('/grove/withdraw', name);
       return answer.ok && answer.value.withdrawn;
     },
   };
+}
+
+// w[impl view.asks-first]
+/** A dry run that is refused has none: the change itself then gets the refusal. */
+async function findingsOf<Name extends MethodName>(
+  method: Name,
+  params: RequestOf<Name>,
+): Promise<readonly string[]> {
+  const preview = await request(method, { ...params, dry_run: true });
+  const { findings = [] } = (preview.ok ? preview.value : {}) as Partial<ResultOf<'/grove/params/apply'>>;
+  return findings.map(({ message }) => message);
+}
+
+function unsent(details: NonNullable<OperatorRefusal['details']>): Answer<never> {
+  return { ok: false, refusal: { code: 'requirements_invalid', message: 'nothing was sent', details } };
 }
 
 /** `crypto.randomUUID` is missing where a proxy serves the page without TLS. */

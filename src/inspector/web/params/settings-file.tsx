@@ -47,7 +47,11 @@ export function ApplyFileDialog() {
         params={() => ({ ...file, ...(isReady ? optionParams(options) : { dry_run: true }) })}
         {...(isReady ? { basis: { seq: preview.seq, changed: () => 'the preview is out of date' } } : {})}
         cameFirst={() => setPreviewed(null)}
-        submit={isReady ? submitText(options) : 'Preview'}
+        submit={
+          isReady
+            ? submitText(options, preview.findings === undefined ? 'Publish' : 'Publish anyway')
+            : 'Preview'
+        }
         disabled={isReady && isIncomplete(options)}
         cancel={closeDialog}
         done={(answer) => {
@@ -80,7 +84,7 @@ export function ApplyFileDialog() {
 }
 
 function PreviewOf({
-  preview: { changes, renamed, sealed = [], notes = [], warnings },
+  preview: { changes, renamed, sealed = [], notes = [], warnings, findings = [] },
 }: {
   readonly preview: Preview;
 }) {
@@ -99,6 +103,11 @@ function PreviewOf({
       {notes.map((note) => (
         <p key={note} class="hint">
           {note}
+        </p>
+      ))}
+      {findings.map(({ message }) => (
+        <p key={message} class="warning">
+          {message}
         </p>
       ))}
       {warnings.map((warning) => (

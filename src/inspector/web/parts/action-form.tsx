@@ -1,6 +1,7 @@
 /**
  * A form for one request to the node. It shows a refusal with its reason, prevents a second request at the same time, and
- * withdraws a request that still waits when the form is cancelled or its dialog closed.
+ * withdraws a request that still waits when the form is cancelled or its dialog closed. It asks before it publishes a change in
+ * which the leader finds a mistake.
  */
 
 import type { ComponentChildren } from 'preact';
@@ -37,8 +38,14 @@ const patienceMs = 1_200;
 export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>) {
   const [waiting, setWaiting] = useState<Waiting<ResultOf<Name>> | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
+  const [doubted, setDoubted] = useState<{
+    readonly of: string;
+    readonly findings: readonly string[];
+  } | null>(null);
   const underWay = useRef<Waiting<ResultOf<Name>> | null>(null);
   const accepted = useRef<readonly string[]>([]);
+  /** The request, as JSON, whose findings the operator has accepted. */
+  const confirmed = useRef<string | null>(null);
   const isGone = useRef(false);
   useEffect(
     () => () => {
@@ -53,19 +60,26 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
     event.preventDefault();
     if (underWay.current !== null || props.disabled === true) return;
     const params = props.params();
+    const typed = JSON.stringify(params);
     const all = [...((params as Accepting).accept ?? []), ...accept];
     const asked = ask(
       props.method,
       { ...params, ...(all.length > 0 && { accept: all }) },
       props.basis ?? null,
+      confirmed.current !== typed,
     );
     accepted.current = accept;
     underWay.current = asked;
     setWaiting(asked);
     setRefusal(null);
+    setDoubted(null);
     const answer = await asked.answer;
     underWay.current = null;
     setWaiting(null);
+    const findings = answer.ok
+      ? undefined
+      : (answer.refusal.details?.findings as readonly string[] | undefined);
+    if (findings !== undefined) return setDoubted({ of: typed, findings });
     void refresh();
     // If the session is over, the page asks for the token.
     if (!answer.ok && answer.refusal.code === 'unauthorized') void loadAbout();
@@ -96,6 +110,15 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
       {refusal !== null && (
         <Refusal refusal={refusal} accept={(event, code) => void send(event, [...accepted.current, code])} />
       )}
+      {doubted !== null && doubted.of === JSON.stringify(props.params()) && (
+        <Question
+          findings={doubted.findings}
+          publish={(event) => {
+            confirmed.current = doubted.of;
+            void send(event, accepted.current);
+          }}
+        />
+      )}
       {isBusy && <Patience method={props.method} hurry={(event) => void hurry(event)} />}
       <div class="form-actions">
         {props.cancel !== undefined && (
@@ -112,6 +135,30 @@ export function ActionForm<Name extends MethodName>(props: ActionFormProps<Name>
         </button>
       </div>
     </form>
+  );
+}
+
+interface QuestionProps {
+  readonly findings: readonly string[];
+  readonly publish: (event: Event) => void;
+}
+
+function Question({ findings, publish }: QuestionProps) {
+  return (
+    <>
+      <div class="refusal" role="alert">
+        <Icon name="warning" />
+        <div>
+          <p>Nothing is published yet, because this looks like a mistake:</p>
+          {findings.map((finding) => (
+            <p key={finding}>{finding}</p>
+          ))}
+        </div>
+      </div>
+      <button ref={bringIntoSight} type="button" class="quiet-danger" onClick={publish}>
+        Publish anyway
+      </button>
+    </>
   );
 }
 

@@ -1,0 +1,39 @@
+/**
+ * Reads the definitions in a payload, so that the leader knows what its members will make of them. Nothing here verifies a
+ * signature, so nothing may run because of these results: a member parses a definition only after it has verified it.
+ */
+import { payloadBytesMax, readSignedApp } from '../protocol/index.ts';
+import { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
+
+/** Of all cached texts together: a version, its successor and some previews. */
+const cachedCharactersMax = 4 * payloadBytesMax;
+
+/** By text, the least recently used first. A publish asks for every definition, and parsing one takes a millisecond or two. */
+const cache = new Map<string, DefinitionFile>();
+let cachedCharacters = 0;
+
+/** `value`: a value of the kind `app`, or a definition that is not signed yet. */
+export function assignedDefinition(value: string): DefinitionFile {
+  const known = cache.get(value);
+  if (known === undefined) cachedCharacters += value.length;
+  const file = known ?? parseDefinitionFile(textOf(value));
+  cache.delete(value);
+  cache.set(value, file);
+  for (const oldest of cache.keys()) {
+    if (cachedCharacters <= cachedCharactersMax) break;
+    cache.delete(oldest);
+    cachedCharacters -= oldest.length;
+  }
+  return file;
+}
+
+/** The grove params that an app follows. A definition with mistakes follows none. */
+export function followedBy(value: string): readonly string[] {
+  const file = assignedDefinition(value);
+  return file.ok ? Object.values(file.definition.follow ?? {}) : [];
+}
+
+function textOf(value: string): string {
+  const read = readSignedApp(value);
+  return read.ok ? read.value.text : value;
+}

@@ -1,0 +1,274 @@
+/**
+ * Checks the signed apps of a version against its values: what each app resolves to on each member, and what is wrong. The
+ * leader asks at every publish, and `seedling-ctl check` asks for a file.
+ *
+ * A grove may have 2,000 members with 20 apps, and nearly all of them have the same values. So members with the same levels share
+ * one look at the payload, and an app is resolved once for each different combination of the values that it follows.
+ */
+import { createContext, Script } from 'node:vm';
+import {
+  allValues,
+  appOfParam,
+  appValues,
+  likenessIn,
+  memberLabelName,
+  narrowedTo,
+  readableValues,
+} from '../protocol/index.ts';
+import type { Member, Payload, SealedValue, Value } from '../protocol/types.ts';
+import { didYouMeanInstead, editDistance, naturalOrder } from '../text/index.ts';
+import { describeProblems } from '../text/yaml/index.ts';
+import { assignedDefinition, followedBy } from './assigned-definitions.ts';
+import { type AppProblem, type ResolvedApp, resolveApp, withoutValue } from './resolve-app.ts';
+import type { AppDefinition, Finding } from './rules/index.ts';
+
+export interface CheckOptions {
+  /** Null leaves the secret's text unchecked. */
+  openSecret(secret: SealedValue): string | null;
+  /** Only the apps that these params carry, or that follow one of them. Default: all. */
+  readonly names?: ReadonlySet<string> | undefined;
+  /** Default: all. */
+  readonly members?: readonly Member[] | undefined;
+  /** Fingerprints that stand for members which do not exist yet, and so have no label. */
+  readonly standIns?: ReadonlySet<string>;
+  /** A pattern can take exponential time, and the leader has to go on. */
+  readonly withinMs: number;
+}
+
+export interface MembersProblem extends AppProblem {
+  readonly app: string;
+  readonly members: readonly Member[];
+}
+
+export interface CheckedApps {
+  /** Members with the same results share an entry. */
+  readonly resolved: readonly {
+    readonly members: readonly Member[];
+    readonly apps: readonly ResolvedApp[];
+  }[];
+  readonly problems: readonly MembersProblem[];
+}
+
+const labelsMax = 20;
+
+export const uncheckedFinding: Finding = {
+  code: 'unchecked',
+  message:
+    'the apps were not checked, because that took too long: look for a pattern with nested repetition, such as (a+)+',
+};
+
+// i[impl check.resolves]
+/** Null when the time ran out. */
+export function checkApps(payload: Payload, options: CheckOptions): CheckedApps | null {
+  const { names } = options;
+  const meant = appValues(payload).filter(
+    ({ name, value }) =>
+      value !== '' && (names === undefined || [name, ...followedBy(value)].some((one) => names.has(one))),
+  );
+  if (meant.length === 0) return { resolved: [], problems: [] };
+  return within(options.withinMs, () => new Check(payload, meant, options).run());
+}
+
+export function findingOf({ code, app, name, text, members }: MembersProblem): Finding {
+  const labels = members
+    .map(({ label }) => label)
+    .sort(naturalOrder)
+    .slice(0, labelsMax);
+  const more = members.length > labelsMax ? ` and ${members.length - labelsMax} more` : '';
+  const message = `${app} on ${labels.join(', ')}${more}: ${text}`;
+  return {
+    code,
+    app,
+    ...(name !== undefined && { name }),
+    members: labels,
+    members_count: members.length,
+    message,
+  };
+}
+
+class Check {
+  readonly #payload: Payload;
+  readonly #options: CheckOptions;
+  /** The values of the kind `app` that are checked, with the names that each follows. */
+  readonly #meant: ReadonlyMap<Value, readonly string[]>;
+  /** The names that have a value on some level. */
+  readonly #known: readonly string[];
+  readonly #ids = new Map<Value | undefined, number>();
+  readonly #resolved = new Map<string, ResolvedApp>();
+  readonly #nameProblems = new Map<AppDefinition, readonly AppProblem[]>();
+  readonly #problems = new Map<string, MembersProblem & { members: Member[] }>();
+
+  constructor(payload: Payload, meant: readonly Value[], options: CheckOptions) {
+    this.#payload = payload;
+    this.#options = options;
+    this.#meant = new Map(meant.map((app) => [app, followedBy(app.value)]));
+    this.#known = [
+      ...new Set([...allValues(payload), ...(payload.trial?.set ?? [])].map(({ name }) => name)),
+    ];
+  }
+
+  run(): CheckedApps {
+    const payload = this.#payload;
+    // The other apps are needed too, because one of them may write the same file.
+    const names = new Set([
+      ...appValues(payload).map(({ name }) => name),
+      ...[...this.#meant.values()].flat(),
+    ]);
+    const narrowed = narrowedTo(payload, names);
+    const isRead = ({ name }: { readonly name: string }) => names.has(name);
+    const likenessOf = likenessIn({ ...payload, values: (payload.values ?? []).filter(isRead) });
+    const alike = new Map<string, [Member, ...Member[]]>();
+    for (const member of this.#options.members ?? payload.members) {
+      const likeness = likenessOf(member.fp);
+      if (alike.get(likeness)?.push(member) === undefined) alike.set(likeness, [member]);
+    }
+    const resolved = [...alike.values()].flatMap((members) => {
+      const [{ fp }] = members;
+      return this.#checkAlike(members, readableValues(narrowed(fp), fp));
+    });
+    return { resolved, problems: [...this.#problems.values()] };
+  }
+
+  #checkAlike(members: readonly Member[], values: ReadonlyMap<string, Value>): CheckedApps['resolved'] {
+    const assigned = [...values.values()].filter(({ kind, value }) => kind === 'app' && value !== '');
+    const meant = assigned.filter((app) => this.#meant.has(app));
+    this.#checkTargets(members, assigned);
+    const followsLabel = (app: Value) => this.#meant.get(app)?.includes(memberLabelName) === true;
+    const check = (some: readonly Member[], apps: readonly Value[], label: string | null) => ({
+      members: some,
+      apps: apps.flatMap((app) => this.#checkApp(some, app, values, label)),
+    });
+    const labelled = meant.filter(followsLabel);
+    return [
+      check(
+        members,
+        meant.filter((app) => !followsLabel(app)),
+        null,
+      ),
+      ...(labelled.length === 0 ? [] : members).map((member) =>
+        check([member], labelled, this.#options.standIns?.has(member.fp) ? null : member.label),
+      ),
+    ];
+  }
+
+  #checkApp(
+    members: readonly Member[],
+    app: Value,
+    values: ReadonlyMap<string, Value>,
+    label: string | null,
+  ): ResolvedApp[] {
+    const inputs = [app, ...(this.#meant.get(app) ?? []).map((name) => values.get(name))];
+    const key = `${inputs.map((value) => this.#idOf(value)).join()} ${label}`;
+    let resolved = this.#resolved.get(key);
+    if (resolved === undefined) {
+      const file = assignedDefinition(app.value);
+      if (!file.ok) {
+        const text = `its definition will be refused: ${describeProblems(file.problems, null, '; ')}`;
+        this.#note(appOfParam(app.name) ?? app.name, { code: 'definition', text }, members);
+        return [];
+      }
+      resolved = this.#withNameProblems(
+        resolveApp(file.definition, { values, label, openSecret: this.#options.openSecret }),
+      );
+      this.#resolved.set(key, resolved);
+    }
+    for (const problem of resolved.problems) this.#note(resolved.definition.name, problem, members);
+    return [resolved];
+  }
+
+  #idOf(value: Value | undefined): number {
+    const id = this.#ids.get(value) ?? this.#ids.size;
+    this.#ids.set(value, id);
+    return id;
+  }
+
+  /** That no level has a name says more than that one member lacks it. */
+  #withNameProblems(app: ResolvedApp): ResolvedApp {
+    const { definition } = app;
+    const ofNames = this.#nameProblems.get(definition) ?? nameProblems(definition, this.#known);
+    this.#nameProblems.set(definition, ofNames);
+    if (ofNames.length === 0) return app;
+    const others = app.problems.filter(({ name }) => !ofNames.some((problem) => problem.name === name));
+    return { ...app, problems: [...ofNames, ...others] };
+  }
+
+  #checkTargets(members: readonly Member[], assigned: readonly Value[]): void {
+    const writers = new Map<string, string>();
+    for (const { value } of assigned) {
+      const file = assignedDefinition(value);
+      if (!file.ok) continue;
+      const { name, render } = file.definition;
+      for (const { target } of render) {
+        const other = writers.get(target);
+        if (other === undefined) writers.set(target, name);
+        else
+          this.#note(
+            name,
+            { code: 'shared-file', text: `${other} writes ${target} too: take it out of one of them` },
+            members,
+          );
+      }
+    }
+  }
+
+  #note(app: string, problem: AppProblem, members: readonly Member[]): void {
+    const key = `${app} ${problem.text}`;
+    const known = this.#problems.get(key) ?? { ...problem, app, members: [] };
+    known.members.push(...members);
+    this.#problems.set(key, known);
+  }
+}
+
+// i[impl check.unknown-name]
+/** The followed names that no level has, and the required params that seem to have lost their line in `follow`. */
+function nameProblems(
+  { name: app, params, follow = {} }: AppDefinition,
+  known: readonly string[],
+): readonly AppProblem[] {
+  const followed = Object.values(follow);
+  const unfollowed = [memberLabelName, ...known].filter(
+    (name) => !followed.includes(name) && appOfParam(name) === null,
+  );
+  return params.flatMap((param): AppProblem[] => {
+    const { name: own, default_value, required } = param;
+    const name = follow[own];
+    if (name === undefined) {
+      const meant = unfollowed.find((other) => other === own || other === `${app}-${own}`);
+      if (meant === undefined || !required || default_value !== null) return [];
+      const text = `${own} is required and follows nothing, so the app waits for a value on each machine: did you mean \`follow: {${own}: ${meant}}\`?`;
+      return [{ code: 'no-follow', name: meant, text }];
+    }
+    if (name === memberLabelName || known.includes(name)) return [];
+    const slip = didYouMeanInstead(name, unfollowed);
+    // The empty default is how a definition says that a name needs no value.
+    if (default_value === '' && slip === null) return [];
+    const effect = default_value === null ? withoutValue(param) : `${own} gets its default. Set a value`;
+    const text = `${own} follows ${name}, which no level has${nearestText(name, unfollowed, slip)}, so ${effect}`;
+    return [{ code: 'unknown-name', name, text }];
+  });
+}
+
+function nearestText(name: string, known: readonly string[], slip: string | null): string {
+  if (slip !== null) return ` (${slip})`;
+  const [nearest] = known
+    .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
+    .filter(({ other, edits }) => 2 * edits <= Math.max(name.length, other.length))
+    .sort((left, right) => left.edits - right.edits);
+  return nearest === undefined ? '' : ` (the nearest name is ${nearest.other})`;
+}
+
+let timed: { readonly script: Script; readonly context: object } | undefined;
+
+/** Only a script's time-out can interrupt a regular expression. */
+function within<Result>(timeout: number, work: () => Result): Result | null {
+  timed ??= { script: new Script('work()'), context: createContext() };
+  try {
+    return timed.script.runInContext(Object.assign(timed.context, { work }), { timeout }) as Result;
+  } catch (error) {
+    // The error belongs to the script's context, and is no instance of this one's `Error`.
+    if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return null;
+    throw error;
+  } finally {
+    Object.assign(timed.context, { work: null });
+  }
+}

@@ -1,0 +1,27 @@
+/** A mistake that is found before a member meets it. The leader's answers and `check` have the same. */
+export interface Finding {
+  /**
+   * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: a required param follows nothing.
+   * `doubt`: in the text of a definition. `unchecked`: the check took too long.
+   */
+  readonly code:
+    | 'unknown-name'
+    | 'no-value'
+    | 'no-follow'
+    | 'refused-value'
+    | 'template'
+    | 'false-section'
+    | 'shared-file'
+    | 'definition'
+    | 'doubt'
+    | 'empty-group'
+    | 'unchecked';
+  readonly app?: string;
+  /** Of the param or the group concerned. */
+  readonly name?: string;
+  /** The labels of the first 20 members concerned. */
+  readonly members?: readonly string[];
+  readonly members_count?: number;
+  /** A sentence to show unchanged. It never holds a value. */
+  readonly message: string;
+}

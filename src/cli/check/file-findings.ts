@@ -1,0 +1,135 @@
+/**
+ * What is wrong with the grove of a settings file. A file knows less than the leader: which machines a token has put into a group,
+ * and which secrets were set by hand. A finding fails a job for good, so what may be right is only a note.
+ */
+import {
+  type CheckedApps,
+  type CheckOptions,
+  checkApps,
+  findingOf,
+  type MembersProblem,
+  uncheckedFinding,
+} from '../../apps/index.ts';
+import type { Finding } from '../../apps/rules/index.ts';
+import {
+  allValues,
+  assignedApps,
+  groupsOf,
+  isFingerprint,
+  levelsProblem,
+  paramOfApp,
+} from '../../protocol/index.ts';
+import type { Member, Payload } from '../../protocol/types.ts';
+import { didYouMeanInstead, editDistance } from '../../text/index.ts';
+import { refusal } from '../signed-files.ts';
+import { type FileGrove, withGroupJoined } from './file-grove.ts';
+
+const checkWithinMs = 30_000;
+
+export function checkGrove(
+  { openSecret, standIns }: FileGrove,
+  payload: Payload,
+  members?: CheckOptions['members'],
+): CheckedApps {
+  const checked = checkApps(payload, { openSecret, standIns, members, withinMs: checkWithinMs });
+  if (checked === null) throw refusal(uncheckedFinding.message);
+  return checked;
+}
+
+// i[impl check.file]
+export function findingsOfFile(grove: FileGrove): {
+  readonly findings: readonly Finding[];
+  readonly notes: readonly string[];
+} {
+  const conflict = levelsProblem(grove.payload);
+  if (conflict !== null) throw refusal(conflict.reason.message);
+  const checked = checkGrove(grove, grove.payload);
+  const findings: Finding[] = [...misspeltGroups(grove), ...ofOwnValues(grove, checked).map(findingOf)];
+  const notes: string[] = [];
+  for (const problem of checked.problems) {
+    if (isSecretSetByHand(grove, checked, problem)) {
+      notes.push(
+        `${problem.app} follows the secret ${problem.name}, which the file lacks: the grove must have it already`,
+      );
+      continue;
+    }
+    const doubtful = new Set(problem.members.filter((member) => mayHaveValue(grove, problem, member)));
+    const certain = problem.members.filter((member) => !doubtful.has(member));
+    if (certain.length > 0) findings.push(findingOf({ ...problem, members: certain }));
+    if (doubtful.size > 0) {
+      const text = `${problem.name} must come from another group or from a member's own value`;
+      notes.push(findingOf({ ...problem, members: [...doubtful], text }).message);
+    }
+  }
+  return { findings, notes };
+}
+
+/** A token may have put a member with values of its own into any of its groups, whose apps then get those values. */
+function ofOwnValues(grove: FileGrove, checked: CheckedApps): readonly MembersProblem[] {
+  const { payload, tokenGroups } = grove;
+  const levels = new Set(payload.values?.map(({ on }) => on));
+  const members = payload.members.filter(({ fp }) => levels.has(fp));
+  const keyOf = ({ app, text }: MembersProblem) => `${app} ${text}`;
+  const known = new Set(checked.problems.map(keyOf));
+  const problems = [...tokenGroups.keys()]
+    .flatMap((group) => checkGrove(grove, withGroupJoined(payload, group, members), members).problems)
+    .filter((problem) => !['no-value', 'shared-file'].includes(problem.code) && !known.has(keyOf(problem)));
+  return [...new Map(problems.map((problem) => [keyOf(problem), problem])).values()];
+}
+
+function isSecretSetByHand(
+  { payload }: FileGrove,
+  { resolved }: CheckedApps,
+  { code, app, name = '' }: MembersProblem,
+): boolean {
+  if (code !== 'unknown-name') return false;
+  const params = resolved
+    .flatMap(({ apps }) => apps.filter(({ definition }) => definition.name === app))
+    .flatMap((one) => one.params);
+  const unfollowed = allValues(payload)
+    .map((value) => value.name)
+    .filter((other) => !params.some(({ follows }) => follows === other));
+  return (
+    params.some(({ follows, isSecret }) => follows === name && isSecret) &&
+    didYouMeanInstead(name, unfollowed) === null
+  );
+}
+
+/** Whether a member that lacks a value in the file may have one in the real grove. */
+function mayHaveValue(
+  { payload, others, tokenGroups, standIns }: FileGrove,
+  { code, app, name }: MembersProblem,
+  member: Member,
+): boolean {
+  if (code !== 'no-value') return false;
+  if (member.fp === others.fp) return true;
+  const levels = (payload.values ?? []).flatMap((value) => (value.name === name ? [value.on ?? ''] : []));
+  const ofGroups = levels.flatMap((level) => tokenGroups.get(level) ?? []);
+  if (!standIns.has(member.fp)) return ofGroups.length > 0 && groupsOf(payload, member.fp).length === 0;
+  // A group that has the app too is a sibling, such as north beside south, and no second group of the same machines.
+  return (
+    levels.some(isFingerprint) || ofGroups.some(({ fp }) => !assignedApps(payload, fp).has(paramOfApp(app)))
+  );
+}
+
+// i[impl check.empty-group]
+/** `site` beside `sites`. One other letter, as in `site-a` and `site-b`, is how groups are told apart. */
+function misspeltGroups({ payload: { groups = [] }, standIns }: FileGrove): readonly Finding[] {
+  const letters = (name: string) => [...name.toLowerCase().replaceAll(/\d/g, '')];
+  const isSlip = (one: string, other: string) =>
+    editDistance(letters(one).join(''), letters(other).join('')) === 1 &&
+    (one.length !== other.length || letters(one).sort().join() === letters(other).sort().join());
+  const empty = groups.filter(({ members }) => members.every((fp) => standIns.has(fp)));
+  return empty.flatMap(({ name }, index): Finding[] => {
+    // Of two empty groups, the later one is named.
+    const meant = groups.find((other) => !empty.slice(index).includes(other) && isSlip(name, other.name));
+    if (meant === undefined) return [];
+    return [
+      {
+        code: 'empty-group',
+        name,
+        message: `the group ${name} has no member in the file: did you mean ${meant.name}?`,
+      },
+    ];
+  });
+}

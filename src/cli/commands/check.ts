@@ -1,0 +1,133 @@
+/** `check`: the leader's check of apps against values, for a settings file. It needs no node, no key and no signature. */
+import type { Command } from 'commander';
+import type { Finding } from '../../apps/rules/index.ts';
+import { expandHome } from '../../files/index.ts';
+import { appOfParam, appValues } from '../../protocol/index.ts';
+import { changeWarnings, parseSettingsFile } from '../../settings/index.ts';
+import { describeProblems } from '../../text/yaml/index.ts';
+import { findingsOfFile } from '../check/file-findings.ts';
+import { groveOfFile } from '../check/file-grove.ts';
+import { Definitions } from '../check/read-definitions.ts';
+import { filesOfSite, type SiteFile } from '../check/site-files.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
+import { type Run, withExamples } from '../help.ts';
+import { count, safe, showNotes, showWarnings, terminalText } from '../output.ts';
+import { inputName, readInput } from '../read-input.ts';
+import { withAppFiles } from '../signed-files.ts';
+
+interface CheckOptions {
+  readonly on?: string;
+  readonly flatten?: true;
+}
+
+interface Checked {
+  /** The names of the apps that the file assigns. */
+  readonly apps: readonly string[];
+  /** `file`: a mistake or a doubt in the text of a file. */
+  readonly findings: readonly (Finding | { readonly code: 'file'; readonly message: string })[];
+  readonly notes: readonly string[];
+  readonly files?: readonly SiteFile[];
+}
+
+export function addCheckCommand(program: Command, run: Run): void {
+  const command = program
+    .command('check')
+    .description('find the mistakes in a settings file and its apps, without a node or a key')
+    .argument('<file>', 'a file for `apply`, or one definition; - reads standard input')
+    .option('--on <member|group>', 'print the files that this site would get, with secrets hidden')
+    .option('--flatten', 'read the file as `apply --flatten` does');
+  withExamples(command, 'settings.yaml', 'settings.yaml --on clinic-7').action(run(check));
+}
+
+// i[impl check.command]
+async function check(context: CommandContext, given: string, options: CheckOptions): Promise<void> {
+  const { io, output } = context;
+  const path = expandHome(given, io.env);
+  const text = await readInput(io, path);
+  const checked = isDefinition(text)
+    ? checkDefinition(context, path, text, options)
+    : await checkSettings(context, path, text, options);
+  const { apps, findings, notes, files = [] } = checked;
+  output.result({ ...checked, findings: findings.map((finding) => ({ ...finding })) });
+  if (!output.json) for (const file of files) showFile(context, file);
+  showNotes(output, notes);
+  showWarnings(
+    output,
+    findings.flatMap(({ message }) => message.split('\n')),
+  );
+  if (findings.length > 0)
+    throw new CtlError(
+      exitCodes.refused,
+      'requirements_invalid',
+      `${inputName(path)} has ${count(findings.length, 'finding')}`,
+    );
+  if (options.on === undefined)
+    output.line(
+      `nothing is wrong with ${safe(inputName(path))}${apps.length === 0 ? '' : ` and its ${count(apps.length, 'app')}`}`,
+    );
+}
+
+/** A flat map may have a param called `app`, but has no field of a definition beside it. */
+function isDefinition(text: string): boolean {
+  const has = (names: string) => new RegExp(`(?:^|^[ \\t]*"|[{,] *")(?:${names})"? *:`, 'm').test(text);
+  return has('app') && has('params|render|follow|on_change|prepare|confirm') && !has('set|groups');
+}
+
+function checkDefinition({ io }: CommandContext, path: string, text: string, { on }: CheckOptions): Checked {
+  if (on !== undefined)
+    throw usageError(
+      `${inputName(path)} is a definition, and has no values: give --on the settings file that assigns it`,
+    );
+  const definitions = new Definitions(io);
+  definitions.readAlone(inputName(path), text);
+  return { apps: [], findings: ofFiles([...definitions.mistakes]), notes: [] };
+}
+
+async function checkSettings(
+  { io }: CommandContext,
+  path: string,
+  text: string,
+  { on, flatten }: CheckOptions,
+): Promise<Checked> {
+  const name = inputName(path);
+  const written = parseSettingsFile(text, { flatten });
+  if (written.problems.length > 0)
+    throw usageError(describeProblems([...written.problems, ...written.warnings], name));
+  const definitions = new Definitions(io);
+  const parsed = await withAppFiles(io, path, written, (param, file) => definitions.read(param, file));
+  const grove = groveOfFile(io, path, parsed, definitions.values);
+  const { plan, payload } = grove;
+  const assigned = appValues(payload).filter(({ value }) => value !== '');
+  for (const app of assigned)
+    if (!definitions.values.has(app.value)) definitions.noteDoubts(app.name, app.value);
+  const plain = plan.request.set.filter(({ name, kind }) => kind !== 'app' && !plan.secrets.includes(name));
+  const { findings, notes } = findingsOfFile(grove);
+  const site = on === undefined ? null : filesOfSite(grove, on);
+  return {
+    apps: [...new Set(assigned.map((app) => appOfParam(app.name) ?? app.name))].sort(),
+    findings: [
+      ...ofFiles([
+        ...[...plan.unreadable, ...plan.problems, ...plan.warnings].map((one) =>
+          describeProblems([one], name),
+        ),
+        ...changeWarnings(plain.map(({ name, value }) => ({ change: 'param-set', name, new_value: value }))),
+        ...definitions.mistakes,
+      ]),
+      ...findings,
+    ],
+    notes: [...definitions.notes, ...notes, ...(site?.notes ?? [])],
+    ...(site !== null && { files: site.files }),
+  };
+}
+
+function ofFiles(messages: readonly string[]): Checked['findings'] {
+  return messages.map((message) => ({ code: 'file', message }));
+}
+
+function showFile({ io, output }: CommandContext, { app, target, mode, text, detail }: SiteFile): void {
+  const heading = `==> ${safe(target, target.length)} (${app}${mode === null ? '' : `, mode ${mode}`}) <==`;
+  io.stdout.write(
+    `${output.style.strong(heading)}\n${terminalText(text ?? `(${detail})`).replace(/\n?$/, '\n')}`,
+  );
+}

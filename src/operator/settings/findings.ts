@@ -1,0 +1,161 @@
+/**
+ * The mistakes of a change that the leader can see before any member meets them. They are warnings, and stop no publish. An answer
+ * has those that the change brings about or whose param it names: a mistake elsewhere would otherwise follow every publish.
+ */
+import {
+  assignedDefinition,
+  type CheckOptions,
+  checkApps,
+  findingOf,
+  type MembersProblem,
+  uncheckedFinding,
+} from '../../apps/index.ts';
+import type { Finding } from '../../apps/rules/index.ts';
+import {
+  appOfParam,
+  isFingerprint,
+  paramOfApp,
+  placeKey,
+  plainValue,
+  usesApps,
+} from '../../protocol/index.ts';
+import type {
+  Change,
+  HistoryChange,
+  Payload,
+  Place,
+  SealedValue,
+  SettingsEdit,
+} from '../../protocol/types.ts';
+import { didYouMean } from '../../text/index.ts';
+import { describeProblems } from '../../text/yaml/index.ts';
+import type { Caller } from '../change.ts';
+import { groupsOfTokens } from './groups-of-tokens.ts';
+import { asPromoted } from './older-apps.ts';
+import type { Published } from './types.ts';
+
+interface Changed {
+  readonly before: Payload;
+  readonly after: Payload;
+  readonly changes: readonly HistoryChange[];
+}
+
+const findingsMax = 40;
+/** Opening a member's secret takes a millisecond, and each of 2,000 members may have some. */
+const storedSecretsMax = 32;
+const checkWithinMs = 2_000;
+
+// i[impl check.publish]
+export function findingsOf(call: Caller, wanted: Change, changed: Changed): Pick<Published, 'findings'> {
+  const edit = wanted.kind === 'settings' ? wanted : {};
+  const findings = [
+    ...emptyGroups(call, changed),
+    ...doubtsOf(edit),
+    ...(usesApps(changed.after) ? appFindings(call, edit, changed) : []),
+  ];
+  return findings.length === 0 ? {} : { findings: findings.slice(0, findingsMax) };
+}
+
+// i[impl check.empty-group]
+function emptyGroups(call: Caller, { before, after, changes }: Changed): readonly Finding[] {
+  const added = new Set(changes.flatMap((one) => (one.change === 'group-added' ? [one.group] : [])));
+  const empty = (after.groups ?? []).filter(({ name, members }) => added.has(name) && members.length === 0);
+  if (empty.length === 0) return [];
+  const ofTokens = groupsOfTokens(call);
+  const known = [
+    ...ofTokens,
+    ...[before, after].flatMap(({ groups = [] }) => groups.map(({ name }) => name)),
+  ];
+  return empty.flatMap(({ name }) => {
+    if (ofTokens.some((group) => group.toLowerCase() === name.toLowerCase())) return [];
+    const hint = didYouMean(
+      name,
+      known.filter((other) => other !== name),
+    );
+    const message = `the group ${name} is new, and has no member and no token, so its values reach nobody${hint === null ? '' : `: ${hint}`}`;
+    return [{ code: 'empty-group', name, message }];
+  });
+}
+
+function doubtsOf({ set = [] }: SettingsEdit): readonly Finding[] {
+  const apps = new Map(
+    set.flatMap(({ name, kind, value }) => (kind === 'app' ? [[plainValue(kind, value), name]] : [])),
+  );
+  return [...apps].flatMap(([value, name]) => {
+    const file = assignedDefinition(value);
+    return (file.ok ? file.warnings : []).map((doubt) => ({
+      code: 'doubt',
+      app: appOfParam(name) ?? name,
+      message: `${name}, ${describeProblems([doubt], null)}`,
+    }));
+  });
+}
+
+function appFindings(
+  call: Caller,
+  edit: SettingsEdit,
+  { before, after, changes }: Changed,
+): readonly Finding[] {
+  const asked: readonly Place[] = [...(edit.set ?? []), ...(edit.secrets ?? [])];
+  const options = { ...scopeOf(after, asked, changes), withinMs: checkWithinMs };
+  // No operator may be there when a trial is promoted.
+  const version = after.trial?.id === before.trial?.id ? after : asPromoted(after);
+  const checked = checkApps(version, { ...options, openSecret: secretOpener(call, edit, after) });
+  if (checked === null) return [uncheckedFinding];
+  const names = new Set(asked.map(({ name }) => name));
+  const isAsked = ({ code, app, name = '' }: MembersProblem) =>
+    names.has(paramOfApp(app)) || (code !== 'no-value' && names.has(name));
+  const earlier = checked.problems.every(isAsked)
+    ? null
+    : checkApps(before, { ...options, openSecret: () => null });
+  const isNew = ({ app, text, members }: MembersProblem) => {
+    const had = new Set(
+      earlier?.problems.find((one) => one.app === app && one.text === text)?.members.map(({ fp }) => fp),
+    );
+    return members.some(({ fp }) => !had.has(fp));
+  };
+  return checked.problems
+    .filter((problem) => isAsked(problem) || isNew(problem))
+    .slice(0, findingsMax)
+    .map(findingOf);
+}
+
+/** The apps and the members that a change can concern. */
+function scopeOf(
+  { members }: Payload,
+  asked: readonly Place[],
+  changes: readonly HistoryChange[],
+): Pick<CheckOptions, 'names' | 'members'> {
+  const places = [
+    ...asked,
+    ...changes.flatMap((one) => ('name' in one ? [{ name: one.name, on: one.member?.fingerprint }] : [])),
+  ];
+  const moved = changes.flatMap((one) => ('fingerprint' in one ? [one.fingerprint] : []));
+  const levels = new Set([...places.map(({ on = '' }) => on), ...moved]);
+  return {
+    names: moved.length > 0 ? undefined : new Set(places.map(({ name }) => name)),
+    members: [...levels].every(isFingerprint) ? members.filter(({ fp }) => levels.has(fp)) : undefined,
+  };
+}
+
+// i[impl check.secrets]
+/**
+ * The verdict of a pattern tells something about a secret, and anybody can sign a definition. So a stored secret is opened only
+ * for an admin, who could read it with a local app too.
+ */
+function secretOpener(
+  { control, role = 'admin' }: Caller,
+  { set = [], secrets = [] }: SettingsEdit,
+  after: Payload,
+) {
+  const given = new Set(secrets.map(placeKey));
+  let left = role === 'admin' && set.some(({ kind }) => kind === 'app') ? storedSecretsMax : 0;
+  const opened = new Map<SealedValue, string | null>();
+  return (secret: SealedValue): string | null => {
+    if (!opened.has(secret)) {
+      const isAllowed = given.has(placeKey(secret)) || left-- > 0;
+      opened.set(secret, isAllowed ? control.openSecret(after, secret) : null);
+    }
+    return opened.get(secret) ?? null;
+  };
+}

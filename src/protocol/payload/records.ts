@@ -1,0 +1,44 @@
+/** A record is a line of a list that holds a JSON object, such as one peer of a tunnel. */
+import type { Json } from '../types.ts';
+
+export type ListRecord = { readonly [field: string]: Json };
+
+/** Maps and lists inside each other, the record included. */
+export const recordDepthMax = 8;
+
+const jsonToken = /"(?:[^"\\]|\\.)*"?|-?\d[\d.eE+-]*|[[\]{}]/g;
+
+// i[impl app.template-records]
+/** Null for any other line. A number that JavaScript would change, such as `1.10`, comes back as the text that was written. */
+export function readRecord(line: string): ListRecord | null {
+  if (!looksLikeRecord(line)) return null;
+  let [depth, deepest] = [0, 0];
+  const exact = line.replace(jsonToken, (token) => {
+    if ('[{'.includes(token)) depth += 1;
+    else if (']}'.includes(token)) depth -= 1;
+    else if (!token.startsWith('"') && !isExactNumber(token)) return `"${token}"`;
+    deepest = Math.max(deepest, depth);
+    return token;
+  });
+  try {
+    return deepest > recordDepthMax ? null : (JSON.parse(exact) as ListRecord);
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
+
+export function looksLikeRecord(line: string): boolean {
+  return line.trimStart().startsWith('{');
+}
+
+/** Whether JSON writes this text for the number that it stands for. */
+export function isExactNumber(text: string): boolean {
+  return Number.isFinite(Number(text)) && String(Number(text)) === text;
+}
+
+/** The texts and numbers in a record, at any depth. */
+export function textsInRecord(value: Json): readonly string[] {
+  if (value === null || typeof value === 'boolean') return [];
+  return typeof value === 'object' ? Object.values(value).flatMap(textsInRecord) : [String(value)];
+}

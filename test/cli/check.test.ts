@@ -1,0 +1,274 @@
+/** Mistakes that are found before a publish: by `check` on a laptop, and by the leader. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { checkApps } from '../../src/apps/index.ts';
+import { findingsOf } from '../../src/operator/settings/findings.ts';
+import type { Payload } from '../../src/protocol/types.ts';
+import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl, temporaryDirectory } from './ctl.ts';
+
+let laptop: ReturnType<typeof temporaryDirectory>;
+const at = (path: string) => join(laptop.path, path);
+const write = (path: string, text: string | Buffer) => writeFileSync(at(path), text);
+const check = (...more: string[]) => ctl(['check', at('settings.yaml'), ...more]);
+const messagesIn = (stdout: string): string[] =>
+  (JSON.parse(stdout).findings ?? []).map(({ message }: { message: string }) => message);
+
+const kiosk = `app: kiosk
+user: root
+confirm: false
+params:
+  - {name: port, default_value: 8080, pattern: '[0-9]+'}
+  - {name: title}
+  - {name: debug, default_value: ""}
+  - {name: token, kind: password, default_value: "", pattern: '[a-z]+'}
+  - {name: site}
+follow: {port: kiosk_port, title: title, debug: debug, token: token, site: member.label}
+render:
+  - target: /etc/kiosk.conf
+    template: "{{site}} {{port}} {{title | nginx}} {{token}}{{#debug}} debug{{/debug}}\\n"
+`;
+const settings = `set: {kiosk_port: 9090, title: Hello}
+groups:
+  sites:
+    members: [north, south]
+    set: {app-kiosk: {kind: app, file: apps/kiosk.yaml}}
+members:
+  south: {set: {kiosk-port: 9091}}
+`;
+
+beforeEach(() => {
+  laptop = temporaryDirectory();
+  mkdirSync(at('apps'));
+  write('apps/kiosk.yaml', kiosk);
+  write('settings.yaml', settings);
+});
+afterEach(() => laptop.remove());
+
+/** Each row changes one text in the definition or in the settings. */
+const mistakes = [
+  [
+    'port: kiosk_port',
+    'port: kiosk-prot',
+    /^kiosk on north, south: .*kiosk-prot, which no level has \(did you mean kiosk-port\?\).*default/,
+  ],
+  ['9091', 'ninety', /^kiosk on south: port will refuse the value of kiosk-port, .*pattern \[0-9\]\+/],
+  [', title: Hello}', '}', /title, which no level has.*never up to date.*default_value: ""/],
+  [
+    'Hello}\ngroups',
+    'US$}\ngroups',
+    /on north, south: \/etc\/kiosk.conf will be refused at line 1.*has a \$/,
+  ],
+  ['Hello}\ngroups', 'Hello, debug: false}\ngroups', /debug says false.*write \{\{#debug\?\}\}/],
+  [
+    /, default_value: 8080(.*)port: kiosk_port, /s,
+    ', required: true$1',
+    /port is required and follows nothing.*follow: \{port: kiosk-port\}/,
+  ],
+  ['groups:', 'groups:\n  site: {set: {title: Hi}}', /group site .*did you mean sites\?/],
+  ['/etc/kiosk.conf', '/etc/{{site}}.conf', /kiosk.yaml:12: render\[0\].target: \{\{site\}\} stays/],
+] as const;
+
+function make(from: string | RegExp, to: string): void {
+  write('apps/kiosk.yaml', kiosk.replace(from, to));
+  write('settings.yaml', settings.replace(from, to));
+}
+
+// i[verify check.command] i[verify check.file]
+describe('check', () => {
+  it('passes a right file without a node, a key or a signature', async () => {
+    expect(await check()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing is wrong') });
+  });
+
+  it('names every broken definition, a file that two apps write, and a value that some members lack', async () => {
+    write('apps/bad.yaml', 'app: bad\nrendre: []\n');
+    write(
+      'apps/twin.yaml',
+      'app: twin\nuser: root\nconfirm: false\nrender: [{target: /etc/kiosk.conf, template: x}]\n',
+    );
+    const apps = 'app-bad: {kind: app, file: apps/bad.yaml}, app-twin: {kind: app, file: apps/twin.yaml}';
+    write('settings.yaml', settings.replace('title: Hello', apps).replace('9091', '9091, title: Hi'));
+    const run = await check('--json');
+    expect(run.exitCode).toBe(1);
+    expect(messagesIn(run.stdout)).toEqual([
+      expect.stringMatching(/bad.yaml:2: rendre no such field/),
+      expect.stringMatching(/on north, south: .* writes \/etc\/kiosk.conf too/),
+      expect.stringMatching(/^kiosk on north: title follows title, which has no value there/),
+    ]);
+  });
+
+  it('judges the own values of a member that a token may have put into a group, and only notes what it cannot know', async () => {
+    const byToken = settings.replace('    members: [north, south]\n', '').replace(', title: Hello', '');
+    write('apps/kiosk.yaml', kiosk.replace('password, default_value: ""', 'password'));
+    write('settings.yaml', byToken.replace('9091', '9091, title: Hi'));
+    expect(await check()).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/the secret token, which the file lacks.*title must come from/s),
+    });
+    write('settings.yaml', byToken.replace('9091', 'x, title: Hi'));
+    expect(messagesIn((await check('--json')).stdout)).toEqual([
+      expect.stringMatching(/on south: port will refuse/),
+    ]);
+  });
+
+  // i[verify check.on]
+  it('prints the files of a member and of a group, and never a secret', async () => {
+    write('settings.yaml', settings.replace('Hello', 'Hello, token: {kind: password, env: TOKEN}'));
+    const on = (site: string, env = {}) => ctl(['check', at('settings.yaml'), '--on', site], { env });
+    expect(await on('south', { TOKEN: 'hunter' })).toMatchObject({
+      exitCode: 0,
+      stdout: '==> /etc/kiosk.conf (kiosk) <==\nsouth 9091 "Hello" [secret]\n',
+    });
+    expect(await on('sites')).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('[label] 9090 "Hello" [secret]'),
+    });
+    const refused = await on('south', { TOKEN: 'hunter2' });
+    expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('token will refuse') });
+    expect(refused.stdout + refused.stderr).not.toContain('hunter');
+    expect(await on('suoth')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('did you mean south'),
+    });
+  });
+});
+
+// i[verify check.resolves]
+it('a pattern that takes exponential time does not hold up the check', () => {
+  const definition = 'app: slow\nparams: [{name: word, pattern: "(a+)+"}]\nfollow: {word: word}\n';
+  const params = [
+    { name: 'app-slow', kind: 'app', value: definition },
+    { name: 'word', kind: 'text', value: `${'a'.repeat(60)}b` },
+  ];
+  const payload = { members: [{ fp: 'a', label: 'a' }], params, secrets: [] } as unknown as Payload;
+  expect(checkApps(payload, { openSecret: () => null, withinMs: 50 })).toBeNull();
+});
+
+describe('with a leader', () => {
+  let node: OperatorNode;
+  let key: SigningKey;
+  const run = (...words: string[]) => ctl(['--data-dir', node.directory, ...words]);
+  const sign = (...more: string[]) => ctl(['apps', 'sign', at('apps'), '--key', key.file, ...more]);
+  const apply = (...more: string[]) => run('--json', 'apply', at('settings.yaml'), ...more);
+
+  beforeEach(async () => {
+    key = makeSigningKey(laptop.path);
+    node = await startNode();
+    await run('init', '--label', 'office');
+    for (const label of ['north', 'south']) await node.addMember(label);
+  });
+  afterEach(() => node.stop());
+
+  // i[verify check.resolves] i[verify check.unknown-name] i[verify check.empty-group]
+  it('check and a dry run find the same mistakes', async () => {
+    for (const [from, to, words] of mistakes) {
+      make(from, to);
+      const checked = await check('--json');
+      await sign();
+      const found = [checked, await apply('--dry-run')].map(({ exitCode, stdout }) => [
+        exitCode,
+        messagesIn(stdout),
+      ]);
+      expect(found, to).toEqual([1, 0].map((exitCode) => [exitCode, [expect.stringMatching(words)]]));
+    }
+  });
+
+  // i[verify check.publish]
+  it('a publish warns and goes out, and a later one repeats only what concerns it', async () => {
+    await sign();
+    expect(messagesIn((await apply()).stdout)).toEqual([]);
+    const refusal = 'warning: kiosk on north: port will refuse the value of kiosk-port';
+    const warned = { exitCode: 0, stderr: expect.stringContaining(refusal) };
+    expect(await run('set', 'kiosk-port', 'x', '--try-on', 'north', '--dry-run', '--force')).toMatchObject(
+      warned,
+    );
+    expect(await run('set', 'kiosk-port', 'x')).toMatchObject(warned);
+    expect((await run('get', 'kiosk-port')).stdout).toBe('x\n');
+    expect(await run('set', 'kiosk-port', 'x', '--dry-run')).toMatchObject(warned);
+    expect((await run('set', 'title', 'Hi')).stderr).not.toContain('refuse');
+    expect((await run('unset', 'kiosk-port', '--on', 'south')).stderr).toContain(
+      'on south: port will refuse',
+    );
+    expect((await run('group', 'add', 'sites', 'office')).stderr).toContain('on office: port will refuse');
+  });
+
+  it('a new group that a token fills is no finding', async () => {
+    await run('token', 'create', '--group', 'sites');
+    write('settings.yaml', 'groups: {site: {set: {title: a}}, sites: {set: {title: b}}}');
+    expect(messagesIn((await apply()).stdout)).toEqual([
+      expect.stringMatching(/group site is new.*did you mean sites/),
+    ]);
+  });
+
+  // i[verify check.secrets]
+  it('the pattern of a definition tells only an admin anything about a stored secret', async () => {
+    const secret = ['set', 'token', 'hunter2', '--kind', 'password'];
+    await run(...secret);
+    await sign();
+    const signed = readFileSync(at('apps/kiosk.yaml.signed'), 'utf8');
+    const set = [{ name: 'app-kiosk', kind: 'app', value: signed }] as const;
+    const held = node.control.version();
+    if (!held.ok) throw new Error(held.reason.message);
+    const after = { ...held.value, params: set };
+    const refusalsFor = (role: string) =>
+      findingsOf(
+        { control: node.control, role } as never,
+        { kind: 'settings', set },
+        { before: held.value, after, changes: [] },
+      ).findings?.filter(({ name }) => name === 'token').length;
+    expect(['admin', 'publish', 'read'].map(refusalsFor)).toEqual([1, 0, 0]);
+    await apply();
+    expect((await run(...secret.with(2, 'hunter3'))).stderr).toContain('token will refuse');
+  });
+
+  // i[verify app.doubts] i[verify text.scalars]
+  it.each([
+    ['as written', (text: string) => text],
+    ['UTF-8 with a mark and CRLF', (text: string) => `\ufeff${text.replaceAll('\n', '\r\n')}`],
+    ['UTF-16', (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+  ])('check, apps sign and apply agree on files saved %s', async (_name, save) => {
+    const definition = kiosk
+      .replace(/template: .*/, 'template_file: kiosk.conf\n    mode: 0640')
+      .replace('8080', '007');
+    write('apps/kiosk.yaml', save(`${definition}prepare: [sh, -c, echo $PARAM_PORT]\n`));
+    write('apps/kiosk.conf', save('{{port}}\n{% if title %}\n'));
+    write('settings.yaml', save(settings));
+    const warnings = [
+      expect.stringMatching(/kiosk.yaml:15: prepare: \$PARAM_PORT is empty/),
+      expect.stringMatching(/kiosk.conf:2: \{% if title %\} is Jinja/),
+    ];
+    expect(messagesIn((await check('--json')).stdout)).toEqual(warnings);
+    expect(JSON.parse((await sign('--json')).stdout).warnings).toEqual(warnings);
+    const signed = readFileSync(at('apps/kiosk.yaml.signed'), 'utf8');
+    expect(signed).toMatch(/default_value: 007,.*mode: 0640/s);
+    write('apps/kiosk.yaml.signed', save(`${signed}\n \n`));
+    expect(JSON.parse((await apply()).stdout).warnings).toEqual(warnings);
+    expect((await run('get', 'app-kiosk', '--on', 'sites')).stdout).toBe(signed);
+    expect((await sign()).stdout).toContain('unchanged');
+  });
+
+  // i[verify settings.records]
+  it('a list of maps becomes records, comes back from export, and has its password noticed', async () => {
+    const list =
+      '\n    - {name: ana, uid: 1001, mode: 0640, admin: false, keys: [a b, "7"], note: "x\\n y "}\n    - name: bo\n';
+    write('settings.yaml', `set:\n  users:${list}`);
+    await apply();
+    expect((await run('get', 'users')).stdout).toBe(
+      '{"name":"ana","uid":1001,"mode":"0640","admin":false,"keys":["a b","7"],"note":"x\\n y "}\n{"name":"bo"}',
+    );
+    const { stdout: exported } = await run('export');
+    expect(exported).toContain('- name: bo');
+    write('settings.yaml', exported);
+    expect(JSON.parse((await apply()).stdout).changes).toEqual([]);
+
+    write('settings.yaml', `set:\n  users:${list}      db_pass: hunter22\n`);
+    for (const { stdout, stderr } of [await check(), await run('apply', at('settings.yaml'), '--dry-run')]) {
+      expect(stderr).toContain('users looks like a password');
+      expect(stdout + stderr).not.toContain('hunter22');
+    }
+    write('settings.yaml', 'peers:\n  - {host: a, preshared_key: hunter22}\n');
+    expect(JSON.parse((await apply()).stdout).sealed).toEqual(['peers']);
+  });
+});
