@@ -120,7 +120,7 @@ function refusedAssignments(store: GroveStore): AssignmentStore {
   };
 }
 
-/** Such a store does not know which version an app runs, and keeps no result of a health check over a restart. */
+/** Such a store does not know which version an app runs. */
 function derivedListing(apps: AppStore): AppListing {
   const names = () => apps.apps().map(({ definition }) => definition.name);
   return {
@@ -133,15 +133,7 @@ function derivedListing(apps: AppStore): AppListing {
           takenSeq: null,
           follows: [...new Set(apps.mappingsOf(app).map(({ groveParam }) => groveParam))].sort(),
         })),
-    watched: () =>
-      apps
-        .apps()
-        .filter(
-          (row) => (row.definition.confirm?.every_ms ?? row.lastGood?.definition.confirm?.every_ms) != null,
-        )
-        .map(({ definition }) => ({ app: definition.name, health: null })),
     needingOwnValues: (among) => new Set(among),
     slowStepsMs: () => 0,
-    noteHealth: nothing,
   };
 }

@@ -13,11 +13,13 @@ import {
   publisherMachine,
   supervisorMachine,
   trialMachine,
+  workerMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
+import { healthActor } from './apps/health-actor.ts';
 import { offerDefinitionsActor } from './apps/offers-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
-import { awaitLinkActor, probeChangeActor, recordVerdictActor } from './apps/probation-actor.ts';
+import { awaitLinkActor, recordVerdictActor } from './apps/probation-actor.ts';
 import { probesActor } from './apps/probes-actor.ts';
 import { recordOperationActor } from './apps/record-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
@@ -79,22 +81,23 @@ function provideSupervisor() {
     },
   });
   const publisher = publisherMachine.provide({ actions: { publishChange: answeringAction(publishChange) } });
+  const worker = workerMachine.provide({
+    actors: {
+      stopLeftovers: actorOfEachNode(stopLeftoversActor),
+      changeApp: actorOfEachNode(changeAppActor),
+      prepareOperation: actorOfEachNode(prepareOperationActor),
+      runOperation: actorOfEachNode(runOperationActor),
+      recordOperation: actorOfEachNode(recordOperationActor),
+      recordVerdict: actorOfEachNode(recordVerdictActor),
+      removeApp: actorOfEachNode(removeAppActor),
+    },
+  });
   const paramActuator = actuatorMachine.provide({
     actors: {
       registry: actorOfEachNode(registryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
       app: appMachine.provide({
-        actors: {
-          stopLeftovers: actorOfEachNode(stopLeftoversActor),
-          changeApp: actorOfEachNode(changeAppActor),
-          prepareOperation: actorOfEachNode(prepareOperationActor),
-          runOperation: actorOfEachNode(runOperationActor),
-          probeChange: actorOfEachNode(probeChangeActor),
-          recordVerdict: actorOfEachNode(recordVerdictActor),
-          awaitLink: actorOfEachNode(awaitLinkActor),
-          recordOperation: actorOfEachNode(recordOperationActor),
-          removeApp: actorOfEachNode(removeAppActor),
-        },
+        actors: { worker, health: actorOfEachNode(healthActor), awaitRetry: actorOfEachNode(awaitLinkActor) },
       }),
     },
   });

@@ -4,9 +4,16 @@
  */
 
 import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
-import type { AppRequest } from '../machines/apps/app-events.ts';
+import type { AppRequest, ToHealth } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
-import { replacedName, reportsName, sendFrom, supervisorName, withSender } from '../machines/index.ts';
+import {
+  healthOfApp,
+  replacedName,
+  reportsName,
+  sendFrom,
+  supervisorName,
+  withSender,
+} from '../machines/index.ts';
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
@@ -217,7 +224,13 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       apps.health.wake();
     }
     events.append(event);
-    apps.routineChecks.hear(event);
+    // g[impl retry.unhealthy]
+    if (event.type === 'grove.retry-asked' && event.param === null)
+      for (const app of apps.healthRecords.all().keys())
+        if (event.app === null || event.app === app)
+          sendFrom(supervisor, healthOfApp(supervisor.system, app), {
+            type: 'retry.asked',
+          } satisfies ToHealth);
   });
   supervisor.subscribe({
     error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),

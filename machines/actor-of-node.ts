@@ -44,12 +44,13 @@ export function watchOfTrial(system: System): AnyActorRef | undefined {
   return system.get(trialName)?.getSnapshot().children.trialWatch;
 }
 
-/** The running children of the child `id`, if that child has failed. XState stops the children of a stopped actor, but not these. */
+/** The running children of the child `id` if it has failed, and of its children that failed with it. XState stops the children of a stopped actor, but not these. */
 export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef[] {
-  const child = parent.getSnapshot().children?.[id]?.getSnapshot();
+  const failed = parent.getSnapshot().children?.[id];
+  const child = failed?.getSnapshot();
   if (child?.status !== 'error') return [];
-  return Object.values<AnyActorRef>(child.children ?? {}).filter(
-    (orphan) => orphan.getSnapshot().status === 'active',
+  return Object.entries<AnyActorRef>(child.children ?? {}).flatMap(([innerId, orphan]) =>
+    orphan.getSnapshot().status === 'active' ? [orphan] : orphansOf(failed, innerId),
   );
 }
 

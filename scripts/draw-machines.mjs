@@ -24,6 +24,7 @@ const machines = [
   { title: 'Reports', file: '../actors/gossip/reports-actor', exported: 'reportsActor' },
   { title: 'Param actuator', file: 'apps/actuator-machine', exported: 'actuatorMachine' },
   { title: 'App', file: 'apps/app-machine', exported: 'appMachine' },
+  { title: 'Worker of an app', file: 'apps/worker-machine', exported: 'workerMachine' },
 ];
 
 const opening = `# The machines

@@ -10,7 +10,9 @@ import {
   type AppHold,
   type AppSafety,
   confirmSlackMsDefault,
+  isFirstWayBack,
   isGoingBack,
+  isOnProbation,
   phaseOfSafety,
   restMs,
   spreadShareMs,
@@ -123,38 +125,38 @@ export class AppPace {
     turn?.release();
   }
 
-  /** The course of an app while no command runs. Starts or ends the app's probation clock and turn to match. */
-  follow({
-    definition,
-    phase,
-    hold,
-    attempts,
-  }: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>): AppCourse | null {
+  /** The course of an app while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
+  follow(
+    app: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>,
+    target = app.definition,
+  ): AppCourse | null {
     const { clock } = this.#ports;
+    const { definition, phase, hold, attempts } = app;
     const notes = this.of(definition.name);
-    if (phase.is === 'probation' && hold === null) {
-      const withinMs = definition.confirm?.within_ms ?? confirmSlackMsDefault;
+    const isFirstUndo = isFirstWayBack(phase);
+    // An undo keeps the turn until its steps have run once: what follows may go on failing, and must not keep other apps from changing.
+    const isRetried = phase.is === 'probation' && phase.isRepair && attempts > 1;
+    if (phase.is === 'probation' && hold === null && !isRetried) this.takeTurn(definition, () => {});
+    else if (!isFirstUndo || phase.steps !== undefined) this.endTurn(definition.name);
+    if (isOnProbation(app) && (hold === null || isFirstUndo)) {
+      const withinMs = target.confirm?.within_ms ?? confirmSlackMsDefault;
+      const tries = isGoingBack(phase) ? phase.failures + 1 : isRetried ? attempts : 1;
       notes.probation ??= {
-        endsMs: clock.monotonicMs() + withinMs + (phase.isRepair ? patienceMs(withinMs, attempts) : 0),
+        endsMs: clock.monotonicMs() + withinMs + patienceMs(withinMs, tries),
         passingSinceMs: null,
         failure: null,
         probes: 0,
       };
-      if (phase.isRepair && attempts > 1) this.endTurn(definition.name);
-      else this.takeTurn(definition, () => {});
-      return {
-        kind: 'probation',
-        withinMs: Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs())),
-      };
+      const leftMs = Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs()));
+      return { kind: 'probation', withinMs: leftMs, ...(isGoingBack(phase) && { isOfUndo: true }) };
     }
     notes.probation = undefined;
-    if (isGoingBack(phase) && phase.failures === 0) return { kind: 'undo' };
-    // Also after a failed undo, which may go on failing and must not keep other apps from changing.
-    this.endTurn(definition.name);
+    if (isFirstUndo) return { kind: 'undo' };
     if (phase.is === 'promoted') return { kind: 'promoted' };
     if (hold !== null) return { kind: 'held', forMs: holdLeftMs(hold, clock.now()) };
     if (phase.is === 'stopped') return { kind: 'held', forMs: null };
-    if (isGoingBack(phase)) return { kind: 'undo' };
+    if (isGoingBack(phase)) return { kind: 'undo', hasFailed: true };
+    if (phase.is === 'baking') return { kind: 'baking' };
     if (phase.is !== 'undone' || phase.retry === 'now') return null;
     return { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' };
   }
@@ -181,7 +183,7 @@ export class AppPace {
 const patienceMsMax = 15 * 60_000;
 
 // g[impl change.repair]
-/** Each further try of a repair doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
+/** Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
 function patienceMs(withinMs: number, attempts: number): number {
   return Math.min(patienceMsMax, withinMs * (2 ** Math.max(0, attempts - 1) - 1));
 }

@@ -10,7 +10,6 @@ import { AppPace } from './app-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
-import { RoutineChecks } from './routine-checks.ts';
 
 export interface KeptAsk {
   readonly ask: AppAsk;
@@ -32,6 +31,8 @@ export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNew
   readonly durationMs: number;
   /** An operator cancelled the operation. */
   readonly isCancelled: boolean;
+  /** A newer definition or a retry has ended this `prepare`. */
+  readonly isSuperseded?: boolean;
   /** The link probe that caused an undo fails after it too. */
   readonly isLinkDown?: boolean;
 }
@@ -45,7 +46,6 @@ export interface AppResources {
   readonly files: FileWatch;
   readonly health: HealthWatch;
   readonly healthRecords: HealthRecords;
-  readonly routineChecks: RoutineChecks;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
 }
@@ -58,8 +58,7 @@ export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkT
     asks: new Map(),
     outcomes: new Map(),
     files: new FileWatch({ ports, log }),
-    health: new HealthWatch({ ports, log }),
-    routineChecks: new RoutineChecks({ ports, log, healthRecords }),
+    health: new HealthWatch({ ports, log, healthRecords }),
     pace,
     probes: new LinkProbes(ports, links),
   };

@@ -192,6 +192,7 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
     reason: reason as Parameters<typeof isStepDue>[1]['reason'],
     anyRendered: definition.render.length > 0,
     anyChanged,
+    hasCommand: definition.on_change !== null,
     isAfterFailure: held.attempts > 0,
   };
   return operationSteps(definition, 'on_change').flatMap((step) => {

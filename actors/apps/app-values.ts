@@ -10,6 +10,7 @@ import {
   type HookNews,
   missingValues,
   secretValuesOf,
+  targetDefinition,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
@@ -30,7 +31,8 @@ export function courseOf(
   { ports, pace }: WithPorts<'store'> & { readonly pace: AppPace },
   app: string,
 ): AppCourse | null {
-  return pace.follow(storedApp(ports, app));
+  const row = storedApp(ports, app);
+  return pace.follow(row, targetDefinition(row));
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]

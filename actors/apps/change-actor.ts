@@ -5,7 +5,7 @@
 
 import { type AnyActorRef, fromCallback } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
-import type { OffersDue } from '../../machines/apps/app-events.ts';
+import type { AppOperation, OffersDue } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { actuatorName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
@@ -20,6 +20,7 @@ import {
   effectiveValues,
   type HeldApp,
   isGoingBack,
+  isInstallDue,
   mappingsMax,
   missingValues,
   needsPrepare,
@@ -33,6 +34,7 @@ import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest } from '../trial/own-trial.ts';
 import type { KeptAsk } from './app-resources.ts';
 import { courseOf, isSecret, lostSecret, readApp, sealValues, storedApp } from './app-values.ts';
 import {
@@ -136,6 +138,10 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   readonly plan: AppPlan;
   readonly actor: RequestActor;
   readonly assignment: Assignment | null;
+  readonly isRepair: boolean;
+  /** An operator wants every step to run, whether a value has changed or not. */
+  readonly isRunAsked: boolean;
+  readonly leavesInstall: boolean;
 }
 
 /** Decides the app's next step without writing anything. */
@@ -172,6 +178,9 @@ function consider(
   const { definition, installed } = held;
   const { values, generation } = planned.value;
   const hasSpread = definition.spread_ms !== undefined;
+  const isGood =
+    (hasSpread || definition.confirm !== undefined || isGoingBack(row.phase)) &&
+    isLastGood(parts, row, withValues(held, values, generation));
   const decision =
     undo ??
     decide(
@@ -181,19 +190,17 @@ function consider(
         plan: planned.value,
         installAgain,
         bringsDefinition: assigned !== null,
-        isUnhealthy: parts.healthRecords.healthOf(app) === 'unhealthy',
+        isUnhealthy: isUnhealthy(parts, app),
         triedParams: isWithheld
           ? row.triedParams
           : triedParamsAfter(parts, row, held, planned.value, assignment),
-        isLastGood: hasSpread && isLastGood(parts, row, withValues(held, values, generation)),
+        isLastGood: isGood,
         isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun.value),
         isTakenBack:
           hasSpread &&
           (assigned === null
             ? takesChangeBack(parts, begun.value, planned.value)
             : takesDefinitionBack(parts, assigned)),
-        isAfterPrepare:
-          definition.prepare !== undefined && store.apps.operations(app, 1)[0]?.reason === 'prepare',
       },
     );
   const plan = decision.plan ?? {
@@ -211,11 +218,23 @@ function consider(
   const assignedSeq = isAssigning && assignment !== null && 'seq' in assignment ? assignment.seq : 0;
   const actor =
     request?.actor ??
-    (decision.run === 'undo' ? nodeActor(parts) : causeOf(parts, app, plan, installAgain, assignedSeq));
+    (decision.run !== 'change' && isGoingBack(decision.phase)
+      ? nodeActor(parts)
+      : causeOf(parts, app, plan, installAgain, assignedSeq));
+  const marks = {
+    isRepair: isGood && definition.confirm !== undefined,
+    isRunAsked: asked?.value?.kind === 'run',
+    leavesInstall:
+      decision.run === 'prepare' && isInstallDue(braked, { ask: ask?.what ?? null, installAgain }),
+  };
   return {
     ok: true,
-    value: { ...taken, row, hold: braked.hold, wanted, request, decision, plan, actor, assignment },
+    value: { ...taken, ...marks, row, hold: braked.hold, wanted, request, decision, plan, actor, assignment },
   };
+}
+
+function isUnhealthy({ healthRecords }: ChangeNeeds, app: string): boolean {
+  return healthRecords.healthOf(app) === 'unhealthy';
 }
 
 function planOf(
@@ -310,7 +329,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
   const operation = operationOf(parts, decided);
   const step = stepOf(parts, decided);
   // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
-  const isRunOwed = request?.ask.what === 'run' && row.owed !== 'definition' && row.owed !== 'template';
+  const isRunOwed = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
   const owed = redefinition?.owed ?? (isRunOwed ? 'run' : null);
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const id = ports.store.apps.changeApp({
@@ -344,6 +363,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     attempts: plan.told ? 0 : row.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
     ...(request !== undefined && leavesWork(decided) && { leavesWork: true }),
+    ...(decided.leavesInstall && { leavesInstall: true }),
     events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
   };
 }
@@ -360,17 +380,18 @@ function stepOf(
   parts: ChangeNeeds,
   { row, wanted, redefinition, plan, decision, hold }: Decided,
 ): PhaseChange | null {
-  const { phase, failure, isRetryDue, triedParams = row.triedParams } = decision;
+  const {
+    plan: _plan,
+    run: _run,
+    waitsFor: _waitsFor,
+    phase,
+    triedParams = row.triedParams,
+    ...more
+  } = decision;
   const isSame =
     JSON.stringify([phase, hold, triedParams]) === JSON.stringify([row.phase, row.hold, row.triedParams]);
-  if (isSame && failure === undefined && isRetryDue === undefined && redefinition === null) return null;
-  const step = {
-    phase,
-    hold,
-    triedParams,
-    ...(failure === undefined ? {} : { failure }),
-    ...(isRetryDue === false && { isRetryDue }),
-  };
+  if (isSame && Object.keys(more).length === 0 && redefinition === null) return null;
+  const step = { phase, hold, triedParams, ...more };
   // g[impl change.last-good]
   if (redefinition !== null || triedParams.length > 0)
     return { ...step, lastGood: copyLastGood(parts, row, wanted.definition) };
@@ -378,21 +399,21 @@ function stepOf(
   return isCopyNeedless ? { ...step, lastGood: null } : step;
 }
 
-function marksOf({ decision: { run }, wanted }: Decided) {
-  if (run === 'prepare') return { isPrepare: true };
+function marksOf({ decision: { run, phase }, wanted, isRepair }: Decided): Omit<AppOperation, 'id' | 'kind'> {
+  const isUndoing = run === 'undo' || (run === 'prepare' && isGoingBack(phase));
+  const place = isUndoing ? ({ phase: 'undoing' } as const) : isRepair && ({ phase: 'repairing' } as const);
+  if (run === 'prepare') return { ...place, isPrepare: true };
   return {
-    ...(run === 'undo' ? { isUndo: true } : {}),
-    ...(isGuarded(wanted.definition) ? { isGuarded: true } : {}),
+    ...place,
+    ...(run === 'undo' && { isUndo: true }),
+    ...(isGuarded(wanted.definition) && { isGuarded: true }),
   };
 }
 
 /** Turns an operator's request into a change of the app. A `map` request gets the grove param's current value. */
-function changeOf(
-  parts: ChangeNeeds,
-  ask: AppAsk,
-  { definition, installed }: AppRow,
-): Verdict<AppRequestChange | null, Refusal> {
+function changeOf(parts: ChangeNeeds, ask: AppAsk, row: AppRow): Verdict<AppRequestChange | null, Refusal> {
   const { ports } = parts;
+  const { definition, installed } = row;
   const app = definition.name;
   switch (ask.what) {
     // g[impl apps.run]
@@ -403,6 +424,13 @@ function changeOf(
         say`${app} is not installed: ${run(step('apps install', app))} first`,
         { app },
       );
+    // g[impl retry.unhealthy]
+    case 'retry':
+      return {
+        ok: true,
+        value:
+          isUnhealthy(parts, app) && row.phase.is === 'settled' && isAtRest(row) ? { kind: 'run' } : null,
+      };
     case 'set':
       return { ok: true, value: { kind: 'set', name: ask.name, value: ask.value } };
     case 'unset':
@@ -621,7 +649,7 @@ function unusable(
   return failed(detail);
 }
 
-type RemoveNeeds = Needs<'asks' | 'pace' | 'log', 'store' | 'changes'>;
+type RemoveNeeds = Needs<'asks' | 'pace' | 'healthRecords' | 'log', 'store' | 'changes'>;
 
 // g[impl apps.remove]
 /** Takes an app away, with its values, operations and mappings. */
@@ -641,7 +669,7 @@ export function removeAppActor(parts: RemoveNeeds) {
 }
 
 function removeApp(
-  { ports, pace, log }: RemoveNeeds,
+  { ports, pace, healthRecords, log }: RemoveNeeds,
   app: string,
   why: 'asked' | 'withdrawn',
   by: RequestActor | undefined,
@@ -652,6 +680,7 @@ function removeApp(
   if (why === 'asked') apps.removeApp(app);
   else apps.assignments.end(app);
   pace.forget(app);
+  healthRecords.post(app, null);
   ports.changes.forget(
     { id: 'forget', definition },
     {

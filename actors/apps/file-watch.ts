@@ -200,7 +200,9 @@ export class FileWatch {
     const [newest] = store.apps.operations(app, 1);
     if (row === null || !row.installed || !isCompared(row.definition) || newest?.state === 'running')
       return null;
-    if (isUnderWay(row.phase) || row.hold !== null || needsPrepare(row)) return null;
+    if (isUnderWay(row.phase) || row.hold !== null) return null;
+    // An undone app runs with the `prepare` of its last good state.
+    if (needsPrepare(row) && row.phase.is !== 'undone') return null;
     const shared = this.#shared ?? this.#findShared();
     this.#shared = shared;
     const others = filesOfOthers(store.apps, row.definition);

@@ -10,6 +10,7 @@ import {
   isGoingBack,
   isRunFor,
   type LastGoodCopy,
+  lastGoodDefinition,
   missingValues,
   resumed,
   undoneIn,
@@ -39,9 +40,8 @@ export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
       values && { definition: row.definition, isEarlierDefinition: false, values, stamp: goodStampOf(row) }
     );
   }
-  // After a change of `user`, an undo uses the new definition, so that nothing runs with the earlier user's rights.
-  const isEarlierDefinition = copy.revision !== row.revision && copy.definition.user === row.definition.user;
-  const definition = isEarlierDefinition ? copy.definition : row.definition;
+  const definition = lastGoodDefinition(row);
+  const isEarlierDefinition = definition !== row.definition;
   const values = mapValues(openCopy(needs, row, copy), (value) => ({ value }));
   if (missingValues(definition, values).length > 0) return null;
   return {
@@ -87,11 +87,12 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
   const phase = resumed(row.phase);
   const hasRun =
     phase.is === 'probation' ||
-    (phase.is === 'undoing' && phase.isBad) ||
+    (phase.is === 'undoing' && phase.isBad && phase.steps === undefined) ||
     (phase.is === 'repairing' && (row.failedStep === 'confirm' || row.failedStep === 'link'));
   if (!isRunFor(definition) || (hasRun && phase.change.generation === row.generation))
     return effectiveValues(definition, values);
-  if (undoneIn(phase) !== null || !row.installed) return lastGoodOf(needs, row)?.values ?? null;
+  if (undoneIn(phase) !== null || (isGoingBack(phase) && phase.steps !== undefined) || !row.installed)
+    return lastGoodOf(needs, row)?.values ?? null;
   return effectiveValues(
     definition,
     mapValues(values, ({ toldValue }) => ({ value: toldValue })),

@@ -5,6 +5,8 @@ import type {
   LeftoversGone,
   LeftoversInput,
   OperationCancel,
+  OperationKept,
+  OperationReview,
   PrepareDone,
   RunDone,
   RunInput,
@@ -14,8 +16,10 @@ import {
   type AppRunKind,
   beforeChange,
   cancelledDetail,
+  definitionText,
   isAbout,
   type LinkTarget,
+  targetDefinition,
 } from '../../src/apps/rules/index.ts';
 import type {
   AppRow,
@@ -30,21 +34,24 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
 import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import { assignmentOf } from './assigned-change.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { isLastGood, undoTargetOf } from './last-good.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
 type RunNeeds = Needs<
-  'outcomes' | 'pace' | 'probes' | 'log',
+  'asks' | 'outcomes' | 'pace' | 'probes' | 'log',
   'store' | 'clock' | 'changes' | 'actions' | 'secrets'
 >;
 
 /** Operations that run at once on this node; more wait for their turn. */
 export const operationsAtOnceMax = 32;
 
-/** How long the node's own stop may follow the end of a command that asked for its restart. */
+/** How long the node's own stop may follow the end of a command that a shutdown has ended. */
 const ownStopWithinMs = 5_000;
+/** The exit code of a shell whose child SIGTERM has ended. */
+const terminatedExitCode = 143;
 
 export { cancelledDetail };
 
@@ -121,12 +128,13 @@ export function runOperationActor(needs: RunNeeds) {
   // g[impl apps.prepare]
   // Package managers refuse to run twice at once.
   const prepareSlot = new Slots(1);
-  return fromCallback<OperationCancel, RunInput>(({ input, sendBack, receive, self }) => {
+  return fromCallback<OperationCancel | OperationReview, RunInput>(({ input, sendBack, receive, self }) => {
     let task: RunningTask | null = null;
+    let isSuperseded = false;
     let release = () => {};
     let cancelProbe = () => {};
     const end = (outcome: OperationOutcome) => {
-      needs.outcomes.set(input.operation.id, outcome);
+      needs.outcomes.set(input.operation.id, isSuperseded ? superseded(outcome) : outcome);
       sendBack({ type: 'operation.ended', succeeded: outcome.failure === null } satisfies RunDone);
     };
     const ran = (outcome: OperationOutcome, { phase }: AppRow) => {
@@ -143,7 +151,12 @@ export function runOperationActor(needs: RunNeeds) {
       task = beginOperation(needs, input, ran);
     });
     // g[impl apps.cancel]
-    receive(() => {
+    receive((event) => {
+      if (event.type === 'operation.review' && !supersedes(needs, input.app, event)) {
+        if (event.requestId !== null) sendBack({ type: 'operation.kept' } satisfies OperationKept);
+        return;
+      }
+      isSuperseded = event.type === 'operation.review';
       if (task === null) end(cancelled(input.operation));
       else task.stop();
     });
@@ -153,6 +166,28 @@ export function runOperationActor(needs: RunNeeds) {
       release();
     };
   });
+}
+
+// g[impl apps.prepare-superseded]
+/** Whether a newer definition or a retry has come. A `prepare` may hang for an hour, and those of all other apps wait for it. */
+function supersedes({ ports, asks }: RunNeeds, app: string, { requestId }: OperationReview): boolean {
+  const look = () => {
+    const row = storedApp(ports, app);
+    const ask = requestId === null ? undefined : asks.get(requestId)?.ask;
+    if (ask?.what === 'apply') return definitionText(ask.definition) !== definitionText(row.definition);
+    if (ask !== undefined) return ask.what === 'retry';
+    const assigned = assignmentOf(ports.store.apps, row)?.is;
+    return row.isRetryDue === true || assigned === 'accepted' || assigned === 'withdrawn';
+  };
+  return whenStoreFails(look, () => false);
+}
+
+function superseded(outcome: OperationOutcome): OperationOutcome {
+  const failure = outcome.failure && {
+    ...outcome.failure,
+    message: 'ended for a newer definition or a retry',
+  };
+  return { ...outcome, failure, isCancelled: false, isSuperseded: true };
 }
 
 /** Cleans up the running commands and half-written files that a previous process of this node left. */
@@ -208,10 +243,14 @@ function beginOperation(
       (detail) => detail,
     );
   let step: 'command' | 'restart' | null = null;
+  let stepBegunMs = startedMs;
   let isCancelled = false;
   let awaitedStop: unknown = null;
   const isRestartingNode = () =>
     step === 'command' && actions.restartsNode(commandOf(needs, row, operation)?.command ?? []);
+  const isEndedEarly = () =>
+    (step === 'command' || operation.isPrepare === true) &&
+    clock.monotonicMs() - stepBegunMs < (commandOf(needs, row, operation)?.timeout_ms ?? 0);
   const finish: ChangeHandler['done'] = ({ failure, ...outcome }) => {
     step = null;
     const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
@@ -230,11 +269,14 @@ function beginOperation(
   const task = askPort(needs, row, operation.id, {
     begins: (next) => {
       step = next;
+      stepBegunMs = clock.monotonicMs();
       return next === 'restart' ? noteRestart() : null;
     },
     done: (outcome) => {
-      // The service manager ends the node and its commands at once, and the node may see the command end first.
-      if (outcome.signal === 'SIGTERM' && !isCancelled && isRestartingNode())
+      // g[impl actuation.held]
+      // A shutdown ends the node and its commands at once, and the node may see the command end first.
+      const isTerminated = outcome.signal === 'SIGTERM' || outcome.exitCode === terminatedExitCode;
+      if (isTerminated && !isCancelled && (isRestartingNode() || isEndedEarly()))
         awaitedStop = clock.setTimeout(() => finish(outcome), ownStopWithinMs);
       else finish(outcome);
     },
@@ -259,11 +301,13 @@ function beginOperation(
   };
 }
 
-function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo }: RunInput['operation']) {
+function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo, isPrepare }: RunInput['operation']) {
   const { definition } = row;
+  if (isPrepare) return targetDefinition(row).prepare;
   if (!isUndo) return definition[kind];
   const good = undoTargetOf(needs, row);
-  return good === null ? (definition.on_first_undo ?? definition.on_change) : good.definition.on_change;
+  const first = row.hasGoodValues ? undefined : definition.on_first_undo;
+  return good === null ? (first ?? definition.on_change) : good.definition.on_change;
 }
 
 /** Returns the reason when nothing can be run, as when a secret of the app cannot be read. */
@@ -278,14 +322,24 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
     knownSecrets: knownSecrets({ ports }, held),
     ...filesOfOthers(ports.store.apps, definition),
   };
-  if (newest.reason === 'prepare') return ports.changes.prepare(task, handler);
+  if (newest.reason === 'prepare') {
+    const target = targetDefinition(row);
+    return ports.changes.prepare(
+      { ...task, definition: target, isEarlierDefinition: target !== definition },
+      handler,
+    );
+  }
+  // g[impl apps.prepare]
+  // `prepare` may have installed another program, so every step runs although no file differs.
+  const isAfterPrepare = before?.reason === 'prepare';
   const lost = lostSecret(held);
   if (lost !== null) return lost;
   const news = { ...newsOf(held, newest), ...task };
   if (newest.reason !== 'undo') {
     // g[impl signed.every-step]
     const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';
-    const isAfterFailure = newest.attempt > 1 || hasFailed(before);
+    const isAfterFailure =
+      newest.attempt > 1 || isAfterPrepare || (before !== undefined && before.state !== 'succeeded');
     return ports.changes.change(
       {
         ...news,
@@ -298,7 +352,11 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
     );
   }
   // g[impl change.last-good]
-  const good = undoTargetOf({ ports }, row) ?? { values: null, stamp: goodStampOf(row) };
+  const good = undoTargetOf({ ports }, row) ?? {
+    values: null,
+    stamp: goodStampOf(row),
+    hasWorked: row.hasGoodValues,
+  };
   const changes = news.changes.map(({ name, old_value, new_value }) => {
     return {
       name,
@@ -306,10 +364,6 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
       new_value: good.values === null ? old_value : (good.values[name] ?? null),
     };
   });
-  const reason = phase.is === 'mending' && phase.failures === 0 ? 'drift' : 'undo';
+  const reason = phase.is === 'mending' && phase.failures === 0 && !isAfterPrepare ? 'drift' : 'undo';
   return ports.changes.undo({ ...news, ...good, reason, changes }, handler);
-}
-
-function hasFailed(operation: OperationRow | undefined): boolean {
-  return operation !== undefined && operation.state !== 'succeeded' && operation.reason !== 'prepare';
 }

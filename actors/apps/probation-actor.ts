@@ -1,151 +1,70 @@
-/** Judges a change of an app: probes it during its probation, stores the verdict, and waits for a link after an unknown one. */
+/** Stores the verdict on a probation or on tried values, and waits for the next try of an undone change. */
 
 import { fromCallback } from 'xstate';
-import type {
-  LinkBack,
-  ProbationPassed,
-  ProbeInput,
-  VerdictDone,
-  VerdictInput,
-} from '../../machines/apps/app-context.ts';
+import type { LinkBack, ProbeInput, VerdictDone, VerdictInput } from '../../machines/apps/app-context.ts';
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import { appDelays, retryDelay } from '../../machines/index.ts';
 import {
   type AppFailure,
-  afterLinkBack,
-  afterProbationFailed,
-  afterProbationPassed,
+  type AppPhase,
+  afterFailing,
+  afterPassing,
+  afterWaitForRetry,
   cancelledDetail,
-  durationText,
   effectiveValues,
+  isOnProbation,
+  recentFailures,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { courseOf, knownSecrets, readApp, storedApp } from './app-values.ts';
-import { type CheckNeeds, noteChecks } from './note-checks.ts';
-import { paramsApplied } from './operator-events.ts';
+import { courseOf, readApp, storedApp } from './app-values.ts';
+import { AppHealth } from './health-actor.ts';
+import { type CheckNeeds, lateFailure } from './health-check.ts';
+import { HealthRecords } from './health-records.ts';
+import { paramsApplied, rolledBack } from './operator-events.ts';
+import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
+type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 'changes' | 'secrets'>;
 
-/** The pause between two probes is a twentieth of `within`, inside these bounds. */
-const probePauseMsMin = 100;
-const probePauseMsMax = 5_000;
 const linkLookMs = 5_000;
 
-// g[impl change.probation]
-export function probeChangeActor(
-  needs: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
-) {
-  const { ports, pace, probes } = needs;
-  const { clock } = ports;
-  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
-    const row = storedApp(ports, app);
-    const { definition } = row;
-    const { for_ms: forMs = 0, within_ms: withinMs = 0, link: probesLink = false } = definition.confirm ?? {};
-    const link = probesLink && row.phase.is === 'probation' ? row.phase.change.link : null;
-    const held = readApp({ ports }, row);
-    const request = {
-      definition,
-      values: effectiveValues(definition, held.values),
-      knownSecrets: knownSecrets({ ports }, held),
-    };
-    const operation = ports.store.apps.operations(app, 1)[0]?.id ?? 0;
-    const { probation } = pace.of(app);
-    assert(probation !== undefined, 'a probation has its clock');
-    let timer: unknown = null;
-    let cancelCommand = () => {};
-    let cancelLink = () => {};
-
-    const probed = (failure: AppFailure | null) => {
-      const now = clock.monotonicMs();
-      if (failure !== null) probation.failure = failure;
-      else if (probation.failure?.step === 'link')
-        probation.failure = { ...probation.failure, isTransient: true };
-      probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? now) : null;
-      const leftMs = probation.passingSinceMs === null ? withinMs : probation.passingSinceMs + forMs - now;
-      const pauseMs = Math.min(probePauseMsMax, Math.max(probePauseMsMin, withinMs / 20));
-      if (failure === null && leftMs <= 0) sendBack({ type: 'probation.passed' } satisfies ProbationPassed);
-      else timer = clock.setTimeout(probe, Math.ceil(Math.min(pauseMs, failure === null ? leftMs : pauseMs)));
-    };
-    const probe = () => {
-      probation.probes += 1;
-      const id = `probe-${operation}-${probation.probes}`;
-      cancelCommand = ports.changes.confirm(
-        { ...request, id, step: 'probe' },
-        {
-          done: (outcome) => {
-            const { failure, exitCode, invocation } = outcome;
-            noteChecks(needs, app, outcome);
-            probation.invocation ??= invocation;
-            if (failure !== null) {
-              probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
-            } else if (invocation !== undefined && invocation !== probation.invocation) {
-              // g[impl change.restarted]
-              // The change of another app may have restarted the unit, so `for` only begins again.
-              if (sharesUnit(row, ports.store.apps.apps())) probation.invocation = invocation;
-              const message = `the health check failed: ${definition.restart?.unit} restarted during the probation`;
-              probed({ step: 'confirm', message, exitCode: null });
-            } else if (link === null) probed(null);
-            else {
-              // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
-              probation.failure ??= probes.unanswered(link);
-              cancelLink = probes.probe(self, link, probed);
-            }
-          },
-        },
-      ).cancel;
-    };
-    probe();
-    return () => {
-      clock.clearTimeout(timer);
-      cancelCommand();
-      cancelLink();
-    };
-  });
-}
-
-function sharesUnit(row: AppRow, all: readonly AppRow[]): boolean {
-  const unitOf = ({ definition }: AppRow) => definition.restart?.unit.replace(/\.service$/, '');
-  return all.some((other) => other.definition.name !== row.definition.name && unitOf(other) === unitOf(row));
-}
-
 // g[impl change.verdict]
-export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store' | 'changes' | 'secrets'>) {
-  const { ports, pace, files, log } = needs;
+export function recordVerdictActor(needs: VerdictNeeds) {
+  const { ports, files, log } = needs;
   const { apps } = ports.store;
   return fromCallback<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack }) => {
     const row = storedApp(ports, app);
-    const { definition, phase, generation } = row;
-    assert(phase.is === 'probation' || phase.is === 'promoted', 'a verdict ends a probation or a bake time');
+    const { definition, phase } = row;
+    assert(
+      isOnProbation(row) || phase.is === 'baking' || phase.is === 'promoted',
+      'a verdict ends a probation or a bake time',
+    );
     const fail = (detail: string): VerdictDone => {
       log.warn('the verdict on a change could not be stored', { app, detail });
       return { type: 'record.failed', detail };
     };
-    const bad = (): VerdictDone => {
-      const cause =
-        verdict === 'cancelled' ? cancelledCause : (pace.of(app).probation?.failure ?? lateCause(row));
-      apps.changeSafety(app, afterProbationFailed(row, cause, verdict === 'cancelled'));
-      return { type: 'verdict.recorded', isGood: false, course: courseOf(needs, app), events: [] };
-    };
-    const step = afterProbationPassed(row);
-    const good = (): VerdictDone => {
+    const isGood = verdict === 'good';
+    const isCancelled = verdict === 'cancelled';
+    const step = isGood
+      ? afterPassing(row)
+      : afterFailing(row, isCancelled ? cancelledCause : causeOf(needs, row), isCancelled);
+    const store = (): VerdictDone => {
       apps.changeSafety(app, step);
-      files.look(app);
-      const [operation] = apps.operations(app, 1);
-      const applied = operation === undefined ? [] : paramsApplied(apps.mappingsOf(app), operation);
-      const events =
-        phase.is === 'promoted' ? [] : [{ type: 'AppConfirmed', app, generation } as const, ...applied];
-      return { type: 'verdict.recorded', isGood: true, course: courseOf(needs, app), events };
+      if (isGood) files.look(app);
+      const events = isGood ? passedEvents(needs, row, step.phase) : [];
+      return { type: 'verdict.recorded', isGood, course: courseOf(needs, app), events };
     };
-    if (verdict !== 'good') return sendBack(whenStoreFails(bad, fail));
-    if (step.isLastGood !== true) return sendBack(whenStoreFails(good, fail));
+    if (step.isLastGood !== true) return sendBack(whenStoreFails(store, fail));
     // The journal first: after a crash in between, the probation begins again, and an undo renders the last good values.
     const values = effectiveValues(definition, readApp({ ports }, row).values);
     return ports.changes.confirm(
       { id: 'accept', definition, values, step: 'accept' },
       {
         done: ({ failure }) =>
-          sendBack(failure === null ? whenStoreFails(good, fail) : fail(failure.message)),
+          sendBack(failure === null ? whenStoreFails(store, fail) : fail(failure.message)),
       },
     ).cancel;
   });
@@ -153,48 +72,86 @@ export function recordVerdictActor(needs: Needs<'pace' | 'files' | 'log', 'store
 
 const cancelledCause: AppFailure = { step: 'confirm', message: cancelledDetail, exitCode: null };
 
-function lateCause({ definition }: AppRow): AppFailure {
-  const within = durationText(definition.confirm?.within_ms ?? 0);
+function causeOf({ pace, healthRecords }: VerdictNeeds, row: AppRow): AppFailure {
+  const app = row.definition.name;
+  const record = row.phase.is === 'baking' ? healthRecords.recordOf(app) : null;
+  if (!record?.failure) return pace.of(app).probation?.failure ?? lateFailure(row);
+  const { message, exitCode } = record.failure;
   return {
     step: 'confirm',
-    message: `the health check failed: it had not passed within ${within}`,
-    exitCode: null,
+    message: `the health check failed ${recentFailures(record)} times during the trial: ${message}`,
+    exitCode,
   };
 }
 
-// g[impl change.unknown]
+function passedEvents({ ports }: VerdictNeeds, row: AppRow, after: AppPhase): readonly GroveEvent[] {
+  const { apps } = ports.store;
+  const {
+    definition: { name: app },
+    phase,
+    generation,
+  } = row;
+  const [operation] = apps.operations(app, 1);
+  if (phase.is !== 'probation') return operation === undefined ? [] : rolledBack(row, after, operation);
+  const applied = operation === undefined ? [] : paramsApplied(apps.mappingsOf(app), operation);
+  return [{ type: 'AppConfirmed', app, generation }, ...applied];
+}
+
+// g[impl change.unknown] g[impl change.first-retried]
+/** Waits until an undone change may be tried again: for the link that failed, or for the back-off of an app that has never worked. */
 export function awaitLinkActor({
   ports,
   probes,
   log,
 }: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock'>) {
+  const { store, clock } = ports;
   return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
-    const { phase } = storedApp(ports, app);
-    assert(phase.is === 'undone' && phase.change.link !== null, 'an unknown verdict is about a link');
-    const { link } = phase.change;
-    const { cause } = phase;
-    const noteLinkBack = () =>
+    const { phase, attempts } = storedApp(ports, app);
+    if (phase.is !== 'undone' || phase.retry === 'never') return;
+    const link = phase.retry === 'when-linked' ? phase.change.link : null;
+    let cancel = () => {};
+    const tryAgain = () =>
       whenStoreFails(
         () => {
-          ports.store.apps.changeSafety(app, afterLinkBack(storedApp(ports, app)));
-          return true;
+          store.apps.changeSafety(app, afterWaitForRetry(storedApp(ports, app)));
+          sendBack({ type: 'link.back' } satisfies LinkBack);
         },
         (detail) => {
           log?.warn('an undone change cannot be tried again yet', { app, detail });
-          return false;
+          timer = clock.setTimeout(look, appDelays.storeRetry);
         },
       );
-    let cancel = () => {};
     const look = () => {
-      cancel = probes.canProbeAgain(self, link, cause.direction ?? 'outbound', (passes) => {
-        if (passes && noteLinkBack()) sendBack({ type: 'link.back' } satisfies LinkBack);
-        else timer = ports.clock.setTimeout(look, linkLookMs);
+      if (link === null) return tryAgain();
+      cancel = probes.canProbeAgain(self, link, phase.cause.direction ?? 'outbound', (passes) => {
+        if (passes) tryAgain();
+        else timer = clock.setTimeout(look, linkLookMs);
       });
     };
-    let timer = ports.clock.setTimeout(look, linkLookMs);
+    // Each try is two operations, a change and its undo. The pause lets the leader hear that the change was undone.
+    let timer = clock.setTimeout(look, link === null ? retryDelay(2 + Math.ceil(attempts / 2)) : linkLookMs);
     return () => {
-      ports.clock.clearTimeout(timer);
+      clock.clearTimeout(timer);
       cancel();
     };
+  });
+}
+
+/** @deprecated The probes of one probation in the form of version 0.2.0. A node has a health actor for each app instead. */
+export function probeChangeActor(
+  needs: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
+) {
+  const { log = { info: () => {}, warn: () => {}, error: () => {}, debug: () => {} } } = needs;
+  const completed = {
+    ...needs,
+    log,
+    healthRecords: new HealthRecords(),
+    reporter: { ownTrial: () => null, heldSeq: () => 0 },
+  };
+  const shared = { slots: new Slots(1), checksCount: 0 };
+  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
+    const health = new AppHealth(completed, shared, { app, self, tell: sendBack });
+    health.hear({ type: 'health.pace', pace: 'probation' });
+    return () => health.stop();
   });
 }

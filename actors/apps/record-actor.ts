@@ -91,7 +91,7 @@ function record(needs: RecordNeeds, { app, operation }: RunInput, outcome: Opera
   return {
     type: 'operation.recorded',
     succeeded: failure === null,
-    ...(isCancelled ? { held: true } : {}),
+    ...(isCancelled || outcome.isSuperseded === true ? { held: true } : {}),
     course: courseOf(needs, app),
     events,
   };

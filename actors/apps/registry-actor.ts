@@ -9,25 +9,19 @@ import type {
   AppRequest,
   AppSeed,
   RegistryToActuator,
+  ToHealth,
   WaitingParam,
 } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { appDelays, reportsName, sendFrom } from '../../machines/index.ts';
+import { appDelays, healthOfApp, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
-import {
-  afterDeadlyRun,
-  afterNodeStart,
-  appsMax,
-  needsPrepare,
-  settledPhase,
-} from '../../src/apps/rules/index.ts';
+import { afterNodeStart, appsMax, needsPrepare, settledPhase } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
-import { formatTimestamp, printable, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
+import { formatTimestamp, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
-import { storedApp } from './app-values.ts';
 import { assignedRefusal, assignmentOf, isAwaited } from './assigned-change.ts';
 import type { VerifiedDefinitions } from './file-owners.ts';
 import { runKindOf, taskId } from './operation-actor.ts';
@@ -44,7 +38,7 @@ type Told = {
 };
 
 type RegistryNeeds = Needs<
-  'asks' | 'files' | 'health' | 'routineChecks' | 'reporter' | 'pace' | 'log',
+  'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'
 >;
 
@@ -103,16 +97,10 @@ export function registryActor(parts: RegistryNeeds) {
           parts.files.begin(wakeApp, report);
           parts.health.begin({
             ownTrial: () => parts.reporter.ownTrial(),
-            report,
             wakeApp,
+            wakeHealth: (app) =>
+              sendFrom(self, healthOfApp(self.system, app), { type: 'trial.moved' } satisfies ToHealth),
             trialEnded: offerAgain,
-          });
-          parts.routineChecks.begin({
-            wakeApp,
-            changed: (happened) => {
-              if (happened.length > 0) tell({ type: 'app.happened', events: happened });
-              report();
-            },
           });
           return null;
         },
@@ -161,7 +149,6 @@ export function registryActor(parts: RegistryNeeds) {
       if (newest !== self) return;
       parts.files.end();
       parts.health.end();
-      parts.routineChecks.end();
     };
   });
 }
@@ -176,13 +163,6 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
   apps.forgetFilesSeen();
   const fresh = new Set(apps.pending().map(({ app }) => app));
   const undone = apps.apps().flatMap((row) => continuePhase(apps, row, ended));
-  const deadly = new Set<string>();
-  for (const operation of ended) {
-    const why = deadlyRun(apps, operation);
-    if (why === null) continue;
-    deadly.add(operation.app);
-    apps.changeSafety(operation.app, afterDeadlyRun(storedApp(ports, operation.app), why));
-  }
   const trial = reporter.ownTrial();
   for (const row of apps.apps()) {
     const step = trial && recoverUntried({ ports }, row, trial);
@@ -196,8 +176,6 @@ function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; ev
       ended.filter(({ app }) => app === name),
     );
     const isStopped = row.phase.is === 'stopped';
-    // If an operation keeps killing the node, wait for the back-off, so that the node has time to receive newer values.
-    if (deadly.has(name) && !isStopped) return { ...seed, failed: true };
     // An interrupted or failed operation waits for its back-off. A newer param value starts an operation immediately.
     const isTriedAgain = !isStopped && row.attempts > 0 && (untold.has(name) || seed.installAgain);
     return {
@@ -232,35 +210,16 @@ function hasCourse(row: AppRow): boolean {
 
 // g[impl change.start] g[impl change.crash]
 function continuePhase(apps: AppStore, row: AppRow, ended: readonly OperationRow[]): GroveEvent[] {
-  if (row.phase.is === 'settled' && row.triedParams.length === 0) return [];
   const app = row.definition.name;
-  const done = ended.find((operation) => operation.app === app && operation.state === 'succeeded');
-  const step = afterNodeStart(row, done === undefined ? null : runKindOf(done));
-  if (step.phase !== row.phase) apps.changeSafety(app, step);
+  const cut = ended.find((operation) => operation.app === app);
+  const done = cut?.state === 'succeeded' ? cut : undefined;
+  // The store has finished a plain run that counts as done.
+  const isPlain = row.phase.is === 'settled' && row.triedParams.length === 0;
+  if (isPlain && cut === done) return [];
+  const step = afterNodeStart(row, cut === undefined ? null : { run: runKindOf(cut), isDone: cut === done });
+  if (step.phase !== row.phase || step.endings !== undefined) apps.changeSafety(app, step);
   return done === undefined ? [] : rolledBack(row, step.phase, done);
 }
-
-/** After the node has ended this many times during the same operation, the operation is considered the cause. */
-const endingsMax = 3;
-
-// g[impl actuation.held]
-/** Names the run that keeps ending the node; null for any other. A newer value or definition has its own tries. */
-function deadlyRun(apps: AppStore, operation: OperationRow): string | null {
-  const { app, generation } = operation;
-  const kind = operation.reason === 'prepare' ? 'prepare' : operation.kind;
-  const newest = apps.operations(app, endingsMax);
-  const isSameWork = newest.every(
-    (row) =>
-      row.state === 'interrupted' && row.generation === generation && runKindOf(row) === runKindOf(operation),
-  );
-  if (newest.length < endingsMax || !isSameWork) return null;
-  const definition = apps.app(app)?.definition;
-  const command = definition?.[kind]?.command.join(' ');
-  const what = command === undefined ? kind : `${kind} (${printable(command, commandCharactersMax)})`;
-  return `the node ended ${endingsMax} times while ${what} ran`;
-}
-
-const commandCharactersMax = 200;
 
 export function seedOf(
   row: NewAppRow & Pick<AppRow, 'phase'>,

@@ -155,6 +155,11 @@ export class Reporter {
     return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
   }
 
+  /** The number of the version that this node holds; 0 outside a grove. */
+  heldSeq(): number {
+    return this.#standing?.version.seq ?? 0;
+  }
+
   /** On the leader: why an app of a member fails. Null without a reason, and for one that is sealed for another key. */
   reasonOf(author: string, listed: SealedReason): AppReason | null {
     const { app, sealedReason } = listed;

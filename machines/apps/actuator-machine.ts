@@ -4,9 +4,9 @@
  * definitions that the grove assigns verified, and offers refused ones again.
  */
 
-import { setup } from 'xstate';
+import { type AnyActorRef, setup } from 'xstate';
 import { refusalOf } from '../../src/protocol/index.ts';
-import { orphansOf, toSupervisor } from '../actor-of-node.ts';
+import { actuatorName, orphansOf, toSupervisor } from '../actor-of-node.ts';
 import { appDelays, retryDelay } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type {
@@ -233,6 +233,11 @@ function settledAsUnknown({
 function settledAsLost(requestId: string, app: string): ActuatorToSupervisor {
   const message = `the actor of the app ${app} failed: read \`apps show ${app}\` to see whether the change is in, then try again`;
   return { type: 'app.settled', requestId, verdict: { ok: false, reason: { code: 'internal', message } } };
+}
+
+/** The health actor of an app; undefined while the app has no machine. */
+export function healthOfApp(system: AnyActorRef['system'], app: string): AnyActorRef | undefined {
+  return system.get(actuatorName)?.getSnapshot().children[appActorId(app)]?.getSnapshot().children.health;
 }
 
 export function appActorId(app: string): string {

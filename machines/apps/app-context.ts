@@ -1,5 +1,5 @@
 /**
- * The context and events of an app's machine, and the answers of its actors. All of it is plain JSON without param
+ * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without param
  * values.
  */
 import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
@@ -11,7 +11,12 @@ import type {
   AppRequest,
   AppSeed,
   AppToActuator,
+  ProbationPassed,
+  ProbationVerdict,
+  VerdictReached,
 } from './app-events.ts';
+
+export type { ProbationPassed, ProbationVerdict };
 
 export interface AppContext {
   readonly app: string;
@@ -24,7 +29,7 @@ export interface AppContext {
   readonly installAgain: boolean;
   /** The last operation failed and will be retried. */
   readonly failed: boolean;
-  /** The operator's request that is being carried out. */
+  /** The operator's request that is being carried out, or that waits for the end of the `prepare` that it has stopped. */
   readonly request: AppRequest | null;
   readonly operation: AppOperation | null;
   readonly course: AppCourse | null;
@@ -54,6 +59,8 @@ export type ChangeDone = {
       readonly type: 'change.made';
       /** The leader's retry or assignment still waits after this request, so another decision has to follow. */
       readonly leavesWork?: true;
+      /** The operation is the `prepare` before an installation. */
+      readonly leavesInstall?: true;
       readonly operation: AppOperation | null;
       readonly attempts: number;
       /** Answers the request. */
@@ -75,6 +82,10 @@ export type ChangeDone = {
 export type RunInput = { readonly app: string; readonly operation: AppOperation };
 /** Sent to the running operation when an operator cancels it. */
 export type OperationCancel = { readonly type: 'operation.cancel' };
+/** Sent to a running `prepare`, which ends if a newer definition or a retry has come, by this request or from the grove. */
+export type OperationReview = { readonly type: 'operation.review'; readonly requestId: string | null };
+/** The request brings nothing that ends the running `prepare`. */
+export type OperationKept = { readonly type: 'operation.kept' };
 /** The operation has ended; the store has yet to save its result. */
 export type RunDone = { readonly type: 'operation.ended'; readonly succeeded: boolean };
 /** The operation may run, or has ended without running. */
@@ -83,7 +94,7 @@ export type RecordDone =
   | {
       readonly type: 'operation.recorded';
       readonly succeeded: boolean;
-      /** The operation failed and is not retried without an operator or a newer value. */
+      /** No back-off follows: an operator, a newer definition or a retry has ended the operation. */
       readonly held?: boolean;
       readonly course?: AppCourse | null;
       readonly events: readonly GroveEvent[];
@@ -91,11 +102,8 @@ export type RecordDone =
   | { readonly type: 'record.failed'; readonly detail: string };
 
 export type ProbeInput = { readonly app: string };
-/** All probes have passed for long enough. */
-export type ProbationPassed = { readonly type: 'probation.passed' };
-/** The link probe passes again, so a change with an unknown verdict is tried again. */
+/** An undone change is to be tried again: the link probe passes again, or the back-off of an app that has never worked is over. */
 export type LinkBack = { readonly type: 'link.back' };
-export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
 export type VerdictInput = { readonly app: string; readonly verdict: ProbationVerdict };
 export type VerdictDone =
   | {
@@ -117,8 +125,8 @@ export type AppMachineEvent =
   | ChangeDone
   | PrepareDone
   | RecordDone
-  | ProbationPassed
-  | LinkBack
+  | OperationKept
+  | VerdictReached
   | VerdictDone
   | RemoveDone;
 

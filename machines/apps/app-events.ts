@@ -30,13 +30,16 @@ export interface AppOperation {
   readonly isPrepare?: boolean;
   /** The app has `check` or `confirm`, so the operation waits for its turn and its link probe. */
   readonly isGuarded?: boolean;
+  /** The phase that the operation belongs to. Absent: `changing`. */
+  readonly phase?: 'repairing' | 'undoing';
 }
 
-/** What the app's stored phase asks of its machine while nothing runs. Times count from now. */
+/** What the app's stored phase asks of its worker while nothing runs. Times count from now. */
 export type AppCourse =
-  | { readonly kind: 'probation'; readonly withinMs: number }
-  /** The verdict is bad, and the undo has yet to run. */
-  | { readonly kind: 'undo' }
+  | { readonly kind: 'probation'; readonly withinMs: number; readonly isOfUndo?: true }
+  /** The last good state has yet to be put in force. `hasFailed`: a back-off comes first. */
+  | { readonly kind: 'undo'; readonly hasFailed?: true }
+  | { readonly kind: 'baking' }
   /** Tried values were promoted, which is their good verdict. */
   | { readonly kind: 'promoted' }
   | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
@@ -129,7 +132,52 @@ export type OffersToActuator = OffersAnswered | PendingFound | AppFound | AppHap
 export type AppWork = { readonly type: 'app.work'; readonly params: readonly WaitingParam[] };
 export type ActuatorToApp = AppRequest | AppWork;
 
-// App → actuator (AppSettled and AppHappened too).
+// App ⇄ its worker (ActuatorToApp too).
+/** The states of the app's chart. `failing` waits for a back-off, and `held` for an operator, in any stored phase. */
+export type AppPhaseName =
+  | 'settled'
+  | 'changing'
+  | 'repairing'
+  | 'probation'
+  | 'baking'
+  | 'promoted'
+  | 'undoing'
+  | 'undone'
+  | 'failing'
+  | 'held';
+/** The worker has stored a step. `withinMs`: the time that a probation has left. */
+export type PhaseReached = {
+  readonly type: 'phase.reached';
+  readonly phase: AppPhaseName;
+  readonly withinMs: number;
+};
+export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
+/** The worker is to store the verdict on a probation, or on tried values. */
+export type VerdictReached = { readonly type: 'verdict.reached'; readonly verdict: ProbationVerdict };
+
+// App, or the node → the app's health actor.
+export type HealthPace = 'paused' | 'probation' | 'routine';
+export type ToHealth =
+  | { readonly type: 'health.pace'; readonly pace: HealthPace }
+  /** The time of the probation has run out. */
+  | { readonly type: 'probation.expired' }
+  /** This member's trial has begun or ended, or the leader has asked after the bake time. */
+  | { readonly type: 'trial.moved' }
+  /** The leader has asked for a retry of this app. */
+  | { readonly type: 'retry.asked' };
+
+// Health actor → app.
+/** All probes have passed for long enough. */
+export type ProbationPassed = { readonly type: 'probation.passed' };
+export type HealthToApp =
+  | ProbationPassed
+  /** The verdict or the number of failures among the last ten checks has changed. */
+  | { readonly type: 'health.changed'; readonly health: string; readonly recentFailures: number }
+  /** The wanted state is in force and unhealthy, and has just failed a check. */
+  | { readonly type: 'health.failed' }
+  | AppWork;
+
+// Worker or health actor → actuator (AppSettled and AppHappened too).
 /** The app is removed; its machine is done. */
 export type AppGone = { readonly type: 'app.gone'; readonly app: string };
 export type AppToActuator = AppSettled | AppHappened | AppGone;

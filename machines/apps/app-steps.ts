@@ -1,5 +1,7 @@
-/** The steps of an app's machine: pure functions that turn context and event into a new context and messages. */
+/** The steps of an app's worker: pure functions that turn context and event into a new context and messages. */
+
 import type { Refusal } from '../../src/protocol/types.ts';
+import { retryDelay } from '../delays.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import {
   type AppContext,
@@ -11,9 +13,41 @@ import {
   settled,
   type VerdictDone,
 } from './app-context.ts';
-import type { AppRequest, AppWork } from './app-events.ts';
+import type { AppCourse, AppPhaseName, AppRequest, AppWork, PhaseReached } from './app-events.ts';
 
 type Of<Union, Type> = Extract<Union, { type: Type }>;
+
+/** After a failure, an undo or an interrupted installation waits for its back-off first. */
+export function hasWork({ work, request, waitMs, installAgain, course, failed }: AppContext): boolean {
+  return (
+    work || request !== null || waitMs !== null || ((installAgain || course?.kind === 'undo') && !failed)
+  );
+}
+
+// g[impl actuation.retry] g[impl change.rest] g[impl change.spread] g[impl apps.hold]
+/** The time until the next decision; null when only an event causes one. */
+export function pauseMs({ waitMs, course, failed, attempts }: AppContext): number | null {
+  if (waitMs !== null || course?.kind === 'probation') return waitMs;
+  if (failed) return retryDelay(attempts);
+  return course?.kind === 'held' ? course.forMs : null;
+}
+
+const phaseByCourse = {
+  probation: 'probation',
+  undo: 'undoing',
+  baking: 'baking',
+  promoted: 'promoted',
+  'rolled-back': 'undone',
+  held: 'held',
+} as const satisfies Record<AppCourse['kind'], AppPhaseName>;
+
+export function phaseReached({ operation, course, failed }: AppContext): PhaseReached {
+  const reached = (phase: AppPhaseName, withinMs = 0) =>
+    ({ type: 'phase.reached', phase, withinMs }) as const;
+  if (operation !== null) return reached(operation.phase ?? 'changing');
+  if (course?.kind === 'probation') return reached('probation', course.withinMs);
+  return reached(failed ? 'failing' : course === null ? 'settled' : phaseByCourse[course.kind]);
+}
 
 export function takeRequest(_context: AppContext, request: AppRequest): AppStep {
   return { changes: { request }, effects: [] };
@@ -27,6 +61,14 @@ export function refuseBusy({ app }: AppContext, { requestId }: AppRequest): AppS
     details: { app },
   };
   return { changes: {}, effects: [settled(requestId, { ok: false, reason })] };
+}
+
+export function refuseWaiting(context: AppContext): AppStep {
+  const { request } = context;
+  return {
+    changes: { request: null },
+    effects: request === null ? [] : refuseBusy(context, request).effects,
+  };
 }
 
 export function noteWork({ heard }: AppContext, { params }: AppWork): AppStep {
@@ -65,7 +107,7 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
       request: null,
       operation,
       attempts,
-      installAgain: false,
+      installAgain: done.leavesInstall === true,
       failed: false,
       course,
       waitMs: null,
@@ -118,31 +160,33 @@ export function noteRecorded(
   // g[impl change.undo-retried]
   // An undo and `prepare` take no new values, so look for pending ones next, or after the back-off.
   if (operation?.isUndo === true || operation?.isPrepare === true) {
-    const isUndoNext = operation.isPrepare === true && course?.kind === 'undo';
+    const isUndoNext = course?.kind === 'undo' && course.hasFailed !== true;
     return {
       changes: { ...over, ...(succeeded || held || isUndoNext ? { work: true } : { failed: true }) },
       effects,
     };
   }
   if (succeeded)
-    return { changes: { ...over, attempts: course === null ? 0 : attempts, installed: true }, effects };
+    return { changes: { ...over, attempts: isOver(course) ? 0 : attempts, installed: true }, effects };
   // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at once.
-  return { changes: { ...over, failed: operation?.kind !== 'install' && !held && course === null }, effects };
+  return { changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(course) }, effects };
 }
 
 export function noteVerdict(
   { attempts, work, failed, course: before }: AppContext,
   { isGood, course, events }: Of<VerdictDone, 'verdict.recorded'>,
 ): AppStep {
+  const isOfUndo = before?.kind === 'probation' && before.isOfUndo === true;
   return {
     changes: {
       verdict: null,
       course,
-      attempts: isGood ? 0 : attempts,
-      // Values that arrived with a promotion have waited for this verdict, and are applied next.
-      work: work || before?.kind === 'promoted',
-      // A bad verdict that leads to no undo is about a repair, which is retried.
-      failed: failed || (!isGood && course === null),
+      attempts: isGood && !isOfUndo ? 0 : attempts,
+      // Values that arrived with a promotion or during an undo have waited for this verdict.
+      work: work || before?.kind === 'promoted' || (isOfUndo && isGood),
+      // A bad verdict that begins no undo is about the last good state, which is retried.
+      failed:
+        failed || (!isGood && (course === null || (course.kind === 'undo' && course.hasFailed === true))),
     },
     effects: happened(events),
   };
@@ -163,6 +207,11 @@ export function noteRemoveFailed(
 ): AppStep {
   const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return { changes: { request: null }, effects: answer };
+}
+
+/** Neither a probation nor an undo follows the run. */
+function isOver(course: AppCourse | null): boolean {
+  return course === null || course.kind === 'baking';
 }
 
 function withChanges(heard: AppContext['heard'], params: AppWork['params']): AppContext['heard'] {

@@ -1,7 +1,7 @@
 /**
  * What a node may say to the helper: the name of an app, values, why they changed, and secrets to hide. A request has no field for a path,
  * a template, a command or a variable. The helper makes a call of it with a definition that root installed: the present
- * one, or for an undo, a health check and a comparison the last good one, which the request names by its digest. A request for a
+ * one, or for an undo, its `prepare`, a health check and a comparison the last good one, which the request names by its digest. A request for a
  * signed app brings the signed text instead, which the helper verifies. It also names the files of the other apps: those paths
  * are never opened, and only keep a file from being deleted, or from being put back over another app's content.
  */
@@ -83,7 +83,14 @@ export function nodeRequestSchema() {
       isAfterFailure: z.boolean(),
       isNewlySigned: z.boolean().optional(),
     }),
-    z.strictObject({ method: z.literal('undo'), ...task, ...news, values: values.nullable(), digest }),
+    z.strictObject({
+      method: z.literal('undo'),
+      ...task,
+      ...news,
+      values: values.nullable(),
+      hasWorked: z.boolean().optional(),
+      digest,
+    }),
     z.strictObject({
       method: z.literal('confirm'),
       ...task,
@@ -92,7 +99,8 @@ export function nodeRequestSchema() {
       digest,
     }),
     z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
-    z.strictObject({ method: z.enum(['prepare', 'recover', 'forget']), ...task }),
+    z.strictObject({ method: z.literal('prepare'), ...task, digest }),
+    z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
   ]);
 }
 
@@ -139,7 +147,14 @@ export function requestOf(call: Call): AppRequest {
       };
     }
     case 'undo':
-      return { method: 'undo', ...task, ...earlier, ...newsOf(call.request), values: call.request.values };
+      return {
+        method: 'undo',
+        ...task,
+        ...earlier,
+        ...newsOf(call.request),
+        values: call.request.values,
+        hasWorked: call.request.hasWorked,
+      };
     case 'confirm':
       return { method: 'confirm', ...task, ...earlier, values: call.request.values, step: call.request.step };
     case 'compare':
@@ -150,6 +165,8 @@ export function requestOf(call: Call): AppRequest {
         values: call.request.values,
         remembers: call.request.remembers,
       };
+    case 'prepare':
+      return { method: 'prepare', ...task, ...earlier };
     default:
       return { method: call.method, ...task };
   }
@@ -180,7 +197,7 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     request.reason === 'undo' &&
     definition.confirm !== undefined
   )
-    return callOf({ ...request, values: null }, withoutFirstUndo(definition));
+    return callOf({ ...request, values: null, hasWorked: true }, definition);
   if (problem !== null) return problem;
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };
@@ -196,13 +213,12 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   });
   const news = { ...task, reason: request.reason, groveSeq: request.groveSeq, changes, stamp: null };
   if (request.method === 'undo')
-    return { method: 'undo', request: { ...news, values: request.values === null ? null : values } };
+    return {
+      method: 'undo',
+      request: { ...news, values: request.values === null ? null : values, hasWorked: request.hasWorked },
+    };
   const { operation, isAfterFailure, isNewlySigned } = request;
   return { method: 'change', request: { ...news, values, operation, isAfterFailure, isNewlySigned } };
-}
-
-function withoutFirstUndo({ on_first_undo: _command, ...definition }: AppDefinition): AppDefinition {
-  return definition;
 }
 
 function valuesProblem({ name: app, params }: AppDefinition, given: AppValues): string | null {

@@ -54,6 +54,8 @@ export interface ChangeRequest extends AppTask, ChangeNews {
 export interface UndoRequest extends AppTask, ChangeNews {
   /** The last good values; null for an app that has none. */
   readonly values: AppValues | null;
+  /** The app has a last good state whose values cannot be used. `on_first_undo` must not run, because it may remove the service. */
+  readonly hasWorked?: boolean | undefined;
 }
 
 export interface ConfirmRequest extends AppTask {

@@ -1,16 +1,5 @@
 /** The part of the store port from which a node lists its apps for the leader. */
 
-/** The result of an app's regular health checks. */
-export type CheckedHealth =
-  | { readonly is: 'healthy' }
-  | {
-      readonly is: 'unhealthy';
-      readonly message: string;
-      readonly exitCode: number | null;
-      /** Without secrets. */
-      readonly output: string;
-    };
-
 export interface ListingRow {
   readonly app: string;
   /** The version whose values the app was last given; null when the app got no value from the grove. */
@@ -24,8 +13,6 @@ export interface ListingRow {
 export interface AppListing {
   /** At most `limit` apps: those named in `first`, then the others by name. */
   rows(first: readonly string[], limit: number): readonly ListingRow[];
-  /** The apps whose wanted or last good definition has `confirm.every`. */
-  watched(): readonly { readonly app: string; readonly health: CheckedHealth | null }[];
   /** Those of these apps that have a required param which follows no grove param. */
   needingOwnValues(among: readonly string[]): ReadonlySet<string>;
   /**
@@ -33,5 +20,4 @@ export interface AppListing {
    * say that a step is slow, and `--wait` has a minute of its own for the other steps.
    */
   slowStepsMs(among: readonly string[]): number;
-  noteHealth(app: string, health: CheckedHealth | null): void;
 }

@@ -1,8 +1,7 @@
-/** What only reports read of `apps`: the version that an app runs, its health, and what it may wait for. */
+/** What only reports read of `apps`: the version that an app runs and what it may wait for. */
 import { hookTimeoutMsDefault } from '../apps/rules/index.ts';
-import type { AppListing, CheckedHealth, ListingRow } from '../ports/app-listing.ts';
+import type { AppListing, ListingRow } from '../ports/app-listing.ts';
 import type { Writer } from './database.ts';
-import { parseJson } from './encoding.ts';
 import { limitSql } from './limits.ts';
 
 /** An app keeps its earlier value in place of one that does not fit, so it then runs no newer version. */
@@ -18,11 +17,6 @@ export function listingTable(connection: Writer): AppListing {
        (SELECT group_concat(DISTINCT grove_param_name) FROM grove_param_mappings WHERE app_name = apps.name) AS names
      FROM (SELECT name, runs_seq FROM apps ORDER BY name NOT IN (SELECT value FROM json_each(?)), name ${limitSql}) AS apps`,
   );
-  const watched = connection.prepare<{ readonly app: string; readonly json: string | null }>(
-    `SELECT name AS app, health_json AS json FROM apps
-     WHERE coalesce(definition_json ->> '$.confirm.every_ms', last_good_json ->> '$.definition.confirm.every_ms') IS NOT NULL
-     ORDER BY name`,
-  );
   const needingOwn = connection.prepare<{ readonly app: string }>(
     `SELECT DISTINCT apps.name AS app FROM apps, json_each(definition_json, '$.params') AS param
      WHERE apps.name IN (SELECT value FROM json_each(?)) AND param.value ->> 'required' AND NOT EXISTS (
@@ -35,21 +29,12 @@ export function listingTable(connection: Writer): AppListing {
      ) WHERE ms > ${hookTimeoutMsDefault})) AS ms
      FROM apps WHERE name IN (SELECT value FROM json_each(?))`,
   );
-  const note = connection.prepare('UPDATE apps SET health_json = ? WHERE name = ?');
   return {
     rows: (first, limit) =>
       rows
         .all(JSON.stringify(first), limit)
         .map(({ names, ...row }) => ({ ...row, follows: names?.split(',').sort() ?? [] })),
-    watched: () =>
-      watched.all().map(({ app, json }) => ({
-        app,
-        health: parseJson<CheckedHealth | null>(json ?? 'null', connection.path),
-      })),
     needingOwnValues: (among) => new Set(needingOwn.all(JSON.stringify(among)).map(({ app }) => app)),
     slowStepsMs: (among) => slowSteps.get(JSON.stringify(among))?.ms ?? 0,
-    noteHealth: (app, health) => {
-      note.run(health && JSON.stringify(health), app);
-    },
   };
 }

@@ -6,8 +6,8 @@ import {
   needsPrepare,
   type PhaseChange,
   phaseOfSafety,
+  putBackIn,
   restMs,
-  undoneIn,
 } from '../apps/rules/index.ts';
 import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts';
 import { runsTakenSql } from './app-listing.ts';
@@ -89,7 +89,7 @@ export function safetyTable({
   ): AppSafetyRow {
     const phase = parseJson<AppPhase>(phase_json, durable.path);
     const [restart, rest, spread, confirm] = times;
-    const cause = isPending === 1 ? undefined : undoneIn(phase)?.cause;
+    const cause = isPending === 1 ? undefined : putBackIn(phase)?.cause;
     return {
       app,
       undone:
@@ -119,6 +119,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     hold: set('hold_json'),
     lastGood: set('last_good_json'),
     triedParams: set('tried_params_json'),
+    endings: set('endings_json'),
   };
   const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
   const setRetryDue = set('is_retry_due');
@@ -135,7 +136,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
 
   function write(app: string, change: PhaseChange): void {
     const { failure, prepared, attempts, runsWith, isLastGood } = change;
-    for (const field of ['phase', 'hold', 'lastGood', 'triedParams'] as const) {
+    for (const field of ['phase', 'hold', 'lastGood', 'triedParams', 'endings'] as const) {
       const value = change[field];
       if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
     }

@@ -6,6 +6,7 @@ import {
   type AppPhase,
   appsMax,
   type LastGoodCopy,
+  type NodeEndings,
   safetyOfPhase,
 } from '../apps/rules/index.ts';
 import type {
@@ -49,6 +50,7 @@ interface AppColumns {
   readonly last_good_json: string | null;
   readonly tried_params_json: string;
   readonly prepared: string | null;
+  readonly endings_json: string | null;
   readonly inherited: string | null;
 }
 
@@ -146,7 +148,7 @@ export function appsTable(
 function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
     revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, inherited,
-    phase_json, hold_json, last_good_json, tried_params_json, prepared`;
+    phase_json, hold_json, last_good_json, tried_params_json, prepared, endings_json`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
@@ -359,6 +361,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     lastGood: columns.last_good_json === null ? null : parseJson<LastGoodCopy>(columns.last_good_json, path),
     triedParams: parseJson<readonly string[]>(columns.tried_params_json, path),
     prepared: columns.prepared,
+    ...(columns.endings_json !== null && { endings: parseJson<NodeEndings>(columns.endings_json, path) }),
     held: phase.is === 'stopped' ? phase.why : null,
     safety: safetyOfPhase({ phase, hold }),
     inherited:

@@ -92,7 +92,7 @@ describe('the chart of each machine', () => {
   });
 
   // w[verify view.readable]
-  it.each(['supervisor', 'dialLoop'])(
+  it.each(['supervisor', 'dialLoop', 'app'])(
     'of the %s fits a laptop’s screen, and no words of an arrow are covered',
     (name) => {
       const outline = drawn.find(({ chart }) => chart.name === name)?.chart.outline as Drawing;

@@ -10,9 +10,11 @@ import {
   type AnyActorScope,
   type AnyMachineSnapshot,
   type AnyStateMachine,
+  createActor,
   createEmptyActor,
   type EventFrom,
   type ExecutableActionObject,
+  fromTransition,
   type Snapshot,
 } from 'xstate';
 import { getShortestPaths } from 'xstate/graph';
@@ -52,7 +54,12 @@ export class Walker<Machine extends AnyStateMachine, Memory> {
   readonly #model: AnyModel<Machine, Memory>;
   readonly #machine: Machine;
   readonly #reach: 'graph' | 'walk';
-  readonly #self = withoutNames(createEmptyActor());
+  readonly #self = withoutNames(
+    createActor(
+      fromTransition(() => undefined, undefined),
+      { parent: createEmptyActor() },
+    ),
+  );
 
   constructor(
     model: AnyModel<Machine, Memory>,

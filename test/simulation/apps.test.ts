@@ -97,10 +97,10 @@ it('after a kill or a power cut at any step of a change or an undo, an app has c
       );
     // The last round of the good values and that of the wrong ones find no further step, so every step was tried.
     expect(
-      Array.from({ length: 81 }, (_, round) => round).filter(
+      Array.from({ length: 86 }, (_, round) => round).filter(
         (round) => !diesIn(round) && (round < 22 || round > 43),
       ),
-    ).toEqual([21, 80]);
+    ).toEqual([21, 85]);
   }
 });
 

@@ -74,6 +74,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const progress = {
     reason,
     anyRendered: drafts.length > 0,
+    hasCommand: definition.on_change !== null,
     anyChanged: differing.length > 0 || open?.phase === 'replacing' || request.isNewlySigned === true,
     isAfterFailure: request.isAfterFailure,
   };
@@ -151,7 +152,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     earlier: [...saved, ...drafts.map(fileOf)],
     tried: open?.tried ?? null,
   };
-  const first = values === null ? definition.on_first_undo : undefined;
+  const first = values === null && request.hasWorked !== true ? definition.on_first_undo : undefined;
   if (entry.earlier.length === 0 && values === null && first === undefined) return writeJournal(run, null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);

@@ -6,6 +6,8 @@
  * stored: a verdict from before the node's start says nothing about a service that had to start again too.
  */
 
+import type { AppConfirm } from './app-types.ts';
+
 export type HealthVerdict = 'unchecked' | 'healthy' | 'unhealthy';
 
 export interface FailedCheck {
@@ -30,7 +32,7 @@ export interface HealthRecord {
   readonly failedCount: number;
   /** When the newest check failed, by the wall clock; also a check from before the last probation. */
   readonly failedMs: number | null;
-  /** The version that the node held when the last passed check began; 0 outside a trial. */
+  /** The version that the node held when the last passed check began; 0 before the first, and outside a grove. */
   readonly passedSeq: number;
 }
 
@@ -62,24 +64,74 @@ export function afterFailedCheck(record: HealthRecord, failure: FailedCheck, now
   return recentFailures(next) >= failuresForUnhealthy ? withVerdict(next, 'unhealthy', nowMs) : next;
 }
 
-/** The checks so far were about the service as it ran before the change. An unhealthy app stays so until it passes. */
-export function afterProbationBegan(record: HealthRecord, nowMs: number): HealthRecord {
-  return { ...(record.verdict === 'healthy' ? withVerdict(record, 'unchecked', nowMs) : record), checks: [] };
+/** The checks so far no longer speak of the service: it has run a change, or was not checked for long. An unhealthy app stays so until it passes. */
+export function afterLapse(record: HealthRecord, nowMs: number): HealthRecord {
+  return {
+    ...(record.verdict === 'healthy' ? withVerdict(record, 'unchecked', nowMs) : record),
+    checks: [],
+  };
 }
 
-/** `failure` is null for a probation that has passed. */
-export function afterProbation(
+export function afterPassedProbation(record: HealthRecord, passedSeq: number, nowMs: number): HealthRecord {
+  return { ...withVerdict(record, 'healthy', nowMs), passedSeq };
+}
+
+export function afterFailedProbation(
   record: HealthRecord,
-  failure: FailedCheck | null,
+  failure: FailedCheck,
   nowMs: number,
 ): HealthRecord {
-  if (failure === null) return withVerdict(record, 'healthy', nowMs);
   return record.verdict === 'unhealthy' ? record : { ...withVerdict(record, 'unhealthy', nowMs), failure };
 }
 
 /** The failures among the last ten checks. */
 export function recentFailures({ checks }: HealthRecord): number {
   return checks.filter((passed) => !passed).length;
+}
+
+/** Why an app is checked more often than `every` says. */
+export interface CheckOccasion {
+  /** The member tries a change, which may break this app. */
+  readonly isInTrial: boolean;
+  /** The leader has asked for a retry, and waits to hear whether the app has recovered. */
+  readonly isRetried: boolean;
+}
+
+const quickPauseMs = 1_000;
+
+// g[impl change.probation]
+export function probationPauseMs({ within_ms }: Pick<AppConfirm, 'within_ms'>): number {
+  return Math.min(5_000, Math.max(100, within_ms / 20));
+}
+
+// g[impl report.health] g[impl trial.health]
+/** The pause after a check outside a probation; null for an app that is not checked then. */
+export function checkPauseMs(
+  { verdict, checks }: HealthRecord,
+  confirm: AppConfirm,
+  { isInTrial, isRetried }: CheckOccasion,
+): number | null {
+  const { every_ms: everyMs = Number.POSITIVE_INFINITY, within_ms: withinMs } = confirm;
+  if (confirm.every_ms === undefined && !isInTrial) return null;
+  // After a boot a service gets the time `within` to come up, as after a change, and one that is up need not wait for its verdict.
+  if (verdict === 'unchecked' && checks.at(-1) === false) return Math.min(everyMs, withinMs / 2);
+  if (verdict === 'unchecked' || isRetried) return Math.min(everyMs, quickPauseMs);
+  return isInTrial ? Math.min(everyMs, Math.max(quickPauseMs, probationPauseMs(confirm))) : everyMs;
+}
+
+/** A check of a healthy app may take this long on a busy machine, however fast it was before. */
+const checkLimitMsMin = 3_000;
+const slownessMax = 5;
+
+// g[impl report.check-bounded]
+/**
+ * The time after which a check counts as failed. A check that hangs must not keep an app healthy for many of its intervals, and a
+ * check that has always taken longer than its interval must still pass. `slowestMs`: of the checks that have passed.
+ */
+export function checkLimitMs({ verdict }: HealthRecord, confirm: AppConfirm, slowestMs: number): number {
+  const { every_ms: everyMs, within_ms: withinMs } = confirm;
+  if (verdict !== 'healthy' || everyMs === undefined) return withinMs;
+  return Math.min(withinMs, Math.max(everyMs, checkLimitMsMin, Math.ceil(slownessMax * slowestMs)));
 }
 
 function withVerdict(record: HealthRecord, verdict: HealthVerdict, nowMs: number): HealthRecord {

@@ -1,4 +1,4 @@
-/** The stored state of an app. `app-decisions.ts` explains the phases, and is the only code that leads from one to the next. */
+/** The stored state of an app. `app-decisions.ts` explains the phases. Only it and `app-outcomes.ts` lead from one to the next. */
 import type { AppDefinition, AppStepName, AppValues, OwedReason } from './app-types.ts';
 
 export type AppPhase =
@@ -13,28 +13,47 @@ export type AppPhase =
   | { readonly is: 'baking' }
   /** The tried values were promoted, and their files have yet to be noted as the last good ones. */
   | { readonly is: 'promoted' }
-  | {
+  | (WayBack & {
       readonly is: 'undoing';
       readonly change: JudgedChange;
       readonly cause: AppFailure;
       /** False: the newest values never ran and only an earlier change is undone, so they are tried again. */
       readonly isBad: boolean;
-      readonly failures: number;
-    }
+    })
   /** The last good state is in force, and the wanted one was found bad. */
   | {
       readonly is: 'undone';
       readonly change: JudgedChange;
       readonly cause: AppFailure;
-      /** A change is tried again when its link probe may have failed for another cause. */
-      readonly retry: 'never' | 'when-linked' | 'now';
+      /** A change is tried again when its link probe may have failed for another cause, and when the app has never worked. */
+      readonly retry: 'never' | 'when-linked' | 'after-back-off' | 'now';
       /** The state of the template files after the undo; null until the files were read. */
       readonly templates: string | null;
     }
   /** The last good files are written again while the wanted values are undone or refused. */
-  | { readonly is: 'mending'; readonly resumes: AppPhase; readonly failures: number }
+  | (WayBack & { readonly is: 'mending'; readonly resumes: AppPhase })
   /** Nothing is retried until an operator asks or a newer value comes: a run was cancelled, or keeps ending the node. */
   | { readonly is: 'stopped'; readonly why: string; readonly resumes: AppPhase };
+
+/** How far an app has come with putting its last good state in force again. */
+export interface WayBack {
+  readonly failures: number;
+  /**
+   * Absent: the steps have to run. `failed`: they or their probation have failed. `unprepared`: they have succeeded, but with the
+   * program that another definition's `prepare` installed. `done`: the last good state is on probation.
+   */
+  readonly steps?: 'failed' | 'unprepared' | 'done' | undefined;
+}
+
+export type AppRunKind = 'prepare' | 'install' | 'change' | 'undo';
+
+/** Runs of one kind, in a row, in which the node ended: during their steps or their probation. */
+export interface NodeEndings {
+  readonly run: AppRunKind;
+  readonly count: number;
+  /** The app's newest run is among them. */
+  readonly includesNewest: boolean;
+}
 
 export const settledPhase: AppPhase = { is: 'settled' };
 
@@ -77,6 +96,7 @@ export interface AppFacts {
   readonly triedParams: readonly string[];
   /** The `prepareMark` of the last `prepare` that succeeded on this machine. */
   readonly prepared: string | null;
+  readonly endings?: NodeEndings;
 }
 
 /** The last good definition and values, copied before a new definition or a trial replaces them. The journal has the files. */
@@ -99,6 +119,7 @@ export interface PhaseChange
   readonly isLastGood?: true;
   /** The leader's request for another try is used up. */
   readonly isRetryDue?: false;
+  readonly endings?: NodeEndings | null;
 }
 
 /** A change from its first step until it is confirmed or undone. */
@@ -106,8 +127,10 @@ export interface JudgedChange extends ChangeSubject {
   /** Starts of the node in this phase. */
   readonly starts: number;
   readonly link: LinkTarget | null;
-  /** Earlier tries of this change whose link probe may have failed for another cause. */
+  /** Earlier tries of this change that may have cut the node off, or in which it ended. Their number is bounded. */
   readonly unknowns: number;
+  /** An app that has never worked tries this change again, and goes on failing until the change passes. */
+  readonly isRetried?: true;
 }
 
 /** The values and the definition that a change was made of. */
@@ -122,8 +145,10 @@ export interface AppFailure {
   readonly exitCode: number | null;
   /** Of a link probe: whether a connection from this node or to it failed. */
   readonly direction?: ProbeDirection;
-  /** Of a link probe: a later one passed with the change still in force, so the failure had another cause. */
+  /** Of a link probe: a later one passed with the change still in force, or fails without it, so the cause may be another. */
   readonly isTransient?: true;
+  /** An operator, the grove or the node's own ends caused the undo, so only an operator has the change tried again. */
+  readonly isFinal?: true;
 }
 
 export type ProbeDirection = 'outbound' | 'inbound';
@@ -163,7 +188,36 @@ export function isUnderWay(phase: AppPhase): boolean {
 
 /** The checks of the state in force decide now whether a change, a repair or an undo has worked. */
 export function isOnProbation({ phase }: Pick<AppFacts, 'phase'>): boolean {
-  return phase.is === 'probation';
+  return phase.is === 'probation' || (isGoingBack(phase) && phase.steps === 'done');
+}
+
+/** The first try of an undo waits for nothing: no back-off, no hold, no retry. */
+export function isFirstWayBack(
+  phase: AppPhase,
+): phase is Extract<AppPhase, WayBack> & { readonly failures: 0 } {
+  return isGoingBack(phase) && phase.failures === 0;
+}
+
+/** The change that is out of force, also while the first probation of its undo lasts: the leader need not wait for that. */
+export function putBackIn(phase: AppPhase): Extract<AppPhase, { is: 'undone' | 'undoing' }> | null {
+  const isPutBack = phase.is === 'undoing' && phase.isBad && phase.steps === 'done' && phase.failures === 0;
+  return isPutBack ? phase : undoneIn(phase);
+}
+
+/** After a change of `user` it is the new definition, so that nothing runs with the earlier user's rights. */
+export function lastGoodDefinition({ definition, lastGood, revision }: AppFacts): AppDefinition {
+  const isEarlier = lastGood !== null && lastGood.revision !== revision;
+  return isEarlier && lastGood.definition.user === definition.user ? lastGood.definition : definition;
+}
+
+/** The definition of the state that the app is putting in force. */
+export function targetDefinition(app: AppFacts): AppDefinition {
+  return isGoingBack(resumed(app.phase)) ? lastGoodDefinition(app) : app.definition;
+}
+
+/** The machine does not have what the `prepare` of the last good state installs. */
+export function lacksGoodPrepare(app: AppFacts): boolean {
+  return needsPrepare({ definition: lastGoodDefinition(app), prepared: app.prepared });
 }
 
 /** After a failure the last good definition is in force. */

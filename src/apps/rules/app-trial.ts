@@ -2,7 +2,7 @@
  * The form in which version 0.2.0 kept an app's phase, for programs that import it. The node decides nothing with it:
  * see `app-phase.ts` and `app-decisions.ts`. What is called a trial here is a probation.
  */
-import { unknownsMax } from './app-decisions.ts';
+import { unknownsMax } from './app-outcomes.ts';
 import {
   type AppFacts,
   type AppFailure,
@@ -145,7 +145,10 @@ export function safetyOfPhase({ phase, hold }: Pick<AppFacts, 'phase' | 'hold'>)
       };
     case 'undone': {
       const { change, cause, retry, templates } = phase;
-      return { ...none, undone: { ...change, cause, isInDoubt: retry !== 'never', templates } };
+      return {
+        ...none,
+        undone: { ...change, cause, isInDoubt: retry === 'when-linked' || retry === 'now', templates },
+      };
     }
     default:
       return none;

@@ -1,7 +1,7 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
 import type { Refusal, Verdict } from '../../protocol/types.ts';
-import { type AppFacts, isUnderWay } from './app-phase.ts';
+import { type AppFacts, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, AppValues, OwedReason } from './app-types.ts';
@@ -117,7 +117,7 @@ function changedFields(before: AppDefinition, after: AppDefinition): string[] {
     .map((field) => field.replace(/_ms$/, ''));
 }
 
-/** A changed command or changed values run `on_change`; changed templates run it only when a rendered file differs. */
+/** A changed command, `prepare` included, or changed values run `on_change`; changed templates run it only when a rendered file differs. */
 function owedFor(
   before: AppDefinition,
   after: AppDefinition,
@@ -125,6 +125,8 @@ function owedFor(
 ): OwedReason | null {
   // g[impl signed.every-step]
   if (after.signed !== undefined || !isSame(before.on_change, after.on_change)) return 'definition';
+  // g[impl apps.prepare]
+  if (hasNewPrepare(before, after)) return 'definition';
   if (!hasSameValues(effectiveValues(before, values), effectiveValues(after, values))) return 'definition';
   return isSame(before.render, after.render) ? null : 'template';
 }
@@ -132,7 +134,16 @@ function owedFor(
 /** Both write the same files and run the same commands for a change. The probation and pace of local apps may differ. */
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
   const steps = ['render', 'check', 'on_change', 'signal', 'restart', 'user'] as const;
-  return hasSameDigest(one, other) && steps.every((field) => isSame(one[field], other[field]));
+  return (
+    hasSameDigest(one, other) &&
+    !hasNewPrepare(one, other) &&
+    steps.every((field) => isSame(one[field], other[field]))
+  );
+}
+
+/** `after` may install another program than `before`. */
+function hasNewPrepare(before: AppDefinition, after: AppDefinition): boolean {
+  return after.prepare !== undefined && prepareMark(before) !== prepareMark(after);
 }
 
 /** Both have the same params, files and `on_change`, so that applying one after the other runs nothing. */

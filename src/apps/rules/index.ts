@@ -3,6 +3,7 @@
 export * from './app-decisions.ts';
 export * from './app-health.ts';
 export * from './app-limits.ts';
+export * from './app-outcomes.ts';
 export * from './app-phase.ts';
 export * from './app-plan.ts';
 export * from './app-safety.ts';

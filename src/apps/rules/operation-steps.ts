@@ -48,20 +48,24 @@ export interface StepProgress {
   readonly anyChanged: boolean;
   /** The operation before this one on the app, or the attempt before, failed or was cut short. */
   readonly isAfterFailure: boolean;
+  /** The definition has `on_change`. */
+  readonly hasCommand?: boolean;
 }
 
 /** Runs that are about files only: the command depends on nothing else that changed. */
 const aboutFiles: readonly HookReason[] = ['template', 'drift'];
 
 /**
- * Whether `step` has to run after the steps before it. When all files were unchanged, signal and restart are
- * omitted, and so is the command of an operation about files only. After a failed operation every step runs, because
+ * Whether `step` has to run after the steps before it. When all files were unchanged, an operation about files only omits the
+ * command. Signal and restart follow whenever the command has run, because it may have installed another program. After a failed operation every step runs, because
  * a file may have been written without a signal; every step also runs when an operator asked for it.
  */
 export function isStepDue(step: OperationStep, progress: StepProgress): boolean {
   const { reason, anyRendered, anyChanged, isAfterFailure } = progress;
   if (step.kind === 'render' || anyChanged || isAfterFailure || reason === 'run') return true;
-  return step.kind === 'command' ? !aboutFiles.includes(reason) : !anyRendered;
+  const isCommandDue = !aboutFiles.includes(reason);
+  if (step.kind === 'command') return isCommandDue;
+  return !anyRendered || (isCommandDue && progress.hasCommand === true);
 }
 
 /** The name under which an operation lists the command of `confirm` among its checks. It is stored, and part of answers. */

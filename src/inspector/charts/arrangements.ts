@@ -134,5 +134,45 @@ const dialLoop: Arrangement = {
   },
 };
 
+/** `probation` is in the middle: the three ways into it are on its left, and what a passed one leads to is on its right. */
+const app: Arrangement = {
+  states: {
+    '': [0, 0, 900, 530],
+    settled: [36, 58, 92, 212],
+    repairing: [290, 130, 104, 32],
+    changing: [290, 206, 104, 64],
+    undoing: [290, 326, 104, 64],
+    probation: [540, 58, 100, 342],
+    promoted: [784, 58, 96, 32],
+    baking: [784, 160, 96, 32],
+    undone: [768, 326, 80, 32],
+    failing: [290, 456, 104, 32],
+    held: [290, 494, 104, 28],
+  },
+  marks: { 'initial:': [14, 84], 'any:': [82, 472] },
+  arrows: {
+    'initial: → settled': '20,84 36,84',
+    'settled → repairing': '128,146 290,146',
+    'settled → changing': '128,222 290,222',
+    'changing → settled': '290,254 128,254',
+    'repairing → probation': '394,146 540,146',
+    'changing → probation': '394,238 540,238',
+    'changing → undoing': '342,270 342,326',
+    'undoing → probation': '394,342 540,342',
+    'probation → undoing': '540,374 394,374',
+    'probation → settled': '540,84 128,84',
+    'probation → baking': '640,176 784,176',
+    'probation → undone': '640,342 768,342',
+    'probation → failing': '590,400 590,472 | 394,472',
+    'baking → promoted': '820,160 820,90',
+    'baking → undoing': '866,192 866,412 | 620,412 380,412 380,390',
+    'promoted → settled': '832,58 832,40 | 82,40 82,58',
+    'failing → undoing': '316,456 316,408 316,390',
+    'any: → settled': '82,461 82,270',
+    'any: → failing': '115,472 290,472',
+    'any: → held': '82,483 82,508 | 290,508',
+  },
+};
+
 /** By the id of the machine. */
-export const arrangements: { readonly [machine: string]: Arrangement } = { supervisor, dialLoop };
+export const arrangements: { readonly [machine: string]: Arrangement } = { supervisor, dialLoop, app };

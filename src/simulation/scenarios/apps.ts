@@ -144,7 +144,7 @@ export const memberAway: Scenario = {
 };
 
 /** More steps than each kind of change has: a good one, one that the check refuses, and one that is undone. */
-const stepsOf = { good: 22, refused: 21, wrong: 38 } as const;
+const stepsOf = { good: 22, refused: 21, wrong: 43 } as const;
 
 export const undoAtEveryStep: Scenario = {
   name: 'apps-undo-at-every-step',

@@ -150,7 +150,7 @@ describe('an app with confirm.every', () => {
     expect(member.hooks.runs.length - runsCount).toBeGreaterThanOrEqual(19);
   });
 
-  it('is unhealthy after three failures in a row, keeps its value, and is healthy after one good check', () => {
+  it('is unhealthy after three failures, keeps its value, and is healthy after three good checks', () => {
     isDead = true;
     grove.advance(2 * minuteMs);
     expect(stateOfMember()).toBe('up-to-date');
@@ -159,6 +159,8 @@ describe('an app with confirm.every', () => {
     expect([stateOfMember(), problemsOf(member)[0]?.code]).toEqual(['failing', 'app-unhealthy']);
     isDead = false;
     grove.advance(2 * minuteMs);
+    expect(listed()?.health).toBe('unhealthy');
+    grove.advance(minuteMs);
     expect([stateOfMember(), listed()?.health]).toEqual(['up-to-date', 'healthy']);
     const told = [
       member.told('AppUnhealthy'),
@@ -170,12 +172,12 @@ describe('an app with confirm.every', () => {
     expect(told.map(({ length }) => length)).toEqual([1, 1, 1, 1, 0]);
   });
 
-  it('stays unhealthy over a restart, and is healthy with a value that works', async () => {
+  it('is found unhealthy again after a restart, and is healthy with a value that works', async () => {
     isDead = true;
     grove.advance(4 * minuteMs);
     await member.crash();
     member = grove.node(2, { directory, prepare });
-    grove.advance(10_000);
+    grove.advance(15_000);
     expect([stateOfMember(), listed()?.health]).toEqual(['failing', 'unhealthy']);
     isDead = false;
     await publish('better');

@@ -116,9 +116,13 @@ describe('a change with confirm', () => {
     await begin({ confirm });
     let probes = 0;
     member.hooks.manner = ({ environment }) => ({
-      exitCode: environment.OPERATION === 'confirm' && ++probes % 3 === 0 ? 1 : 0,
+      exitCode: Number(
+        environment.PARAM_GREETING === 'flapping' &&
+          environment.OPERATION === 'confirm' &&
+          ++probes % 3 === 0,
+      ),
     });
-    await publish('flapping', 61_000);
+    await publish('flapping', 72_000);
     expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
   });
 
@@ -129,6 +133,8 @@ describe('a change with confirm', () => {
     expect(standing()).toEqual(['fails confirm', 'probation', 'applying']);
     // Requests that change nothing do not prolong the probation.
     await ask({ what: 'apply', definition: web({ confirm }) }, 2_000);
+    expect(standing().slice(0, 2)).toEqual(['good', 'undoing']);
+    grove.advance(10_000);
     expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
     const reason = 'the health check failed: the command of confirm exited with 1';
     expect(member.told('AppRolledBack')).toMatchObject([{ app: 'web', params: ['greeting'], reason }]);
@@ -147,7 +153,7 @@ describe('a change with confirm', () => {
   // g[verify change.back-to-good]
   it('that was undone runs nothing when the last good value comes back, and runs when it is published again', async () => {
     await begin({ confirm });
-    await publish('fails confirm', 70_000);
+    await publish('fails confirm', 72_000);
     const runs = member.hooks.runs.length;
     await publish('good');
     expect([standing(), problemsOf(member)]).toEqual([['good', 'idle', 'in-sync'], []]);
@@ -155,7 +161,7 @@ describe('a change with confirm', () => {
     await restart();
     grove.advance(600_000);
     expect([member.hooks.runs, standing()]).toEqual([[], ['good', 'idle', 'in-sync']]);
-    await publish('fails confirm', 70_000);
+    await publish('fails confirm', 72_000);
     expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
   });
 
@@ -198,7 +204,7 @@ describe('a change with confirm', () => {
     grove.advance(59_000);
     expect([received(), standing()[1]]).toEqual([[], 'probation']);
     await restart();
-    grove.advance(1_000);
+    grove.advance(11_000);
     expect([received(), standing()]).toEqual([['good'], ['good', 'rolled-back', 'rolled-back']]);
   });
 

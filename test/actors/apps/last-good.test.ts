@@ -311,7 +311,9 @@ describe('a tried value', () => {
     await tryRelease('tried');
     await leader.crash();
     let checks = 0;
-    member.hooks.manner = ({ command: [program] }) => ({ exitCode: program === 'health' ? ++checks % 2 : 0 });
+    member.hooks.manner = ({ command: [program], environment }) => ({
+      exitCode: program === 'health' && environment.PARAM_RELEASE === 'tried' ? ++checks % 2 : 0,
+    });
     grove.advance(30_000);
     expect([checks, ran().at(-1), state()]).toEqual([5, 'reload good', ['good', 'rolled-back']]);
     expect(problemsOf(member)).toContainEqual(
@@ -379,7 +381,7 @@ describe('prepare', () => {
     grove.advance(2_000);
     await publish('better');
     await apply({ prepare: commandOf('mkdir') });
-    expect(ran()).toEqual(['apt -', 'reload good', 'reload better', 'mkdir -']);
+    expect(ran()).toEqual(['apt -', 'reload good', 'reload better', 'mkdir -', 'reload better']);
     await restart();
     grove.advance(10_000);
     expect([ran(), state()]).toEqual([[], ['better', 'idle']]);
@@ -423,7 +425,10 @@ it('an undone app shows the value that it runs with, and each check with its own
       reason: 'undo',
       output: 'health saw bad healthlint saw goodreload saw good',
       own_output: 'reload saw good',
-      checks: [{ name: 'check', output: 'lint saw good' }],
+      checks: [
+        { name: 'check', output: 'lint saw good' },
+        { name: 'health check', output: 'health saw good' },
+      ],
     },
     {
       output: 'lint saw bad healthreload saw bad health',

@@ -88,6 +88,14 @@ describe('the steps of an operation', () => {
     expect(isStepDue({ kind: 'signal', signal }, { reason: 'definition', ...unchanged })).toBe(false);
     expect(isStepDue({ kind: 'signal', signal }, { reason: 'run', ...unchanged })).toBe(true);
   });
+
+  // i[verify app.steps]
+  it('send the signal whenever the command runs, also when no file has changed', () => {
+    const unchanged = { anyRendered: true, anyChanged: false, isAfterFailure: false, hasCommand: true };
+    const isDue = (reason: 'changed' | 'drift') =>
+      isStepDue({ kind: 'signal', signal }, { reason, ...unchanged });
+    expect([isDue('changed'), isDue('drift')]).toEqual([true, false]);
+  });
 });
 
 describe('what a command is told', () => {

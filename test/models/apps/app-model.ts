@@ -1,462 +1,69 @@
-/** One app in each possible state at start, with everything that operators, the grove and its commands can do. */
-import { assign, type EventFrom, enqueueActions } from 'xstate';
-import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
-import type { AppAskKind, AppCourse, AppOperation, AppSeed } from '../../../machines/apps/app-events.ts';
+/** The chart of an app, whose worker may store any phase after any other. */
+import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
 import { appMachine } from '../../../machines/apps/app-machine.ts';
-import { deferWork, noteChangeFailed, noteRecorded } from '../../../machines/apps/app-steps.ts';
 import { redefined, state } from '../mistakes.ts';
-import type { Model, Moment, Possible } from '../model.ts';
-import { lives } from '../surroundings.ts';
-import { type AppMemory, beginApp, judgeApp } from './app-oracle.ts';
+import type { Model, Possible } from '../model.ts';
+import { judgePhase } from './app-oracle.ts';
 
 type AppMachine = typeof appMachine;
-type AppEvent = EventFrom<AppMachine>;
 
 const app = 'web';
-const told = { type: 'AppDeregistered', app } as const;
-const refusal = { code: 'requirements_invalid', message: 'no' } as const;
+const phases = Object.keys(appMachine.states) as AppPhaseName[];
 
-function possible(label: string, event: AppEvent): Possible<AppMachine> {
-  return { label, event };
-}
+const alphabet: readonly Possible<AppMachine>[] = [
+  ...phases.map((phase) => ({
+    label: phase,
+    event: { type: 'phase.reached', phase, withinMs: 60_000 } as const,
+  })),
+  { label: 'a request', event: { type: 'app.request', requestId: 'r', app, what: 'retry' } },
+  { label: 'a value', event: { type: 'app.work', params: [] } },
+  { label: 'the probes have passed', event: { type: 'probation.passed' } },
+  { label: 'the record changes', event: { type: 'health.changed', health: 'healthy', recentFailures: 1 } },
+  { label: 'unhealthy', event: { type: 'health.failed' } },
+  { label: 'the next try is due', event: { type: 'link.back' } },
+];
 
-/** Requests of operators and changes of the grove together make too many states for the graph: only random walks mix them. */
-const aside: { readonly [side: string]: RegExp } = {
-  'in a grove': /^asks to (install|remove)$/,
-  'by operators': /^(motto at 2|greeting)/,
-  'with confirm': /^(motto at 2|greeting|cannot be stored)/,
-};
-
-function alphabet(moment: Moment<AppMachine, AppMemory>): readonly Possible<AppMachine>[] {
-  const { start, reach } = moment;
-  const side = Object.keys(aside).find((name) => start.name.endsWith(name)) ?? 'by operators';
-  return [...all(moment), ...(side === 'with confirm' ? safeAnswers(moment) : [])].filter(
-    ({ label }) => reach === 'walk' || !aside[side]?.test(label),
-  );
-}
-
-function all({ memory, surroundings, reach }: Moment<AppMachine, AppMemory>) {
-  const isWalk = reach === 'walk';
-  const asks: readonly AppAskKind[] = isWalk
-    ? ['set', 'unset', 'map', 'install', 'remove', 'cancel']
-    : [
-        'set',
-        'install',
-        'remove',
-        ...(['preparing', 'running', 'probing'].includes(memory.doing) ? (['cancel'] as const) : []),
-      ];
-  // A request that is refused must not have the id of the one that waits.
-  const requestId = memory.request?.requestId === 'r' ? 's' : 'r';
-  const requests = asks.map((what) =>
-    possible(`asks to ${what}`, { type: 'app.request', requestId, app, what }),
-  );
-  return [...requests, ...works(memory, isWalk), ...answers(memory, surroundings, isWalk)];
-}
-
-/** Changes of two params; one may be told again, and in another grove numbers begin anew. */
-function works({ heard }: AppMemory, isWalk: boolean): readonly Possible<AppMachine>[] {
-  const newest = Math.max(0, ...Object.values(heard));
-  const next = isWalk ? newest + 1 : 2;
-  const some = [
-    [{ appParam: 'motto', seq: 1 }],
-    [{ appParam: 'motto', seq: next }],
-    [
-      { appParam: 'greeting', seq: 1 },
-      { appParam: 'motto', seq: 1 },
-    ],
-  ];
-  return some.map((params) => {
-    const label = params.map(({ appParam, seq }) => `${appParam} at ${seq}`).join(' and ');
-    return possible(label, { type: 'app.work', params });
-  });
-}
-
-/** The events that the actor at work may answer with. */
-function answers(
-  memory: AppMemory,
-  surroundings: Moment<AppMachine, AppMemory>['surroundings'],
-  isWalk: boolean,
-): readonly Possible<AppMachine>[] {
-  const { installed, tries, succeeded } = memory;
-  if (lives(surroundings, 'stopLeftovers')) return [possible('leftovers gone', { type: 'leftovers.gone' })];
-  if (lives(surroundings, 'changeApp')) {
-    const runs = tries < 2 || isWalk ? operations(memory) : [];
-    const broken = { ...refusal, code: 'internal' } as const;
-    const failed = {
-      type: 'change.failed',
-      attempts: installed ? 1 : 2,
-      refusal: broken,
-      events: [],
-    } as const;
-    return [
-      made('made', null, 0),
-      ...(memory.request === null
-        ? [possible('no longer assigned', { type: 'app.removed', events: [told] })]
-        : []),
-      ...runs.map((operation) => made(`made, ${operation.kind} is to run`, operation, tries + 1)),
-      possible('refused', { type: 'change.refused', refusal }),
-      ...(tries < 2 || isWalk ? [possible('cannot be stored', failed)] : []),
-    ];
-  }
-  if (lives(surroundings, 'runOperation')) {
-    return [true, false].map((well) =>
-      possible(`ends ${well ? 'well' : 'badly'}`, { type: 'operation.ended', succeeded: well }),
-    );
-  }
-  if (lives(surroundings, 'recordOperation')) {
-    return [
-      possible('recorded', { type: 'operation.recorded', succeeded, events: [told] }),
-      ...(succeeded
-        ? []
-        : [
-            possible('recorded as held', {
-              type: 'operation.recorded',
-              succeeded,
-              held: true,
-              events: [told],
-            }),
-          ]),
-      possible('cannot be recorded', { type: 'record.failed', detail: 'no room' }),
-    ];
-  }
-  if (!lives(surroundings, 'removeApp')) return [];
-  return [
-    possible('removed', { type: 'app.removed', events: [told, told] }),
-    possible('cannot be removed', { type: 'remove.failed', refusal }),
-  ];
-}
-
-const probation = { kind: 'probation', withinMs: 60_000 } as const;
-const courses: { readonly [label: string]: AppCourse } = {
-  'on probation': probation,
-  'to be undone': { kind: 'undo' },
-  promoted: { kind: 'promoted' },
-  'rolled back': { kind: 'rolled-back', isInDoubt: false },
-  'in doubt': { kind: 'rolled-back', isInDoubt: true },
-  held: { kind: 'held', forMs: null },
-  'held for an hour': { kind: 'held', forMs: 3_600_000 },
-};
-
-/** The further answers for an app with `check`, `confirm`, `rest` or a hold. */
-function safeAnswers({ memory }: Moment<AppMachine, AppMemory>): readonly Possible<AppMachine>[] {
-  const { doing: now, installed, request, succeeded, verdict, operation } = memory;
-  const events = [told];
-  const named = (...labels: string[]) => Object.entries(courses).filter(([label]) => labels.includes(label));
-  switch (now) {
-    case 'changing': {
-      const guarded = operations(memory).map((one) =>
-        made(`made, ${one.kind} is to be prepared`, { ...one, isGuarded: true }, 1),
-      );
-      if (!installed) return guarded;
-      const undo = { id: 9, kind: 'on_change', isUndo: true } as const;
-      const postponed = [null, probation].map((course) =>
-        possible(`postponed ${course?.kind ?? ''}`, {
-          type: 'change.postponed',
-          waitMs: 3_000,
-          course,
-          events,
-        }),
-      );
-      return [
-        ...guarded,
-        ...[true, false].map((isGuarded) =>
-          made(`made, an undo is to run ${isGuarded}`, { ...undo, isGuarded }, 1),
-        ),
-        made('made, prepare is to run', { id: 6, kind: 'on_change', isPrepare: true }, 1),
-        ...(request === null ? postponed : []),
-        ...Object.entries(courses).map(([label, course]) =>
-          possible(`made, ${label}`, {
-            type: 'change.made',
-            operation: null,
-            attempts: 1,
-            value: {},
-            events,
-            course,
-          }),
-        ),
-      ];
-    }
-    case 'preparing':
-      return [
-        possible('prepared', { type: 'operation.prepared' }),
-        possible('cannot be prepared', { type: 'operation.ended', succeeded: false }),
-      ];
-    case 'recording': {
-      const labels = operation?.isUndo
-        ? [succeeded ? 'rolled back' : 'to be undone', 'held']
-        : [succeeded ? 'on probation' : 'to be undone'];
-      return named(...(installed ? labels : [])).map(([label, course]) =>
-        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, course, events }),
-      );
-    }
-    case 'probing':
-      return [possible('probes have passed', { type: 'probation.passed' })];
-    case 'judging': {
-      const isGood = verdict === 'good';
-      return [
-        possible('judged', {
-          type: 'verdict.recorded',
-          isGood,
-          course: isGood ? null : { kind: 'undo' },
-          events,
-        }),
-        ...(isGood
-          ? []
-          : [possible('a repair has failed', { type: 'verdict.recorded', isGood, course: null, events })]),
-        possible('cannot be judged', { type: 'record.failed', detail: 'no room' }),
-      ];
-    }
-    case 'awaiting the link':
-      return [possible('the link is back', { type: 'link.back' })];
-    default:
-      return [];
-  }
-}
-
-/** `on_change` runs only for an installed app, and `install` only on request. */
-function operations({ installed, installAgain, request }: AppMemory): readonly AppOperation[] {
-  if (installed) return [{ id: 7, kind: 'on_change' }];
-  return installAgain || request?.what === 'install' ? [{ id: 8, kind: 'install' }] : [];
-}
-
-function made(label: string, operation: AppOperation | null, attempts: number): Possible<AppMachine> {
-  const events = operation === null ? [] : [told];
-  return possible(label, { type: 'change.made', operation, attempts, value: {}, events });
-}
-
-const seed: AppSeed = {
-  app,
-  installed: true,
-  attempts: 0,
-  work: false,
-  installAgain: false,
-  failed: false,
-  leftovers: [],
-};
-
-/** A state's name in the oracle's words. */
-const doing: { readonly [state: string]: AppMemory['doing'] } = {
-  recovering: 'stopping leftovers',
-  notInstalled: 'nothing',
-  idle: 'nothing',
-  retrying: 'nothing',
-  changing: 'changing',
-  waiting: 'nothing',
-  held: 'nothing',
-  heldForAWhile: 'nothing',
-  rolledBack: 'nothing',
-  awaitingLink: 'awaiting the link',
-  'probation.probing': 'probing',
-  'probation.newerValuesWait': 'probing',
-  'judging.recording': 'judging',
-  'judging.unrecorded': 'to be judged',
-  'operating.awaitingTurn': 'preparing',
-  'operating.running': 'running',
-  'operating.recording': 'recording',
-  'operating.unrecorded': 'to be recorded',
-  removing: 'removing',
-  removed: 'gone',
-};
-
-function nameOf(value: unknown): string {
-  return typeof value === 'string'
-    ? value
-    : Object.entries(value as object)
-        .flat()
-        .join('.');
-}
-
-export const appModel: Model<AppMachine, AppMemory> = {
+export const appModel: Model<AppMachine, AppPhaseName> = {
   machine: appMachine,
   starts: [
     {
-      name: 'killed while it ran',
-      input: { ...seed, attempts: 1, work: true, leftovers: ['op-7'] },
+      name: 'at the start of the node',
+      input: {
+        app,
+        installed: true,
+        attempts: 0,
+        work: true,
+        installAgain: false,
+        failed: false,
+        leftovers: [],
+      },
     },
-    {
-      name: 'killed while it was installed',
-      input: { ...seed, installed: false, attempts: 1, installAgain: true, leftovers: ['op-8'] },
-    },
-    {
-      name: 'an installation was cut short',
-      input: { ...seed, installed: false, installAgain: true },
-    },
-    { name: 'failing for long', input: { ...seed, attempts: 12, work: true } },
-    { name: 'failed before it started', input: { ...seed, attempts: 3, failed: true } },
-    { name: 'not installed', input: { ...seed, installed: false } },
-    { name: 'not installed and in a grove', input: { ...seed, installed: false } },
-    { name: 'installed and in a grove', input: seed },
-    { name: 'with an operator', input: seed },
-    { name: 'not installed and with confirm', input: { ...seed, installed: false } },
   ],
-  alphabet,
-  view: ({ context, value }) => ({
-    doing: doing[nameOf(value)],
-    installed: context.installed,
-    waits: context.work,
-    installAgain: context.installAgain,
-    failed: context.failed,
-    tries: context.attempts,
-    request: context.request,
-    operation: context.operation,
-    heard: context.heard,
-    course: context.course,
-    waitMs: context.waitMs,
-    verdict: context.verdict,
-  }),
+  alphabet: () => alphabet,
+  view: ({ value }) => value,
   matters: ({ value }) => value,
-  oracle: {
-    begin: ({ input }, first) => beginApp(input, first),
-    judge: judgeApp,
-    view: ({ succeeded: _succeeded, leftovers: _leftovers, ...known }) => known,
-  },
-  statesMax: 8_000,
-  endings: /^(removed|asks to remove)$/,
+  oracle: { begin: () => 'settled', judge: judgePhase, view: (phase) => phase },
+  statesMax: 20,
   unreachable: {},
   mutants: [
-    {
-      mistake: 'who asks while something runs has no answer',
-      machine: appMachine.provide({ actions: { refuseBusy: () => undefined } }),
-      complaint: /should say \[answers/,
-    },
-    {
-      mistake: 'what the grove changed while something runs is forgotten',
-      machine: appMachine.provide({ actions: { deferWork: () => undefined } }),
-      complaint: /should say \[grove.param-deferred/,
-    },
-    {
-      mistake: 'a change that waits is reported each time it is heard of',
-      machine: appMachine.provide({
-        actions: {
-          deferWork: enqueueActions(({ context, event, enqueue }) => {
-            if (event.type !== 'app.work') return;
-            const { changes, effects } = deferWork({ ...context, heard: {} }, event);
-            enqueue.assign({ work: true, heard: { ...context.heard, ...changes.heard } });
-            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
-          }),
-        },
-      }),
-      complaint: /says \[grove.param-deferred/,
-    },
-    {
-      mistake: 'something is begun beside what a former process left running',
-      machine: redefined(appMachine, (root) => {
-        state(root, 'beginning').always = [{ target: 'resting' }];
-      }),
-      complaint: /at work, should be stopLeftovers/,
-    },
-    {
-      mistake: 'what failed is not tried again',
-      machine: appMachine.provide({ guards: { hasFailed: () => false } }),
-      complaint: /does not wait for operationRetry/,
-    },
-    {
-      mistake: 'what failed is tried again without a pause',
-      machine: appMachine.provide({ guards: { hasWork: ({ context }) => context.work || context.failed } }),
-      complaint: /should be|should know|threw/,
-    },
-    {
-      mistake: 'each pause is as long as the first',
-      machine: appMachine.provide({ delays: { operationRetry: () => 1_000 } }),
-      complaint: /waits 1000, should wait/,
-    },
-    {
-      mistake: 'a newer value waits for the older one',
-      machine: redefined(appMachine, (root) => {
-        const [work, probing, failed, ...others] = state(root, 'resting').always as readonly object[];
-        state(root, 'resting').always = [failed, work, probing, ...others];
-      }),
-      complaint: /at work, should be changeApp/,
-    },
-    {
-      mistake: 'an installation that failed is tried again by itself',
-      machine: appMachine.provide({
-        actions: { noteRecorded: assign(({ context }) => ({ ...context, operation: null, failed: true })) },
-      }),
-      complaint: /should/,
-    },
-    {
-      mistake: 'an operation that ended is not recorded',
-      machine: redefined(appMachine, (root) => {
-        state(root, 'operating.running').on['operation.ended'] = { target: '#app.resting' };
-      }),
-      complaint: /at work, should be recordOperation/,
-    },
-    {
-      mistake: 'what cannot be recorded is given up',
-      machine: redefined(appMachine, (root) => {
-        state(root, 'operating.recording').on['record.failed'] = { target: '#app.resting' };
-      }),
-      complaint: /does not wait for storeRetry|should know/,
-    },
-    {
-      mistake: 'who is refused something ends an installation that was to be made again',
-      machine: appMachine.provide({
-        actions: { noteRefused: assign({ request: null, installAgain: false }) },
-      }),
-      complaint: /should/,
-    },
-    {
-      mistake: 'an installation that was cut short and cannot be made is tried without a pause',
-      machine: appMachine.provide({
-        guards: { hasWork: ({ context }) => context.work || context.installAgain },
-      }),
-      complaint: /should/,
-    },
-    {
-      mistake: 'pauses do not grow while the disk is full',
-      machine: appMachine.provide({
-        actions: {
-          noteChangeFailed: enqueueActions(({ context, event, enqueue }) => {
-            if (event.type !== 'change.failed') return;
-            const { changes, effects } = noteChangeFailed(context, event);
-            enqueue.assign({ ...changes, attempts: event.attempts });
-            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
-          }),
-        },
-      }),
-      complaint: /waits 1000, should wait 2000|should know/,
-    },
-    {
-      mistake: 'what an operator ended is tried again',
-      machine: appMachine.provide({
-        actions: {
-          noteRecorded: assign(({ context, event }) => {
-            if (event.type !== 'operation.recorded') return context;
-            return { ...context, ...noteRecorded(context, { ...event, held: false }).changes };
-          }),
-        },
-      }),
-      complaint: /should/,
-    },
     {
       mistake: 'a probation whose probes never pass has no end',
       machine: redefined(appMachine, (root) => {
         state(root, 'probation').after = {};
       }),
-      complaint: /does not wait for within/,
+      complaint: /time limit/,
     },
     {
-      mistake: 'a bad change is not undone',
-      machine: appMachine.provide({
-        guards: {
-          hasWork: ({ context: { work, waitMs, installAgain, failed } }) =>
-            work || waitMs !== null || (installAgain && !failed),
-        },
-      }),
-      complaint: /at work, should be changeApp/,
-    },
-    {
-      mistake: 'a hold for some hours stays for ever',
-      machine: appMachine.provide({ guards: { isHeldForAWhile: () => false } }),
-      complaint: /does not wait for holdFor/,
-    },
-    {
-      mistake: 'an app that could not be removed is gone',
+      mistake: 'a confirmed value is undone when its service dies later',
       machine: redefined(appMachine, (root) => {
-        state(root, 'removing').on['remove.failed'] = { target: 'removed', actions: 'noteRemoveFailed' };
+        state(root, 'settled').on = { 'health.failed': { actions: 'judgeBad' } };
       }),
-      complaint: /should know/,
+      complaint: /tells the worker/,
+    },
+    {
+      mistake: 'the chart stays behind when newer values end a phase',
+      machine: appMachine.provide({ guards: { startsOver: () => false } }),
+      complaint: /should know|at work|time limit/,
     },
   ],
 };

@@ -1,373 +1,59 @@
 /**
- * What the machine of an app may do, from the rules `apps.*` and `actuation.*`: one thing at a time; who asks meanwhile is
- * refused, the grove waits; what failed is tried again; what ended is stored; every request has one answer. And from `change.*`:
- * a probation ends in a stored verdict or with newer values, a bad verdict is undone at once, and every wait has its timer.
+ * What the chart of an app may do, from the rules `change.*` and `report.health`: it is in the phase that the worker has stored;
+ * the phase sets the pace of the checks; and only a probation and a trial turn a result of the checks into a verdict.
  */
-import type { AppMachineEvent, ProbationVerdict } from '../../../machines/apps/app-context.ts';
-import type {
-  AppCourse,
-  AppOperation,
-  AppRequest,
-  AppSeed,
-  WaitingParam,
-} from '../../../machines/apps/app-events.ts';
-import type { Row } from '../../machines/transition-rows.ts';
+import type { EventFrom } from 'xstate';
+import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
+import type { appMachine } from '../../../machines/apps/app-machine.ts';
 import { demand, type Happening, to } from '../model.ts';
 
-type Doing =
-  | 'nothing'
-  | 'stopping leftovers'
-  | 'changing'
-  | 'preparing'
-  | 'running'
-  | 'probing'
-  | 'judging'
-  | 'to be judged'
-  | 'awaiting the link'
-  | 'recording'
-  | 'to be recorded'
-  | 'removing'
-  | 'gone';
+type AppEvent = EventFrom<typeof appMachine>;
 
-export interface AppMemory {
-  readonly doing: Doing;
-  readonly installed: boolean;
-  /** Changed grove params, or the start of the node, still wait to be handled. */
-  readonly waits: boolean;
-  /** An interrupted installation has to run again. */
-  readonly installAgain: boolean;
-  /** The last operation failed and will be retried. */
-  readonly failed: boolean;
-  /** Failed or started operations since the last success. */
-  readonly tries: number;
-  readonly request: AppRequest | null;
-  readonly operation: AppOperation | null;
-  /** The result of the operation that is being stored. */
-  readonly succeeded: boolean;
-  /** The newest number seen for each changed param. */
-  readonly heard: { readonly [param: string]: number };
-  readonly leftovers: readonly string[];
-  readonly course: AppCourse | null;
-  readonly waitMs: number | null;
-  readonly verdict: ProbationVerdict | null;
-}
-
-type AppHappening = Happening<AppMachineEvent>;
-
-/** The memory after a step, and the answers that the step has to send. */
-interface Outcome {
-  readonly memory: AppMemory;
-  readonly said: readonly string[];
-}
-
-const busy = 'operation_in_progress';
-/** The actor that does it. */
-const doers: { readonly [doing in Doing]?: string } = {
-  'stopping leftovers': 'stopLeftovers',
-  changing: 'changeApp',
-  preparing: 'prepareOperation',
-  running: 'runOperation',
-  probing: 'probeChange',
-  judging: 'recordVerdict',
-  'awaiting the link': 'awaitLink',
-  recording: 'recordOperation',
-  removing: 'removeApp',
-};
-
-export function beginApp(seed: AppSeed, { rows, after }: Omit<Happening<never>, 'event' | 'planned'>) {
-  const { installed, attempts, work, installAgain, failed, leftovers } = seed;
-  const first: AppMemory = {
-    doing: leftovers.length > 0 ? 'stopping leftovers' : 'nothing',
-    installed,
-    waits: work,
-    installAgain,
-    failed,
-    tries: attempts,
-    request: null,
-    operation: null,
-    succeeded: false,
-    heard: {},
-    leftovers,
-    course: null,
-    waitMs: null,
-    verdict: null,
+export function judgePhase(
+  before: AppPhaseName,
+  { event, rows, after, planned }: Happening<AppEvent>,
+): AppPhaseName {
+  const phase = event.type === 'phase.reached' ? event.phase : before;
+  const tells = (receiver: string, expected: readonly object[]) => {
+    const [told, due] = [to(rows, receiver), expected].map((events) => JSON.stringify(events));
+    demand(told === due, `tells the ${receiver} ${told}, should tell ${due}`);
   };
-  const memory = first.doing === 'nothing' ? rest(first) : first;
-  judgeSaid(rows, []);
-  judgeDoing(memory, true, rows, after);
-  return memory;
+  tells('worker', planned ? [verdict('bad')] : forWorker(phase, event));
+  const pace = event.type === 'phase.reached' ? [{ type: 'health.pace', pace: paceOf(phase) }] : [];
+  tells('health', planned ? [{ type: 'probation.expired' }] : pace);
+
+  const alive = after.children.map(({ source }) => source).toSorted();
+  const due = [...(phase === 'undone' ? ['awaitRetry'] : []), 'health', 'worker'];
+  demand(alive.join() === due.join(), `${alive} at work, should be ${due}`);
+  if (phase !== before)
+    demand(
+      after.planned.length === Number(phase === 'probation'),
+      'a probation and no other phase has a time limit',
+    );
+  return phase;
 }
 
-export function judgeApp(before: AppMemory, { event, rows, after }: AppHappening): AppMemory {
-  const { memory, said } = hear(before, event);
-  judgeSaid(rows, said);
-  const begins = memory !== before && !isAside(before, event);
-  judgeDoing(memory, begins, rows, after);
-  return memory;
-}
-
-/** Events that arrive during other work and do not interrupt it. */
-function isAside({ doing }: AppMemory, { type }: AppMachineEvent): boolean {
-  return !isFree(doing) && (type === 'app.request' || type === 'app.work');
-}
-
-/** Probes are no work that a request or a newer value would have to wait for. */
-function isFree(doing: Doing): boolean {
-  return doing === 'nothing' || doing === 'probing' || doing === 'awaiting the link';
-}
-
-function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
-  const free = isFree(memory.doing);
+function forWorker(phase: AppPhaseName, event: AppEvent): readonly object[] {
   switch (event.type) {
-    case 'app.request': {
-      // A cancelled operation receives a stop signal and reports its end later.
-      if (['preparing', 'running'].includes(memory.doing) && event.what === 'cancel')
-        return { memory, said: [`answers ${event.requestId} ok`] };
-      if (memory.doing === 'probing' && event.what === 'cancel')
-        return { memory: judge(memory, 'cancelled'), said: [`answers ${event.requestId} ok`] };
-      if (!free) return { memory, said: [`answers ${event.requestId} ${busy}`] };
-      const asked = { ...memory, request: event };
-      return { memory: event.what === 'remove' ? { ...asked, doing: 'removing' } : change(asked), said: [] };
-    }
-    case 'app.work': {
-      const fresh = event.params.filter(({ appParam, seq }) => memory.heard[appParam] !== seq);
-      const heard = { ...memory.heard, ...Object.fromEntries(fresh.map(numbered)) };
-      if (free) return { memory: change({ ...memory, heard }), said: [] };
-      return { memory: { ...memory, heard, waits: true }, said: fresh.map(deferral) };
-    }
-    case 'leftovers.gone':
-      return { memory: rest(memory), said: [] };
-    case 'change.postponed': {
-      const { waitMs, course = null, events } = event;
-      const doing = course?.kind === 'probation' ? 'probing' : 'nothing';
-      return {
-        memory: { ...memory, doing, waitMs, course, failed: false },
-        said: events.map(({ type }) => type),
-      };
-    }
-    case 'operation.prepared':
-      return { memory: { ...memory, doing: 'running' }, said: [] };
+    case 'app.request':
+    case 'app.work':
+      return [event];
     case 'probation.passed':
-      return { memory: judge(memory, 'good'), said: [] };
-    case 'verdict.recorded': {
-      const judged = {
-        ...memory,
-        verdict: null,
-        course: event.course,
-        tries: event.isGood ? 0 : memory.tries,
-        waits: memory.waits || memory.course?.kind === 'promoted',
-        failed: memory.failed || (!event.isGood && event.course === null),
-      };
-      return { memory: rest(judged), said: event.events.map(({ type }) => type) };
-    }
+      return phase === 'probation' ? [verdict('good')] : [];
+    case 'health.failed':
+      return phase === 'baking' ? [verdict('bad')] : [];
     case 'link.back':
-      return { memory: change(memory), said: [] };
-    case 'change.made':
-    case 'change.refused':
-    case 'change.failed':
-      return changed(memory, event);
-    case 'operation.ended':
-      return { memory: { ...memory, doing: 'recording', succeeded: event.succeeded }, said: [] };
-    case 'operation.recorded':
-      return {
-        memory: recorded({ ...memory, course: event.course ?? null }, event.held ?? false),
-        said: event.events.map(({ type }) => type),
-      };
-    case 'record.failed':
-      return {
-        memory: { ...memory, doing: memory.doing === 'judging' ? 'to be judged' : 'to be recorded' },
-        said: [],
-      };
-    case 'app.removed': {
-      const told = event.events.map(({ type }) => type);
-      return { memory: { ...memory, doing: 'gone' }, said: [...told, 'gone', ...answer(memory, 'ok')] };
-    }
-    case 'remove.failed':
-      return {
-        memory: rest({ ...memory, request: null }),
-        said: answer(memory, event.refusal.code),
-      };
+      return phase === 'undone' ? [{ type: 'app.work', params: [] }] : [];
     default:
-      return { memory: waited(memory, (event as { type: string }).type), said: [] };
+      return [];
   }
 }
 
-function waited(memory: AppMemory, timer: string): AppMemory {
-  if (memory.doing === 'to be recorded') return { ...memory, doing: 'recording' };
-  if (memory.doing === 'to be judged') return { ...memory, doing: 'judging' };
-  return timer.startsWith('xstate.after.within.') ? judge(memory, 'bad') : change(memory);
+function verdict(word: string): object {
+  return { type: 'verdict.reached', verdict: word };
 }
 
-function judge(memory: AppMemory, verdict: ProbationVerdict): AppMemory {
-  return { ...memory, doing: 'judging', verdict };
-}
-
-type Changed = Extract<AppMachineEvent, { type: 'change.made' | 'change.refused' | 'change.failed' }>;
-
-function changed(memory: AppMemory, event: Changed): Outcome {
-  const over = {
-    ...memory,
-    request: null,
-    course: event.course === undefined ? memory.course : event.course,
-  };
-  switch (event.type) {
-    case 'change.made': {
-      const { operation, attempts: tries } = event;
-      const next = {
-        ...over,
-        operation,
-        tries,
-        failed: false,
-        installAgain: false,
-        waitMs: null,
-        course: event.course ?? null,
-      };
-      const said = [...event.events.map(({ type }) => type), ...answer(memory, 'ok')];
-      return {
-        memory:
-          operation === null ? rest(next) : { ...next, doing: operation.isGuarded ? 'preparing' : 'running' },
-        said,
-      };
-    }
-    case 'change.refused': {
-      // A refused request does not cancel work that was due anyway.
-      const installAgain = memory.installAgain && memory.request !== null;
-      return {
-        memory: rest({ ...over, installAgain, waitMs: memory.request === null ? null : memory.waitMs }),
-        said: answer(memory, event.refusal.code),
-      };
-    }
-    case 'change.failed': {
-      const tries = Math.max(event.attempts, memory.tries + 1);
-      const said = [...event.events.map(({ type }) => type), ...answer(memory, event.refusal.code)];
-      return { memory: rest({ ...over, tries, failed: true, waitMs: null }), said };
-    }
-  }
-}
-
-/** The operation's result is stored. A failed installation runs again only when an operator asks. */
-function recorded(memory: AppMemory, held: boolean): AppMemory {
-  const isInstall = memory.operation?.kind === 'install';
-  const over = { ...memory, operation: null };
-  const isSettled = memory.course === null;
-  if (memory.operation?.isPrepare && memory.course?.kind === 'undo')
-    return change({ ...over, failed: false });
-  if (memory.operation?.isUndo || memory.operation?.isPrepare)
-    return memory.succeeded || held ? change({ ...over, failed: false }) : rest({ ...over, failed: true });
-  if (memory.succeeded)
-    return rest({ ...over, installed: true, failed: false, tries: isSettled ? 0 : memory.tries });
-  return rest({ ...over, failed: !isInstall && !held && isSettled });
-}
-
-/** Waiting changes are handled before any back-off; failed operations wait for theirs. */
-function rest(memory: AppMemory): AppMemory {
-  const { waits, waitMs, installAgain, course, failed } = memory;
-  if (waits || waitMs !== null || (!failed && (installAgain || course?.kind === 'undo')))
-    return change(memory);
-  if (course?.kind === 'probation') return { ...memory, doing: 'probing' };
-  if (!failed && course?.kind === 'promoted') return judge(memory, 'good');
-  const isInDoubt = !failed && course?.kind === 'rolled-back' && course.isInDoubt;
-  return { ...memory, doing: isInDoubt ? 'awaiting the link' : 'nothing' };
-}
-
-/** One change takes over every waiting param. */
-function change(memory: AppMemory): AppMemory {
-  return { ...memory, doing: 'changing', waits: false };
-}
-
-function answer({ request }: AppMemory, verdict: string): readonly string[] {
-  return request === null ? [] : [`answers ${request.requestId} ${verdict}`];
-}
-
-function deferral({ appParam }: WaitingParam): string {
-  return `grove.param-deferred ${appParam}`;
-}
-
-function numbered({ appParam, seq }: WaitingParam): [string, number] {
-  return [appParam, seq];
-}
-
-function judgeSaid(rows: readonly Row[], expected: readonly string[]): void {
-  const said = to(rows, 'parent').flatMap(wordsOf);
-  demand(
-    said.toSorted().join() === expected.toSorted().join(),
-    `says [${said}], should say [${expected.toSorted()}]`,
-  );
-}
-
-function wordsOf(event: object): readonly string[] {
-  const { type, requestId, verdict, events } = event as {
-    type: string;
-    requestId?: string;
-    verdict?: { ok: boolean; reason?: { code: string } };
-    events?: readonly { type: string; app_param?: string; reason?: string }[];
-  };
-  if (type === 'app.gone') return ['gone'];
-  if (type === 'app.settled') return [`answers ${requestId} ${verdict?.reason?.code ?? 'ok'}`];
-  demand(events !== undefined && events.length > 0, 'nothing to tell is not told');
-  return events.map((told) =>
-    told.type === 'grove.param-deferred' && told.reason === busy
-      ? `${told.type} ${told.app_param}`
-      : told.type,
-  );
-}
-
-/**
- * The app runs one operation at a time, starts it once with the expected input, and has a timer for every postponed
- * operation.
- */
-function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], after: AppHappening['after']) {
-  const { doing } = memory;
-  const doer = doers[doing];
-  const alive = after.children.map(({ source }) => source);
-  demand(alive.join() === (doer ?? ''), `${alive} at work, should be ${doer}`);
-  const inputs = rows.flatMap((row) => ('spawn' in row ? [JSON.stringify(row.input)] : []));
-  const due = begins && doer !== undefined ? [JSON.stringify(inputOf(memory))] : [];
-  demand(inputs.join() === due.join(), `begins ${inputs}, should begin ${due}`);
-  const { failed, installAgain, tries, course, waitMs } = memory;
-  const isIdle = doing === 'nothing' && waitMs === null;
-  const again = isIdle && (failed || installAgain);
-  const moment = { begins, rows, after };
-  judgeWait('restAndSpread', isFree(doing) ? waitMs : null, moment);
-  judgeWait('within', doing === 'probing' && course?.kind === 'probation' ? course.withinMs : null, moment);
-  judgeWait('holdFor', isIdle && !again && course?.kind === 'held' ? course.forMs : null, moment);
-  judgeWait('operationRetry', again ? waitAfter(tries) : null, { begins, rows, after });
-  judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
-}
-
-function judgeWait(
-  name: string,
-  due: number | null,
-  { begins, rows, after }: { begins: boolean; rows: readonly Row[]; after: AppHappening['after'] },
-): void {
-  const waits = after.planned.some(({ event }) => event.type.startsWith(`xstate.after.${name}.`));
-  demand(waits === (due !== null), `${waits ? 'waits' : 'does not wait'} for ${name}`);
-  const delays = rows.flatMap((row) => ('after' in row && row.after === name ? [row.delay] : []));
-  if (begins && due !== null) demand(delays.join() === `${due}`, `waits ${delays}, should wait ${due}`);
-}
-
-/** A second, two, four, up to five minutes. */
-function waitAfter(tries: number): number {
-  let seconds = 1;
-  for (let count = 1; count < tries && seconds < 300; count += 1) seconds *= 2;
-  return Math.min(seconds, 300) * 1_000;
-}
-
-function inputOf({ doing, request, installAgain, operation, leftovers, verdict }: AppMemory): unknown {
-  const app = 'web';
-  switch (doing) {
-    case 'stopping leftovers':
-      return { app, leftovers };
-    case 'changing':
-      return { app, request, installAgain };
-    case 'removing':
-      return { app, request };
-    case 'probing':
-    case 'awaiting the link':
-      return { app };
-    case 'judging':
-      return { app, verdict };
-    default:
-      return { app, operation };
-  }
+function paceOf(phase: AppPhaseName): string {
+  if (phase === 'probation') return phase;
+  return ['changing', 'repairing', 'undoing', 'held'].includes(phase) ? 'paused' : 'routine';
 }

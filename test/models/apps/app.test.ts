@@ -3,5 +3,5 @@
 import { checkModel } from '../check-model.ts';
 import { appModel } from './app-model.ts';
 
-// g[verify apps.busy] g[verify actuation.deferral] g[verify actuation.retry] g[verify actuation.full-disk]
+// g[verify change.probation] g[verify change.tried-undone]
 checkModel(appModel);

@@ -30,7 +30,7 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   if (label.startsWith('xstate.after.') || (isOwn && /\.(due|over)$/.test(label))) return 'timer';
   // Failed dials repeat all day while a member is off, so they are routine and no failures.
   if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
-  if (/error|fail|refused|abort|malformed|degraded|rolledBack/.test(label)) return 'failure';
+  if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
   if (
     /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|pending\.|grove\.payload-)/.test(
       label,
@@ -40,7 +40,8 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   }
   if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
   // The answers of an app's helpers say no more than the states that they lead to.
-  if (concerns(/^(app|paramActuator)$/) && label !== 'params.changed') return isOwn ? 'routine' : 'app';
+  if (concerns(/^(app|worker|health|paramActuator)$/) && label !== 'params.changed')
+    return isOwn ? 'routine' : 'app';
   if (/^(version|candidate|patch|payload)/.test(label)) return 'version';
   return concerns(/^(links|peer|wire|endpoint|join)$/) || /^(peer|link)\./.test(label) ? 'link' : 'version';
 }
@@ -54,9 +55,9 @@ export const toneTitles: { readonly [tone in Tone]: string } = {
 };
 
 const steady =
-  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|connected|outside|passed|promoted)$/;
+  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|connected|outside|passed|promoted)$/;
 const troubled =
-  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|retrying|rolledBack|undoing|unrecorded|paused|aborted)$/;
+  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|failing|undone|undoing|unrecorded|paused|aborted)$/;
 
 /** An actor without states is steady. */
 export function toneOf(value: StateValue | null): Tone {

@@ -50,9 +50,11 @@ export function showMachine(machine: string): void {
   location.hash = addressOfPart('chart', { machine });
 }
 
-/** A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `peer.3fa81c07`. */
+/** A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `app.till.health`, `peer.3fa81c07`. */
 function addressNameOf(shown: Timeline, actor: TimelineActor): string {
   if (!shown.isLive) return actor.id;
+  const parent = shown.actors.get(actor.parent ?? '')?.name ?? '';
+  if (parent.startsWith('app.')) return `${parent}.${actor.name}`;
   return actor.peer === null ? actor.name : `${baseName(actor.name)}.${actor.peer.fingerprint.slice(0, 8)}`;
 }
 

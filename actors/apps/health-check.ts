@@ -1,0 +1,86 @@
+/** One health check of an app: the state that it is about, and where its result is listed. */
+import {
+  type AppConfirm,
+  type AppFailure,
+  durationText,
+  effectiveValues,
+  isGoingBack,
+  missingValues,
+  resumed,
+  runningDefinition,
+  targetDefinition,
+} from '../../src/apps/rules/index.ts';
+import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../src/ports/index.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest } from '../trial/own-trial.ts';
+import { knownSecrets, readApp } from './app-values.ts';
+import { lastGoodOf, undoTargetOf } from './last-good.ts';
+
+export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
+
+/** The times of the checks: those of the state that is being put in force, or else of the one that runs. */
+export function checkedConfirm(row: AppRow): AppConfirm | null {
+  const isJudged = row.phase.is === 'probation' || isGoingBack(row.phase);
+  return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;
+}
+
+/** The definition, values and secrets that are in force. Null for an app that has yet to run, and for one whose first change is undone. */
+export function checkedState(needs: Needs<never, 'store' | 'secrets'>, row: AppRow): CheckedState | null {
+  const { definition, hasGoodValues } = row;
+  const phase = resumed(row.phase);
+  const held = readApp(needs, row);
+  const isReady =
+    missingValues(definition, held.values).length === 0 &&
+    (hasGoodValues || needs.ports.store.apps.pendingOf(definition.name).length === 0);
+  const state =
+    phase.is === 'probation' || (isAtRest(row) && isReady)
+      ? { definition, isEarlierDefinition: false, values: effectiveValues(definition, held.values) }
+      : (isGoingBack(phase) ? undoTargetOf : lastGoodOf)(needs, row);
+  if (
+    state === null ||
+    (phase.is !== 'probation' && !isGoingBack(phase) && !state.definition.confirm?.command)
+  )
+    return null;
+  const { isEarlierDefinition, values } = state;
+  return {
+    definition: state.definition,
+    isEarlierDefinition,
+    values,
+    knownSecrets: knownSecrets(needs, held),
+  };
+}
+
+/** Why a probation has failed in which no probe did. */
+export function lateFailure(row: AppRow): AppFailure {
+  const within = durationText(checkedConfirm(row)?.within_ms ?? 0);
+  return {
+    step: 'confirm',
+    message: `the health check failed: it had not passed within ${within}`,
+    exitCode: null,
+  };
+}
+
+export function sharesUnit(row: AppRow, all: readonly AppRow[]): boolean {
+  const unitOf = ({ definition }: AppRow) => definition.restart?.unit.replace(/\.service$/, '');
+  return all.some((other) => other.definition.name !== row.definition.name && unitOf(other) === unitOf(row));
+}
+
+export interface CheckNeeds {
+  readonly ports: Pick<NodePorts, 'store'>;
+  readonly log?: GroveLog;
+}
+
+// i[impl app.checks-shown]
+/** The list is only for people to read, so a full disk does not keep a change from being judged. */
+export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: ChangeOutcome): void {
+  const { apps } = ports.store;
+  whenStoreFails(
+    () => {
+      const [operation] = apps.operations(app, 1);
+      if (operation !== undefined && checks !== undefined) apps.noteChecks(operation.id, checks);
+    },
+    (detail) => log?.warn('the result of a health check could not be stored', { app, detail }),
+  );
+}

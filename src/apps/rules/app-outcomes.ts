@@ -1,0 +1,329 @@
+/**
+ * What follows when a run or a probation of an app ends, and when the node starts. `app-decisions.ts` explains the phases.
+ *
+ * Whichever state an app puts in force, its steps are followed by its probation, and the whole ends in `afterPassing` or in
+ * `afterFailing`. Those two functions hold all that differs between a change, an undo and a repair.
+ */
+
+import { printable } from '../../protocol/index.ts';
+import {
+  type AppFacts,
+  type AppFailure,
+  type AppPhase,
+  type AppRunKind,
+  isAbout,
+  isFirstWayBack,
+  isGoingBack,
+  isOnProbation,
+  type JudgedChange,
+  type LinkTarget,
+  lacksGoodPrepare,
+  lastGoodDefinition,
+  type NodeEndings,
+  type PhaseChange,
+  prepareMark,
+  resumed,
+  settledPhase,
+  targetDefinition,
+} from './app-phase.ts';
+
+/** Why nothing more is run for an app whose operation an operator ended. */
+export const cancelledDetail = 'cancelled by an operator';
+/** Further tries of a change that may cut the node off. */
+export const unknownsMax = 3;
+/** Starts of the node within one probation, or within one change, that make the change bad. */
+const startsMax = 2;
+/** After the node has ended in this many runs in a row, the run is considered the cause. */
+const endingsMax = 3;
+const failureCharactersMax = 1_024;
+const commandCharactersMax = 200;
+
+// g[impl change.newer-values] g[impl change.repair]
+/** Just before the first step of a change of an app with `confirm`. */
+export function beforeChange(app: AppFacts, link: LinkTarget | null, isLastGood: boolean): PhaseChange {
+  const { phase } = app;
+  const change = { ...freshChange(app), link };
+  if (isLastGood) return { phase: { is: 'repairing', change } };
+  if (phase.is === 'changing' && isAbout(phase.change, app))
+    return { phase: { ...phase, change: { ...phase.change, link }, isInherited: true } };
+  if (phase.is !== 'undone')
+    return { phase: { is: 'changing', change, isInherited: phase.is !== 'settled' } };
+  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(phase.change)));
+  const again = { ...change, unknowns, ...(!app.hasGoodValues && { isRetried: true as const }) };
+  return { phase: { is: 'changing', change: again, isInherited: false } };
+}
+
+export interface RunEnding {
+  readonly run: AppRunKind;
+  /** The number of this try; `prepare` counts its own. */
+  readonly attempt: number;
+  /** Null: it succeeded. */
+  readonly failure: AppFailure | null;
+  /** A file was left changed, or a command was begun. */
+  readonly isTouched: boolean;
+  readonly isCancelled: boolean;
+  /** A newer definition or a retry has ended this `prepare`. */
+  readonly isSuperseded?: boolean;
+  /** The link probe that caused an undo fails after the undo too. */
+  readonly isLinkDown?: boolean;
+  /** The last good values gave other files than the last good ones, so a template file has changed. */
+  readonly hasNewFiles?: boolean;
+}
+
+/** An operation has ended. */
+export function afterRun(app: AppFacts, ending: RunEnding): PhaseChange {
+  const after = { prepare: afterPrepare, install: afterChange, change: afterChange, undo: afterUndo };
+  const next = after[ending.run](app, ending);
+  const beginsUndo = isFirstWayBack(next.phase) && !isGoingBack(app.phase);
+  return ending.isCancelled && !beginsUndo ? { ...next, phase: stopped(next.phase, cancelledDetail) } : next;
+}
+
+// g[impl change.verdict] g[impl change.repair] g[impl change.undo-judged]
+/** The state that the app has put in force works, or its tried values were promoted. */
+export function afterPassing(app: AppFacts): PhaseChange {
+  const { phase, triedParams } = app;
+  const cause = causeIn(phase);
+  const over = app.endings && { endings: null };
+  if (phase.is === 'mending') return { ...over, phase: phase.resumes, ...(cause && { failure: cause }) };
+  if (phase.is === 'undoing')
+    return {
+      ...over,
+      phase: phase.isBad ? undone(app, phase) : settledPhase,
+      failure: cause,
+      runsWith: 'last-good',
+    };
+  if (phase.is === 'promoted') return { phase: settledPhase, isLastGood: true };
+  // g[impl change.tried]
+  return triedParams.length > 0
+    ? { ...over, phase: { is: 'baking' }, runsWith: 'wanted' }
+    : { ...over, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
+}
+
+// g[impl change.verdict] g[impl change.repair] g[impl change.undo-retried] g[impl change.tried-undone]
+/** The state that the app has put in force does not work. There is nothing better than the last good one, so that is tried again. */
+export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = false): PhaseChange {
+  const { phase } = app;
+  const orStopped = (next: PhaseChange) =>
+    isCancelled
+      ? { ...next, phase: stopped(next.phase, cancelledDetail) }
+      : withinEndings(app, next, app.endings);
+  if (isGoingBack(phase)) {
+    const cause = causeIn(phase);
+    const message = printable(
+      `${cause?.message}, and the undo failed: ${failure.message}`,
+      failureCharactersMax,
+    );
+    // Failed steps and a failed `prepare` take turns, because each may need the other.
+    const steps = failure.step !== 'prepare' ? 'failed' : phase.steps === 'failed' ? undefined : phase.steps;
+    const again = { ...phase, failures: phase.failures + 1, steps } as const;
+    return orStopped({ phase: again, ...(cause && { failure: { ...failure, step: 'undo', message } }) });
+  }
+  if (phase.is === 'repairing' || (phase.is === 'probation' && phase.isRepair))
+    return orStopped({ phase: { is: 'repairing', change: phase.change }, failure });
+  return { phase: undoing(app, { ...failure, ...(isCancelled && { isFinal: true }) }) };
+}
+
+// g[impl change.verdict] g[impl change.repair]
+function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
+  const { failure, isCancelled, hasNewFiles = false } = ending;
+  const { phase } = app;
+  const isJudged = app.definition.confirm !== undefined && ending.run === 'change';
+  // A change that only waits for the link is neither a repair, which does not wait, nor bad.
+  const isWaiting = failure?.step === 'link';
+  const isTouched =
+    ending.isTouched || (isJudged && app.hasGoodValues && lacksGoodPrepare(app) && !isWaiting);
+  const isRepair = phase.is === 'repairing' && isAbout(phase.change, app) && !isWaiting && !hasNewFiles;
+  const change = changeOf(app);
+  // What is tried again stays a problem until it passes.
+  const cleared = !isRepair && change.isRetried !== true && { failure: null };
+  if (failure === null) {
+    const needsProbation = isJudged && (isTouched || (hasUnconfirmed(phase) && !isRepair));
+    if (!needsProbation) return afterPassing({ ...app, phase: settledPhase });
+    return { phase: { is: 'probation', change: { ...change, starts: 0 }, isRepair }, ...cleared };
+  }
+  if (isRepair) return afterFailing(app, failure);
+  if (!isJudged && phase.is !== 'probation' && (isTouched || !isGoingBack(phase)))
+    return { phase: phase.is === 'baking' ? phase : settledPhase, failure };
+  if (!isTouched && !hasUnconfirmed(phase))
+    return { phase: phase.is === 'undone' ? phase : settledPhase, failure };
+  const cause = { ...failure, ...(isCancelled && { isFinal: true as const }) };
+  return { phase: undoing(app, cause, isTouched || isCancelled), ...cleared };
+}
+
+/** Something other than the last good state may be in force already, so even a refused change calls for an undo. */
+function hasUnconfirmed(phase: AppPhase): boolean {
+  return phase.is === 'changing' ? phase.isInherited : phase.is !== 'settled' && phase.is !== 'undone';
+}
+
+// g[impl change.undo-judged] g[impl change.undo-prepare] g[impl change.unknown]
+function afterUndo(app: AppFacts, { failure, isTouched, isLinkDown = false }: RunEnding): PhaseChange {
+  if (!isGoingBack(app.phase)) return { phase: app.phase };
+  const isInDoubt = isLinkDown && app.phase.is === 'undoing';
+  const phase = isInDoubt
+    ? { ...app.phase, cause: { ...app.phase.cause, isTransient: true as const } }
+    : app.phase;
+  const isFirst = phase.failures === 0;
+  // The leader hears of the bad change now, because `prepare` and the probation may take long.
+  const told = isFirst && phase.is === 'undoing' && { failure: phase.cause };
+  if (failure !== null) {
+    const mayNeedPrepare = isFirst && lacksGoodPrepare(app);
+    return mayNeedPrepare ? { phase: { ...phase, steps: 'failed' }, ...told } : afterFailing(app, failure);
+  }
+  const isNeedless = !app.hasGoodValues || (phase.is === 'mending' && isFirst && !isTouched);
+  const steps = lacksGoodPrepare(app) ? 'unprepared' : 'done';
+  if (isNeedless || (steps === 'done' && lastGoodDefinition(app).confirm === undefined))
+    return afterPassing({ ...app, phase });
+  return { phase: { ...phase, steps }, ...told, ...(phase.is === 'undoing' && { runsWith: 'last-good' }) };
+}
+
+// g[impl apps.prepare] g[impl change.undo-prepare]
+function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEnding): PhaseChange {
+  const { phase } = app;
+  if (failure === null) {
+    const prepared = {
+      prepared: prepareMark(targetDefinition(app)),
+      attempts: Math.max(0, app.attempts - attempt),
+    };
+    if (isGoingBack(phase)) return { ...prepared, phase: { ...phase, steps: undefined } };
+    return { ...prepared, phase, ...(app.failedStep === 'prepare' && { failure: causeIn(phase) }) };
+  }
+  if (isSuperseded === true) return { phase };
+  if (isGoingBack(phase)) return afterFailing(app, { ...failure, step: 'prepare' });
+  // An unconfirmed change must not stay in force unwatched.
+  const isAborted = phase.is === 'baking' && app.triedParams.length === 0;
+  const isUnwatched = phase.is === 'probation' || phase.is === 'changing' || isAborted;
+  return { phase: isUnwatched ? undoing(app, failure, false) : phase, failure };
+}
+
+// g[impl change.unknown] g[impl change.first-retried]
+function undone(app: AppFacts, { change, cause }: Extract<AppPhase, { is: 'undoing' }>): AppPhase {
+  const mayTry = cause.isFinal !== true && change.unknowns < triesMax(change);
+  const wait = cause.isTransient === true ? 'when-linked' : app.hasGoodValues ? 'never' : 'after-back-off';
+  return { is: 'undone', change, cause, retry: mayTry ? wait : 'never', templates: null };
+}
+
+/** Further tries are bounded when each may restart the machine or cut it off. One start may have been a power cut. */
+function triesMax({ link, starts }: JudgedChange): number {
+  if (link !== null) return unknownsMax;
+  return starts > 0 ? 1 : Number.POSITIVE_INFINITY;
+}
+
+// g[impl change.unknown] g[impl change.first-retried]
+/** The link probe passes again, or the back-off of an app that has never worked is over. */
+export function afterWaitForRetry({ phase }: AppFacts): PhaseChange {
+  return { phase: phase.is === 'undone' ? { ...phase, retry: 'now' } : phase };
+}
+
+// g[impl change.good-files-kept]
+/** Somebody has changed the last good files while newer values are undone or refused. */
+export function afterGoodFilesDrifted({ phase }: AppFacts): PhaseChange {
+  return { phase: { is: 'mending', resumes: resumed(phase), failures: 0 } };
+}
+
+// g[impl change.remembered]
+/** A template file belongs to the definition: when one changes, an undone change is tried again. Null: no news. */
+export function afterTemplatesSeen({ phase }: AppFacts, templates: string): PhaseChange | null {
+  if (phase.is !== 'undone' || phase.templates === templates) return null;
+  return phase.templates === null
+    ? { phase: { ...phase, templates } }
+    : { phase: settledPhase, failure: null };
+}
+
+/** The run that the node's last process ended in. `isDone`: it counts as a success, because it may have restarted the node. */
+export interface CutRun {
+  readonly run: AppRunKind;
+  readonly isDone: boolean;
+}
+
+// g[impl change.start] g[impl actuation.held]
+export function afterNodeStart(app: AppFacts, cut: CutRun | null): PhaseChange {
+  const run = cut?.run ?? (isOnProbation(app) ? (isGoingBack(app.phase) ? 'undo' : 'change') : null);
+  const isCounted = run !== null && app.endings?.includesNewest !== true;
+  const count = 1 + (app.endings?.run === run ? app.endings.count : 0);
+  const endings = isCounted ? { run, count, includesNewest: true } : undefined;
+  const next = { ...(endings && { endings }), ...phaseAfterStart(app, cut) };
+  const isRepeated = cut?.isDone === false && isGoingBack(next.phase) === isGoingBack(app.phase);
+  return isRepeated ? withinEndings(app, next, endings) : next;
+}
+
+function phaseAfterStart(app: AppFacts, cut: CutRun | null): PhaseChange {
+  const { phase } = app;
+  const success = { attempt: 1, failure: null, isTouched: true, isCancelled: false };
+  const next = cut?.isDone === true ? afterRun(app, { ...success, run: cut.run }) : { phase };
+  // The files may be right already while the commands have not run, and only a further try runs them regardless.
+  if (next.phase.is === 'mending' && next.phase.steps === undefined)
+    return { phase: { ...next.phase, failures: next.phase.failures + 1 } };
+  const isWatched = phase.is === 'changing' || (phase.is === 'probation' && !phase.isRepair);
+  if (!isWatched || app.hold !== null || !('change' in next.phase)) return next;
+  const starts = phase.change.starts + 1;
+  if (starts < startsMax) return { ...next, phase: { ...next.phase, change: { ...phase.change, starts } } };
+  const message = `the node started ${startsMax} times before the change was confirmed`;
+  const cause = { step: 'confirm', message, exitCode: null, isFinal: true } as const;
+  return { phase: undoing(app, cause, isAbout(phase.change, app)) };
+}
+
+// g[impl actuation.held]
+/** Stops the app in place of one more try of a run that keeps ending the node. */
+function withinEndings(app: AppFacts, next: PhaseChange, endings: NodeEndings | undefined): PhaseChange {
+  if (endings === undefined || endings.count < endingsMax) return next;
+  const { run } = endings;
+  const step = run === 'change' || run === 'undo' ? 'on_change' : run;
+  const command = targetDefinition(app)[step]?.command.join(' ');
+  const name = run === 'undo' ? 'the undo' : step;
+  const what = command === undefined ? name : `${name} (${printable(command, commandCharactersMax)})`;
+  const message = `the node ended ${endingsMax} times while ${what} ran`;
+  return { ...next, phase: stopped(next.phase, message), failure: { step: null, message, exitCode: null } };
+}
+
+// i[impl restore.apps]
+/** The database was restored, perhaps on a machine where nothing has run yet: the state that was in force is put in force again. */
+export function afterRestore(app: AppFacts): PhaseChange {
+  return { phase: restoredPhase(app, app.phase), prepared: null, endings: null };
+}
+
+function restoredPhase(app: AppFacts, phase: AppPhase): AppPhase {
+  switch (phase.is) {
+    case 'settled':
+      // The last good values have to run even if newer ones come first and are refused.
+      return app.hasGoodValues && app.definition.confirm !== undefined
+        ? { is: 'repairing', change: freshChange(app) }
+        : phase;
+    case 'probation':
+      return { is: 'changing', change: { ...phase.change, starts: 0 }, isInherited: true };
+    // `prepare` comes first: no bad file stands in its way, and the steps need the package.
+    case 'undone':
+      return { is: 'mending', resumes: phase, failures: 1, steps: 'failed' };
+    case 'undoing':
+      return { ...phase, steps: undefined };
+    case 'mending':
+      return restoredPhase(app, phase.resumes);
+    case 'stopped':
+      return isGoingBack(phase.resumes) ? stopped(restoredPhase(app, phase.resumes), phase.why) : phase;
+    default:
+      return phase;
+  }
+}
+
+export function undoing(app: AppFacts, cause: AppFailure, isBad = true): AppPhase {
+  return { is: 'undoing', change: changeOf(app), cause, isBad, failures: 0 };
+}
+
+export function stopped(phase: AppPhase, why: string): AppPhase {
+  return { is: 'stopped', why, resumes: resumed(phase) };
+}
+
+/** The app's newest values and definition, with what the phase knows about their probes. */
+export function changeOf(app: AppFacts): JudgedChange {
+  const { phase, generation, revision } = app;
+  return 'change' in phase ? { ...phase.change, generation, revision } : freshChange(app);
+}
+
+function freshChange({ generation, revision }: AppFacts): JudgedChange {
+  return { generation, revision, link: null, starts: 0, unknowns: 0 };
+}
+
+/** Why the app goes or went back to its last good state. This cause is the app's problem again once a later failure has ended. */
+export function causeIn(phase: AppPhase): AppFailure | null {
+  if ('resumes' in phase) return causeIn(phase.resumes);
+  return 'cause' in phase ? phase.cause : null;
+}

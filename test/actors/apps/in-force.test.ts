@@ -1,0 +1,368 @@
+/** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { actuatorName } from '../../../machines/index.ts';
+import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
+import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
+import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+import { appOf, create, paramOf } from './app-fixture.ts';
+
+const minuteMs = 60_000;
+const target = '/etc/web.conf';
+const commandOf = (...command: string[]) => ({ command, timeout_ms: 60 * minuteMs, working_directory: null });
+const confirm = { command: commandOf('health'), link: false, for_ms: 0, within_ms: 5_000 };
+const web = (change: Partial<AppDefinition> = {}) =>
+  appOf('web', {
+    params: [paramOf('release')],
+    follow: { release: 'release' },
+    render: [{ target, template: '{{release}}', template_file: null, mode: null }],
+    prepare: commandOf('apt', 'one'),
+    on_change: commandOf('restart'),
+    confirm,
+    ...change,
+  });
+
+let grove: TestGrove;
+let leader: TestNode;
+let member: TestNode;
+let directory: string;
+let machine: {
+  installed: string;
+  /** The program and the release of the service. */
+  runs: string;
+  /** The commands that have run, but health checks. */
+  ran: string[];
+  /** Decides each health check, beside the word `bad` in what runs. */
+  isUp: () => boolean;
+  /** How a command ends, by its text, where that is not at once and well. */
+  manners: { [command: string]: ReturnType<SimulatedHooks['manner']> };
+};
+
+function behave(hooks: SimulatedHooks): void {
+  hooks.manner = ({ command, environment: { PARAM_RELEASE } }) => {
+    const manner = machine.manners[command.join(' ')];
+    if (command[0] === 'health')
+      return manner ?? { exitCode: Number(!machine.isUp() || machine.runs.includes('bad')) };
+    if (command[0] === 'apt') machine.installed = command[1] ?? '';
+    if (command[0] === 'restart') machine.runs = `${machine.installed} ${PARAM_RELEASE}`;
+    machine.ran.push(command[0] === 'restart' ? machine.runs : command.join(' '));
+    return manner ?? { exitCode: Number(command[0] === 'restart' && machine.installed === 'crashing') };
+  };
+}
+
+beforeEach(async () => {
+  machine = { installed: '', runs: '', ran: [], isUp: () => true, manners: {} };
+  grove = new TestGrove();
+  directory = grove.directory();
+  const nodes = await grove.formed(2, (number) => (number === 2 ? { directory, prepare: behave } : {}));
+  [leader, member] = nodes as [TestNode, TestNode];
+  await publish('good');
+});
+afterEach(() => grove.close());
+
+async function publish(value: string, thenMs = 1_000): Promise<void> {
+  await leader.set('release', value);
+  grove.advance(thenMs);
+}
+
+async function ask(wanted: AppAsk, thenMs = 1_000): Promise<void> {
+  const answer = member.askApp('web', wanted);
+  grove.advance(thenMs);
+  expect(await answer).toMatchObject({ ok: true });
+}
+
+const apply = (change: Partial<AppDefinition> = {}, thenMs = 1_000) =>
+  ask({ what: 'apply', definition: web(change) }, thenMs);
+
+/** The app works, and nothing of that is in `machine.ran`. */
+async function begin(change: Partial<AppDefinition> = {}): Promise<void> {
+  await apply(change, 5_000);
+  machine.ran = [];
+}
+
+async function retryFromLeader(thenMs = 5_000): Promise<void> {
+  await leader.change({ kind: 'retry', scope: {} });
+  grove.advance(thenMs);
+}
+
+async function reboot(): Promise<void> {
+  const { files } = member.hooks;
+  await member.crash();
+  const prepare = (hooks: SimulatedHooks) => {
+    hooks.files = files;
+    behave(hooks);
+  };
+  member = grove.node(2, { directory, prepare });
+}
+
+const stateOfMember = () => rollout(leader).members.find(({ is_self }) => !is_self)?.state;
+const problems = () => problemsOf(member).map(({ code }) => code);
+const health = () => member.system.healthRecords.healthOf('web');
+const phase = () =>
+  member.system.supervisor.system.get(actuatorName).getSnapshot().children['app.web'].getSnapshot().value;
+
+// g[verify change.undo-judged]
+describe('an undo', () => {
+  it('that leaves the service dead is failing, also with the good value published again, until it passes', async () => {
+    await begin();
+    machine.isUp = () => false;
+    await publish('converts the data', 10_500);
+    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['failing', ['app-failing'], []]);
+    grove.advance(minuteMs);
+    expect(machine.ran.slice(0, 4)).toEqual(['one converts the data', 'one good', 'one good', 'one good']);
+    await publish('good', 2 * minuteMs);
+    expect(stateOfMember()).toBe('failing');
+    machine.isUp = () => true;
+    grove.advance(6 * minuteMs);
+    expect([phase(), stateOfMember()]).toEqual(['settled', 'up-to-date']);
+  });
+
+  it('is reported before its probation ends, and the good value waits for that without a restart', async () => {
+    await apply({ confirm: { ...confirm, for_ms: 20_000, within_ms: 30_000 } }, 25_000);
+    await publish('bad', 35_000);
+    expect([phase(), stateOfMember()]).toEqual(['probation', 'failing']);
+    machine.ran = [];
+    await publish('good', 5_000);
+    expect(stateOfMember()).not.toBe('up-to-date');
+    grove.advance(20_000);
+    expect([machine.ran, stateOfMember(), member.told('AppRolledBack').length]).toEqual([
+      [],
+      'up-to-date',
+      1,
+    ]);
+  });
+});
+
+// g[verify change.undo-prepare]
+describe('the last good prepare', () => {
+  beforeEach(() => begin());
+
+  it.each(['bad', 'crashing'])(
+    'takes the place of a %s program, after the files are back',
+    async (program) => {
+      await apply({ prepare: commandOf('apt', program) }, 10 * minuteMs);
+      const withIt = `${program} good`;
+      expect(machine.ran).toEqual([`apt ${program}`, withIt, withIt, 'apt one', 'one good']);
+      expect([phase(), problems()]).toEqual(['undone', ['app-rolled-back']]);
+      await reboot();
+      grove.advance(10 * minuteMs);
+      expect(machine.ran).toHaveLength(5);
+    },
+  );
+
+  it('runs again when a check refuses the new program', async () => {
+    machine.manners.lint = { exitCode: 1 };
+    await apply({ prepare: commandOf('apt', 'two'), check: commandOf('lint') }, 10 * minuteMs);
+    expect(machine.ran).toEqual(['apt two', 'lint', 'two good', 'apt one', 'one good']);
+  });
+
+  it('is retried while it fails, without a restart each time', async () => {
+    machine.manners['apt one'] = { exitCode: 100 };
+    await apply({ prepare: commandOf('apt', 'bad') }, 2 * minuteMs);
+    expect([new Set(machine.ran.slice(3)), stateOfMember(), problems()]).toEqual([
+      new Set(['apt one']),
+      'failing',
+      ['app-failing'],
+    ]);
+    machine.manners = {};
+    grove.advance(6 * minuteMs);
+    expect([machine.runs, phase()]).toEqual(['one good', 'undone']);
+  });
+
+  it('runs when the definition goes back after a prepare that failed halfway', async () => {
+    machine.manners['apt half'] = { exitCode: 1 };
+    await apply({ prepare: commandOf('apt', 'half') });
+    await apply();
+    expect([machine.runs, machine.installed, problems()]).toEqual(['one good', 'one', []]);
+  });
+
+  it('is the one that a restored machine gets while a change is undone', async () => {
+    await apply({ prepare: commandOf('apt', 'bad') }, minuteMs);
+    for (const row of member.store.apps.apps()) member.store.apps.changeSafety('web', afterRestore(row));
+    machine.ran = [];
+    await reboot();
+    grove.advance(minuteMs);
+    expect([machine.ran, phase()]).toEqual([['apt one', 'one good'], 'undone']);
+  });
+});
+
+// g[verify apps.prepare] g[verify retry.unhealthy]
+describe.each([
+  ['the leader', () => retryFromLeader()],
+  ['an operator on site', () => ask({ what: 'retry' }, 5_000)],
+])('a retry by %s', (_who, retry) => {
+  it('runs prepare again for an app that fails, and not for one that works', async () => {
+    await begin();
+    await retry();
+    await publish('bad', minuteMs);
+    await retry();
+    expect(machine.ran.slice(0, 4)).toEqual(['one bad', 'one good', 'apt one', 'one bad']);
+  });
+
+  it('runs prepare again for an app that is unhealthy', async () => {
+    await begin({ confirm: { ...confirm, every_ms: 1_000 } });
+    machine.isUp = () => machine.ran.length > 0;
+    grove.advance(5_000);
+    await retry();
+    expect([machine.ran, health()]).toEqual([['apt one', 'one good'], 'healthy']);
+  });
+
+  // g[verify apps.prepare-superseded]
+  it('ends a prepare that hangs', async () => {
+    machine.manners['apt one'] = { ms: 50 * minuteMs };
+    await apply();
+    machine.manners = {};
+    await retry();
+    expect([machine.ran, problems()]).toEqual([['apt one', 'apt one', 'one good'], []]);
+  });
+});
+
+// g[verify apps.prepare-superseded]
+it('a prepare that hangs is ended by another definition only, and the next app then gets its turn', async () => {
+  const prepare = commandOf('apt', 'hangs');
+  machine.manners['apt hangs'] = { ms: 50 * minuteMs };
+  await apply({ prepare });
+  await create(member, appOf('db', { prepare: commandOf('mkdir') }));
+  await publish('better');
+  const same = await member.askApp('web', { what: 'apply', definition: web({ prepare }) });
+  expect([same, machine.ran]).toMatchObject([{ reason: { code: 'operation_in_progress' } }, ['apt hangs']]);
+  await apply({}, 5_000);
+  expect([machine.ran, problems()]).toEqual([['apt hangs', 'mkdir', 'apt one', 'one better'], []]);
+});
+
+// g[verify change.first-retried]
+describe('an app that has never worked', () => {
+  const tries = () => machine.ran.filter((run) => run === 'one good').length;
+
+  beforeEach(() => {
+    machine.isUp = () => false;
+  });
+
+  it('is tried again with growing pauses, over a reboot too, and is failing until it works', async () => {
+    await apply({}, 10_000);
+    for (let look = 0; look < 100; look += 1) {
+      expect(stateOfMember()).toBe('failing');
+      grove.advance(3_000);
+    }
+    expect(tries()).toBe(7);
+    await reboot();
+    machine.isUp = () => true;
+    grove.advance(6 * minuteMs);
+    expect([member.hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
+  });
+
+  it('is tried three more times when it may cut the machine off', async () => {
+    await apply({ confirm: { ...confirm, link: true } }, 60 * minuteMs);
+    expect([tries(), phase()]).toEqual([4, 'undone']);
+  });
+
+  it('is not tried again after an operator has cancelled it', async () => {
+    await apply();
+    await ask({ what: 'cancel' }, 60 * minuteMs);
+    expect(tries()).toBe(1);
+  });
+});
+
+// g[verify actuation.held]
+describe('a command that reboots the machine', () => {
+  /** Reboots shortly after each run of `restart`, and returns how often. */
+  async function boots(): Promise<number> {
+    let count = 0;
+    for (let seconds = 0; seconds < 600 && count < 10; seconds += 1) {
+      grove.advance(1_000);
+      if (machine.ran.splice(0).every((run) => run.startsWith('apt'))) continue;
+      await reboot();
+      count += 1;
+    }
+    return count;
+  }
+
+  it.each([
+    ['is still running', { ms: 10 * minuteMs }, 5],
+    ['is ended by the shutdown', { exitCode: 143 }, 5],
+    ['ends well before the shutdown', {}, 4],
+  ])('and %s stops the app, also in its undo, until a retry', async (_how, manner, count) => {
+    await begin();
+    machine.manners.restart = manner;
+    machine.isUp = () => false;
+    await publish('reboots', 0);
+    expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'held', 'failing']);
+    expect(problemsOf(member)).toMatchObject([
+      { code: 'app-held', message: expect.stringContaining('3 times while the undo (restart) ran') },
+    ]);
+    machine.manners = {};
+    machine.isUp = () => true;
+    await retryFromLeader(minuteMs);
+    expect([machine.runs, stateOfMember()]).toEqual(['one reboots', 'up-to-date']);
+  });
+
+  it('stops a repair too', async () => {
+    await begin();
+    machine.manners.restart = { ms: 10 * minuteMs };
+    await ask({ what: 'run' }, 0);
+    expect([await boots(), problems()]).toEqual([3, ['app-held']]);
+  });
+
+  it('does not stop an undo whose tries are only met by a reboot now and then', async () => {
+    await begin();
+    machine.isUp = () => false;
+    await publish('other');
+    for (let night = 0; night < 4; night += 1) {
+      grove.advance(60 * minuteMs);
+      await reboot();
+    }
+    machine.isUp = () => true;
+    grove.advance(6 * minuteMs);
+    expect(phase()).toBe('undone');
+  });
+});
+
+// g[verify report.health]
+describe('the health of an app', () => {
+  const watched = (every_ms: number) => ({ confirm: { ...confirm, within_ms: minuteMs, every_ms } });
+
+  it('is unhealthy for good when two of three checks fail', async () => {
+    await begin(watched(1_000));
+    let checks = 0;
+    machine.isUp = () => ++checks % 3 === 0;
+    grove.advance(minuteMs);
+    expect([health(), member.told('AppUnhealthy').length, member.told('AppHealthy')]).toEqual([
+      'unhealthy',
+      1,
+      [],
+    ]);
+  });
+
+  it('is unknown after a reboot, and known within the time of a probation however rare the checks are', async () => {
+    await begin(watched(60 * minuteMs));
+    await reboot();
+    grove.advance(3_000);
+    expect(health()).toBe('healthy');
+    machine.isUp = () => false;
+    await reboot();
+    grove.advance(minuteMs - 1_000);
+    expect(health()).toBe('unchecked');
+    grove.advance(2_000);
+    expect(health()).toBe('unhealthy');
+  });
+
+  it('lapses while a hold keeps the checks from running', async () => {
+    await begin(watched(1_000));
+    await ask({ what: 'hold', forMs: null, lastGood: false }, 2 * minuteMs);
+    expect(health()).toBe('unchecked');
+    await ask({ what: 'resume' }, 3_000);
+    expect(health()).toBe('healthy');
+  });
+
+  // g[verify report.check-bounded]
+  it('is unhealthy after a few intervals when its check hangs, and healthy when the check is only slow', async () => {
+    await begin(watched(1_000));
+    machine.manners.health = { ms: 50 * minuteMs };
+    grove.advance(13_000);
+    expect(problemsOf(member)).toMatchObject([
+      { code: 'app-unhealthy', message: expect.stringContaining('longer than 3 s') },
+    ]);
+    machine.manners.health = { ms: 20_000 };
+    grove.advance(10 * minuteMs);
+    expect([health(), member.told('AppUnhealthy').length]).toEqual(['healthy', 1]);
+  });
+});
