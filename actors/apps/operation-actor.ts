@@ -17,7 +17,9 @@ import {
   beforeChange,
   cancelledDetail,
   definitionText,
+  hasSameDigest,
   isAbout,
+  isGoingBack,
   type LinkTarget,
   targetDefinition,
 } from '../../src/apps/rules/index.ts';
@@ -176,8 +178,11 @@ function supersedes({ ports, asks }: RunNeeds, app: string, { requestId }: Opera
     const ask = requestId === null ? undefined : asks.get(requestId)?.ask;
     if (ask?.what === 'apply') return definitionText(ask.definition) !== definitionText(row.definition);
     if (ask !== undefined) return ask.what === 'retry';
-    const assigned = assignmentOf(ports.store.apps, row)?.is;
-    return row.isRetryDue === true || assigned === 'accepted' || assigned === 'withdrawn';
+    if (row.isRetryDue === true) return true;
+    const assignment = assignmentOf(ports.store.apps, row);
+    // The grove often takes a bad definition back while the undo is installing the good program, which must go on.
+    if (assignment?.is === 'accepted') return !hasSameDigest(assignment.definition, targetDefinition(row));
+    return assignment?.is === 'withdrawn' && !isGoingBack(row.phase);
   };
   return whenStoreFails(look, () => false);
 }

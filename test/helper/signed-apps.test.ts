@@ -472,3 +472,27 @@ describe('one version', () => {
     expect(texts()).toEqual(['web', 'shop']);
   });
 });
+
+// g[verify apps.prepare-superseded] g[verify change.undo-prepare]
+it('ends a prepare that hangs for a newer definition, but not the prepare of an undo for the definition that it goes back to', async () => {
+  trust(key);
+  const { assign, followed, store } = await start();
+  const installing = (program: string, then: string) =>
+    signed('one', {
+      prepare: shell(`echo ${program} >> runs; echo ${program} > program; ${then}`),
+      on_change: shell('grep -q good program'),
+    });
+  const good = installing('good', 'while test -e slow; do sleep 0.05; done');
+  await assign(installing('hangs', 'exec sleep 600'), { size: '1' });
+  await soon(runs).toEqual(['hangs']);
+  await assign(good);
+  await followed();
+  writeFileSync(path('slow'), '');
+  await assign(installing('bad', 'true'));
+  await soon(runs).toEqual(['hangs', 'good', 'bad', 'good']);
+  await assign(good);
+  await soon(() => store.apps.assignments.of('web')?.is).toBe('accepted');
+  rmSync(path('slow'));
+  await followed();
+  expect(runs()).toEqual(['hangs', 'good', 'bad', 'good']);
+});

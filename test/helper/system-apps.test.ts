@@ -52,6 +52,32 @@ beforeEach(() => {
 });
 
 describe.skipIf(!isRoot)('root', () => {
+  // g[verify change.undo-prepare] i[verify helper.last-good]
+  it('gets the last good prepare back when that of a new definition installs a bad program', async () => {
+    await start();
+    const apply = (program: string) => {
+      const prepare = ['/bin/sh', '-c', `echo ${program} > ${target()}`];
+      const definition = {
+        app: 'web',
+        user: ownUser,
+        prepare,
+        on_change: ['/bin/grep', 'good', target()],
+        confirm: true,
+      };
+      writeFileSync(join(source, 'web.yaml'), JSON.stringify({ ...definition, params: [{ name: 'size' }] }));
+      return local('apps', 'apply', join(source, 'web.yaml'));
+    };
+    const shown = async () => JSON.parse((await local('apps', 'show', 'web', '--json')).stdout);
+    const settles = (state: string) => expect.poll(shown, { timeout: 60_000 }).toMatchObject({ state });
+    await apply('good');
+    await settles('idle');
+    await local('apps', 'param', 'set', 'web', 'size', '2');
+    await settles('idle');
+    await apply('bad');
+    await settles('rolled-back');
+    expect(written()).toBe('good\n');
+  });
+
   // i[verify ctl.system-app] i[verify app.template-beside]
   it('installs, changes and removes a system app, which needs none of its source files', async () => {
     await start();

@@ -89,3 +89,23 @@ it('every app of a database of 0.2.0 goes on in its phase', () => {
   ]);
   expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
 });
+
+it('an app of a database of 0.3.0 keeps its phase, and the store then keeps the runs in which the node ended', () => {
+  const directory = temporaryDirectory();
+  onTestFinished(() => directory.remove());
+  const database = new SqliteDatabase(join(directory.path, 'grove.db'));
+  for (const { sql } of readMigrations().slice(0, 23)) database.exec(sql);
+  database.pragma('user_version = 23');
+  database
+    .prepare(`INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, created_at,
+      phase_json, health_json) VALUES ('web', '{"name":"web"}', 1, 3, 2, 1, '', ?, '{"is":"healthy"}')`)
+    .run(JSON.stringify(failedUndo));
+  database.close();
+  const store = openStore({ directory: directory.path });
+  const before = store.apps.app('web');
+  const endings = { run: 'undo', count: 2, includesNewest: true } as const;
+  store.apps.changeSafety('web', { phase: { is: 'settled' }, endings });
+  const after = store.apps.app('web');
+  store.close();
+  expect([before?.phase, before?.endings, after?.endings]).toEqual([failedUndo, undefined, endings]);
+});

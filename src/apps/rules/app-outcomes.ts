@@ -48,7 +48,7 @@ export function beforeChange(app: AppFacts, link: LinkTarget | null, isLastGood:
     return { phase: { ...phase, change: { ...phase.change, link }, isInherited: true } };
   if (phase.is !== 'undone')
     return { phase: { is: 'changing', change, isInherited: phase.is !== 'settled' } };
-  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(phase.change)));
+  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase.change)));
   const again = { ...change, unknowns, ...(!app.hasGoodValues && { isRetried: true as const }) };
   return { phase: { is: 'changing', change: again, isInherited: false } };
 }
@@ -197,14 +197,14 @@ function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEndi
 
 // g[impl change.unknown] g[impl change.first-retried]
 function undone(app: AppFacts, { change, cause }: Extract<AppPhase, { is: 'undoing' }>): AppPhase {
-  const mayTry = cause.isFinal !== true && change.unknowns < triesMax(change);
+  const mayTry = cause.isFinal !== true && change.unknowns < triesMax(app, change);
   const wait = cause.isTransient === true ? 'when-linked' : app.hasGoodValues ? 'never' : 'after-back-off';
   return { is: 'undone', change, cause, retry: mayTry ? wait : 'never', templates: null };
 }
 
 /** Further tries are bounded when each may restart the machine or cut it off. One start may have been a power cut. */
-function triesMax({ link, starts }: JudgedChange): number {
-  if (link !== null) return unknownsMax;
+function triesMax({ definition }: AppFacts, { starts }: JudgedChange): number {
+  if (definition.confirm?.link === true) return unknownsMax;
   return starts > 0 ? 1 : Number.POSITIVE_INFINITY;
 }
 
