@@ -66,10 +66,17 @@ const unverifiable: OfferRefusal = {
   message: 'cannot run: this node verifies no signatures',
 };
 
+/** Such a store keeps no record and never heals. Its failures reach the node as errors of its calls. */
+const withoutCare: CompleteStore['care'] = {
+  condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
+  watch: () => nothing,
+  reopen: nothing,
+};
+
 export function completeStore(store: GroveStore): CompleteStore {
   return completed(
     store,
-    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [] },
+    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [], care: withoutCare },
     { apps: completeApps(store) },
   );
 }
@@ -88,6 +95,7 @@ function completeApps(store: GroveStore): CompleteAppStore {
     assignments: refusedAssignments(store),
     listing: derivedListing(apps),
     noteChecks: nothing,
+    rewriteValue: nothing,
     dueRetries: () => [],
     checkedParams: () => followedBy(({ confirm }) => Boolean(confirm?.command)),
     requiredParams: () =>

@@ -10,6 +10,7 @@ export type { GroveCounters, GroveLog, GrovePorts, NodePorts } from './grove-por
 export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
+export { openHealing } from './payloads/healing-notes.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';
 export { keyPlaceInHistory, storedKeyOrigin } from './payloads/leader-notes.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';

@@ -40,7 +40,7 @@ import {
   readParkedActor,
   storePayload,
 } from './payloads/store-actor.ts';
-import { readKeptGroveActor } from './payloads/stored-grove.ts';
+import { readKeptGroveActor, reopenStoreActor } from './payloads/stored-grove.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { actorOfEachNode, answeringAction, lastAnsweringAction, oncePerNode } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
@@ -110,6 +110,7 @@ function provideSupervisor() {
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
       departGrove: actorOfEachNode(departGroveActor),
+      reopenStore: actorOfEachNode(reopenStoreActor),
       readKeptGrove: actorOfEachNode(readKeptGroveActor),
       join: joinMachine.provide({ actors: { dialAttempt, arrival: actorOfEachNode(arrivalActor) } }),
       dialLoop,

@@ -186,7 +186,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     sealReason: reasonSeals(ports),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,
-    supervisor: () => ({ input, standing: notices().supervisor.standing, ...notices().links }),
+    supervisor: () => ({ input, ...notices().supervisor, ...notices().links }),
   });
   const input = supervisorInput(options, { ports, shelf, work, reporter });
   const stored = input.standing === null ? null : shelf.get(input.standing.version);

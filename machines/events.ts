@@ -6,6 +6,7 @@
 import type { SavedRow } from '../src/protocol/dialling/book.ts';
 import type { Offer } from '../src/protocol/gossip/broadcast-tree.ts';
 import type { RelayState } from '../src/protocol/gossip/report-relay.ts';
+import type { WayToGrove } from '../src/protocol/index.ts';
 import type { TermsPins } from '../src/protocol/leaders/terms.ts';
 import type {
   AbortReason,
@@ -328,6 +329,20 @@ export type GroveResume = {
   readonly reports: RelayState['known'];
   readonly revocationVoices?: readonly string[];
 };
+/** The database is damaged, or the disk of a store that works in memory takes writes again. */
+export type ReopenDue = { readonly type: 'store.reopen-due' };
+/** The state of a store that was just opened. */
+export interface OpenedStore {
+  /** Of a member that has healed, until it has the version that it had confirmed. */
+  readonly wayBack: WayToGrove | null;
+  /** Why the store is a copy in memory. */
+  readonly unwritable: string | null;
+  /** The damage that this opening has healed. */
+  readonly healed: string | null;
+}
+export type StoreReopened = { readonly type: 'store.reopened' } & OpenedStore &
+  Omit<GroveResume, 'type' | 'actor'>;
+export type WayBackEnded = { readonly type: 'way-back.ended' };
 /** Close every link and stop. */
 export type Shutdown = { readonly type: 'shutdown' };
 export type OperatorToSupervisor =

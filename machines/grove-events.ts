@@ -37,6 +37,8 @@ interface GroveEventShapes {
   'grove.store-degraded': { detail: string };
   /** Parts of the stored grove were damaged when the node started. `lost_seq`: a payload that members have to send again. */
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
+  /** The database was damaged, and was made anew from the node's record. */
+  'grove.store-healed': { detail: string };
   /** Writing works again. */
   'grove.store-recovered': Record<never, never>;
   /** A change is on trial. `trial` is the version that began it. Only the leader has the events of trials. */
@@ -143,6 +145,7 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.store-degraded',
   'grove.store-recovered',
   'grove.store-repaired',
+  'grove.store-healed',
   'grove.trial-started',
   'grove.trial-passed',
   'grove.trial-paused',

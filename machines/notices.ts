@@ -3,7 +3,7 @@ import type { LinkMemory } from './links/links-context.ts';
 import type { SupervisorContext } from './supervisor/supervisor-context.ts';
 
 /** By the supervisor. `book` is the address book as it was last saved. */
-export type LifeNotice = Pick<SupervisorContext, 'standing' | 'revoked' | 'degraded' | 'book'> & {
+export type LifeNotice = Pick<SupervisorContext, 'standing' | 'revoked' | 'degraded' | 'book' | 'wayBack'> & {
   readonly ownFingerprint: string;
 };
 

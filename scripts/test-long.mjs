@@ -105,6 +105,11 @@ const steps = [
     script: simulation,
     options: ['--scenario', 'signed-apps', '--seeds', '2000'],
   },
+  {
+    title: 'seeds of members whose store is damaged',
+    script: simulation,
+    options: ['--scenario', 'damaged-stores', '--seeds', '2000'],
+  },
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,

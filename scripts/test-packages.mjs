@@ -24,6 +24,7 @@ import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/net
 import { tryReadme } from './package-tests/readme.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
+import { tryDestroyedDatabase, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [PART...]
@@ -37,6 +38,8 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
   full-disk        a full disk during the undo of a firewall
+  healing          a site behind NAT whose database is destroyed
+  full-boot        a site that boots with a full disk
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
   arm              the programs for 64-bit Arm, under emulation`;
@@ -50,6 +53,8 @@ const allParts = [
   'wireguard',
   'address',
   'full-disk',
+  'healing',
+  'full-boot',
   'firewall',
   'container',
   'arm',
@@ -159,6 +164,8 @@ async function test(out) {
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
     'full-disk': () => tryFullDisk(site, image),
+    healing: () => tryDestroyedDatabase(site, image),
+    'full-boot': () => tryFullBoot(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
     arm: () => tryArm(out),

@@ -46,6 +46,7 @@ import {
   keepsValuesWaiting,
   triedDefinition,
 } from './assigned-change.ts';
+import { mendFollowedValues } from './followed-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
@@ -74,6 +75,7 @@ export function changeAppActor(parts: ChangeNeeds) {
       return { type: 'change.failed', attempts, refusal: { code: 'internal', message: detail }, events: [] };
     };
     const done = whenStoreFails<ChangeDone | Removed>(() => {
+      mendFollowedValues(parts, input.app);
       if (refuseOutdated(parts, input.app)) offerAgain(parts, self);
       return change(parts, input, failed);
     }, failed);

@@ -15,15 +15,17 @@ import type {
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays, healthOfApp, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
-import { afterNodeStart, appsMax, needsPrepare, settledPhase } from '../../src/apps/rules/index.ts';
+import { afterNodeStart, appsMax, needsPrepare } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
 import { formatTimestamp, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
+import { storedApp } from './app-values.ts';
 import { assignedRefusal, assignmentOf, isAwaited } from './assigned-change.ts';
 import type { VerifiedDefinitions } from './file-owners.ts';
+import { mendFollowedValues } from './followed-values.ts';
 import { runKindOf, taskId } from './operation-actor.ts';
 import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
@@ -154,13 +156,14 @@ export function registryActor(parts: RegistryNeeds) {
 }
 
 // g[impl actuation.interrupted] g[impl actuation.catch-up] g[impl actuation.restart]
-function readRegistry({ ports, reporter }: RegistryNeeds): { apps: AppSeed[]; events: GroveEvent[] } {
+function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[]; events: GroveEvent[] } {
   const { apps } = ports.store;
   // Most nodes have no apps: counting rows avoids the larger query.
   if (apps.appsCount() === 0) return { apps: [], events: [] };
   const ended = apps.interruptOperations(formatTimestamp(ports.clock.now()));
   apps.markMissed();
   apps.forgetFilesSeen();
+  for (const { app } of apps.followingApps()) mendFollowedValues({ ports, log }, app);
   const fresh = new Set(apps.pending().map(({ app }) => app));
   const undone = apps.apps().flatMap((row) => continuePhase(apps, row, ended));
   const trial = reporter.ownTrial();
@@ -281,12 +284,14 @@ function create(
   };
   store.apps.createApp(row);
   if (Object.keys(definition.follow ?? {}).length > 0) store.apps.markMissed();
-  const work = store.apps.pendingOf(app).length > 0 || definition.prepare !== undefined;
+  // An app that a healing had lost comes back with its earlier state.
+  const stored = storedApp(parts.ports, app);
+  const work = store.apps.pendingOf(app).length > 0 || stored.owed !== null || hasCourse(stored);
   const begun = { created: true, changed: [], schedule: work ? 'accepted' : 'not_scheduled' };
   return {
     verdict: { ok: true, value: { app, generation: 1, ...(what === 'apply' ? begun : {}) } },
     events: creationEvents(definition, actor),
-    seed: { ...seedOf({ ...row, phase: settledPhase }, []), work },
+    seed: { ...seedOf(stored, []), work },
     ...(what === 'apply' && !work ? { look: app } : {}),
   };
 }

@@ -77,6 +77,7 @@ function judgeMembers(
       return { seenMs, hasJoined: addresses.length > 0 || lastConnectedAt !== null };
     },
     conflicts: details.conflicts,
+    ...(standing.role === 'leader' && { dismissedLosses: reporter.dismissedLosses() }),
     startedMs,
     newLeaderMs: newTerm?.sinceMs ?? null,
     nowMs,

@@ -26,6 +26,7 @@ import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary
 import type { HealthReader } from '../apps/health-records.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { openHealing } from '../payloads/healing-notes.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
@@ -42,7 +43,10 @@ export interface ReporterSources {
   /** The operator's bound on inbound links. */
   readonly inboundLinksMax?: number | undefined;
   /** Not called before the actors run. */
-  readonly supervisor: () => Pick<SupervisorContext, 'input' | 'conflicts' | 'links' | 'standing'>;
+  readonly supervisor: () => Pick<
+    SupervisorContext,
+    'input' | 'conflicts' | 'links' | 'standing' | 'wayBack'
+  >;
 }
 
 export type OwnAccount = Omit<ReportFacts, 'lost'> & { readonly details: OwnDetails };
@@ -117,6 +121,14 @@ export class Reporter {
     versions.push({ seq, hash, publishedMs, changed });
     this.versions = versions;
     this.#standing = standing;
+  }
+
+  /** On the leader: by fingerprint of a member, the id of the loss that an operator has dismissed. */
+  dismissedLosses(): { readonly [fingerprint: string]: string } {
+    return whenStoreFails(
+      () => this.#sources.ports.store.notes().dismissedLosses ?? {},
+      () => ({}),
+    );
   }
 
   /** Members whose key this node saw in two processes lately; its own fingerprint too. */
@@ -233,7 +245,15 @@ export class Reporter {
         () => ports.store.notes().removedLeader != null,
         () => false,
       );
+    const healed = whenStoreFails(
+      () => openHealing(ports.store),
+      () => null,
+    );
+    const { disk, damage } = ports.store.care.condition();
     const ofNode = [
+      ...(disk === null ? [] : [`disk-${disk}`]),
+      ...(damage === null ? [] : ['store-damaged']),
+      ...(supervisor().wayBack == null ? [] : ['version-lost']),
       ...(followsRemoved ? ['removed-key-leads'] : []),
       ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),
@@ -249,6 +269,7 @@ export class Reporter {
         boot: supervisor().input.boot,
         conflicts: this.conflicts(),
         ...(payload?.recovery_key !== undefined && { recoveryKey: this.#recoveryKeyPlace() }),
+        ...(healed !== null && { healed }),
         ...(ports.verifier.hasSigners() && { hasSigners: true, signers: ports.verifier.signers() }),
         listed: {
           apps: [],

@@ -10,11 +10,13 @@ import type {
   StoreInput,
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
-import type { DepartDone, VoicesSave } from '../../machines/events.ts';
+import type { DepartDone, ReopenDue, VoicesSave, WayBackEnded } from '../../machines/events.ts';
+import { reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
+import { endWayBack, floorOfWayBack } from './healing-notes.ts';
 import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
@@ -119,7 +121,7 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
     const { store } = ports;
     const done = whenStoreFails<DepartDone>(
       () => {
-        const floor = input.keepsRows === true ? null : heldFloor(store);
+        const floor = input.keepsRows === true ? null : (heldFloor(store) ?? floorOfWayBack(store));
         if (floor !== null) store.leave(floor);
         return { type: 'grove.departed' };
       },
@@ -130,21 +132,32 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
 }
 
 /**
- * Saves rows of the address book, and peers' reports that this node was removed. A failed write is not retried, because peers repeat both.
+ * Saves rows of the address book, peers' reports that this node was removed, and the end of a healing. A failed write is not retried,
+ * because peers or the next start repeat it. It also passes on what the store finds out about its disk.
  */
-export function bookkeeperActor({ ports, log }: Needs<'log', 'store'>) {
-  return fromCallback<BookSave | VoicesSave, Nothing>(({ receive }) => {
-    receive((event) => {
-      const failure = whenStoreFails<string | null>(
-        () => {
-          if (event.type === 'voices.save') ports.store.keepNotes({ revocationVoices: event.voices });
-          else ports.store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
-          return null;
-        },
-        (detail) => detail,
+export function bookkeeperActor({ ports: { store }, log }: Needs<'log', 'store'>) {
+  return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
+    ({ receive, sendBack, self, system }) => {
+      receive((event) =>
+        whenStoreFails(
+          () => {
+            if (event.type === 'way-back.ended') endWayBack(store);
+            else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
+            else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
+          },
+          (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
+        ),
       );
-      const what = event.type === 'voices.save' ? "the members' word of a removal" : 'the address book';
-      if (failure !== null) log.warn(`${what} could not be saved`, { detail: failure });
-    });
-  });
+      return store.care.watch((news) => {
+        if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
+        else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
+      });
+    },
+  );
 }
+
+const bookkeeping = {
+  'book.save': 'the address book',
+  'voices.save': "the members' word of a removal",
+  'way-back.ended': 'the end of the healing',
+};

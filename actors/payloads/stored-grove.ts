@@ -1,20 +1,16 @@
-/** Reads the grove in the store: at the start, and when the node returns to it after a failed change of groves. */
+/** Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed change of groves. */
 import { type EventObject, fromCallback } from 'xstate';
-import type { GroveResume } from '../../machines/events.ts';
+import type { GroveResume, StoreReopened } from '../../machines/events.ts';
 import type { PeerRow } from '../../src/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
 import type { Needs } from '../node-resources.ts';
 import { standingOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
+import { restoreOwnRows } from './own-values.ts';
 
 type StoredNeeds = Needs<'shelf' | 'work' | 'reporter', 'store' | 'signer'>;
 
-export function storedGrove({
-  ports,
-  shelf,
-  work,
-  reporter,
-}: StoredNeeds): Omit<GroveResume, 'type' | 'actor'> {
+export function storedGrove({ ports, shelf, work, reporter }: StoredNeeds): Omit<StoreReopened, 'type'> {
   const { store, signer } = ports;
   const membership = store.membership();
   const shelved =
@@ -23,7 +19,11 @@ export function storedGrove({
   const isRevoked = membership !== null && membership.revokedAtSeq !== null;
   const listing =
     isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
+  const { unwritable, healed } = store.care.condition();
   return {
+    wayBack: store.notes().wayBack ?? null,
+    unwritable,
+    healed,
     standing,
     revoked: isRevoked,
     companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
@@ -37,6 +37,18 @@ export function readKeptGroveActor(needs: StoredNeeds) {
   return fromCallback<EventObject, Pick<GroveResume, 'actor'>>(({ input: { actor }, sendBack }) =>
     sendBack({ type: 'grove.resume', actor, ...storedGrove(needs) } satisfies GroveResume),
   );
+}
+
+export function reopenStoreActor(needs: StoredNeeds) {
+  const { ports, shelf, reporter } = needs;
+  return fromCallback<EventObject, Record<never, never>>(({ sendBack }) => {
+    ports.store.care.reopen();
+    const grove = storedGrove(needs);
+    const held = grove.standing && shelf.get(grove.standing.version);
+    if (held !== null) restoreOwnRows(ports, held.payload);
+    reporter.beginWith(grove.standing);
+    sendBack({ type: 'store.reopened', ...grove } satisfies StoreReopened);
+  });
 }
 
 /** A row with a label alone has no address, so the dial loop does not need it. */

@@ -69,7 +69,7 @@ groups:
 
       # What cannot wait: a copied key, two payloads under one number, a disk that takes nothing.
       - alert: GroveSeriousProblem
-        expr: grove_problem{code=~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked"} > 0
+        expr: grove_problem{code=~"fork|identity-conflict|key-mismatch|disk-full|disk-read-only|store-damaged|store-degraded|store-unreadable|damaged-rows|revoked"} > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -84,7 +84,7 @@ groups:
           description: "Take over with the recovery key. `seedling-ctl status` on it has the command."
 
       - alert: GroveProblem
-        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|store-degraded|store-unreadable|damaged-rows|revoked|removed-key-leads|no-links|holding|trial-paused"} > 0
+        expr: grove_problem{code!~"fork|identity-conflict|key-mismatch|disk-full|disk-read-only|store-damaged|store-degraded|store-unreadable|damaged-rows|revoked|removed-key-leads|no-links|holding|trial-paused"} > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -4,7 +4,7 @@ import { closeCodes } from '../../src/protocol/index.ts';
 import type { LinkAccepted } from '../events.ts';
 import type { JoinDropped, JoinReached, SupervisorToJoin } from '../supervisor/join-events.ts';
 import { greetPeer, turnAway } from './link-steps.ts';
-import { type LinkFacts, type LinkStep, nothing } from './links-context.ts';
+import { callersOf, type LinkFacts, type LinkStep, nothing } from './links-context.ts';
 
 export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
   if (context.join === null) return nothing;
@@ -13,11 +13,11 @@ export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
 }
 
 // g[impl membership.join-dialled]
-/** Greets the invite's leader on a link that it dialled, unless the join has a link. */
+/** Greets the invite's leader, or a member that a healed node knew, on a link that it dialled, unless the join has a link. */
 export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
   const { join } = context;
   const { linkId, fingerprint, address } = event;
-  if (join?.leaderDials !== true || join.linkId !== null || fingerprint !== join.pin.leaderFingerprint)
+  if (join === null || join.linkId !== null || !callersOf(join).includes(fingerprint))
     return turnAway(context, event);
   const { changes, effects } = greetPeer(context, event);
   return {

@@ -39,6 +39,8 @@ export interface JoinInProgress {
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   /** The invite's leader dials this node, and is let in. */
   readonly leaderDials?: boolean;
+  /** The members whose dials a healed node answers. */
+  readonly callers?: readonly string[];
   /** The open link of the current attempt; null without one. Links of the previous grove may still be closing. */
   readonly linkId: string | null;
 }
@@ -133,6 +135,11 @@ export function toLinks(
   return Object.keys(context.links)
     .filter((linkId) => !except.includes(linkId))
     .map((linkId) => ({ do: 'peer', linkId, event }));
+}
+
+/** The nodes that are let in during a join, in ascending order. */
+export function callersOf(join: JoinInProgress | null): readonly string[] {
+  return join?.leaderDials === true ? [join.pin.leaderFingerprint] : (join?.callers ?? []).toSorted();
 }
 
 export function membersToDial({ standing, revoked, companions }: LinkFacts): readonly string[] {

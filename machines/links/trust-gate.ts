@@ -2,7 +2,14 @@
 
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import type { Standing, TrustSet } from '../events.ts';
-import { type LinkEffect, type LinkFacts, type LinkStep, nothing, toLinks } from './links-context.ts';
+import {
+  callersOf,
+  type LinkEffect,
+  type LinkFacts,
+  type LinkStep,
+  nothing,
+  toLinks,
+} from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 
 /** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
@@ -29,15 +36,11 @@ export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeC
   return { changes: {}, effects: [...revoked, ...beginMembership(context).effects] };
 }
 
-/** A joining node accepts the invite's leader if the invite says that the leader dials. */
+/** A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts the members that it knew. */
 export function trustInviter({ join }: LinkFacts): LinkStep {
-  if (join?.leaderDials !== true) return nothing;
-  const event: TrustSet = {
-    type: 'trust.set',
-    members: [join.pin.leaderFingerprint],
-    seq: 0,
-    farewell: notNow,
-  };
+  const members = callersOf(join);
+  if (members.length === 0) return nothing;
+  const event: TrustSet = { type: 'trust.set', members, seq: 0, farewell: notNow };
   return { changes: {}, effects: [{ do: 'endpoint', event }] };
 }
 
@@ -47,7 +50,7 @@ export function closeJoin(context: LinkFacts): LinkStep {
   const { effects } = closeLinks(context, closeCodes.ok, 'the join was given up');
   return {
     changes: {},
-    effects: context.join?.leaderDials ? [...effects, ...trustNobody(context).effects] : effects,
+    effects: callersOf(context.join).length > 0 ? [...effects, ...trustNobody(context).effects] : effects,
   };
 }
 

@@ -11,13 +11,17 @@ import type {
   DepartDone,
   Found,
   JoinRequest,
+  OpenedStore,
   OperatorToSupervisor,
   PublisherToSupervisor,
   RefusedHash,
+  ReopenDue,
   RequestSettled,
   Standing,
+  StoreReopened,
   SupervisorToApplier,
   VoicesSave,
+  WayBackEnded,
   WorldChanged,
 } from '../events.ts';
 import type { ReportsInput, ToReports } from '../gossip-events.ts';
@@ -28,7 +32,7 @@ import type { SupervisorToTrial, TrialHappened } from '../trial/trial-events.ts'
 
 export type { JoinInProgress, LinkRecord } from '../links/links-context.ts';
 
-export interface SupervisorInput {
+export interface SupervisorInput extends Partial<OpenedStore> {
   readonly ownFingerprint: string;
   /** The process's boot number, decimal digits below 2^53. */
   readonly boot: string;
@@ -78,7 +82,7 @@ export interface GroveChange {
 }
 
 /** The fields of `LinkMemory` are the supervisor's copy as a subscriber. A new links actor begins with it. */
-export interface SupervisorContext extends NodeFacts, LinkMemory {
+export interface SupervisorContext extends NodeFacts, LinkMemory, Partial<Omit<OpenedStore, 'healed'>> {
   readonly input: SupervisorInput;
   /** The last address-book row that the dial loop saved for each member. */
   readonly book: readonly SavedRow[];
@@ -93,6 +97,10 @@ export interface SupervisorContext extends NodeFacts, LinkMemory {
   readonly appRequests: readonly string[];
   /** Why the store cannot be written; null while writes succeed. */
   readonly degraded: string | null;
+  /** The param actuator does not run: see `supervisor-healing.ts`. */
+  readonly appsWait?: boolean;
+  /** Tries of a healed member to find its grove. */
+  readonly rejoins?: number;
   /** Child failures within the window. */
   readonly restarts: number;
   readonly failure: string | null;
@@ -112,6 +120,8 @@ export type SupervisorEvent =
   | WorldChanged
   | OperatorToSupervisor
   | DepartDone
+  | ReopenDue
+  | StoreReopened
   | JoinDone
   | ChildBroke
   | { readonly type: 'restart.forgiven' }
@@ -151,7 +161,7 @@ export type SupervisorEffect =
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'trial'; readonly event: SupervisorToTrial }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
-  | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave }
+  | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave | WayBackEnded }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
   /** Starts the timer after which a failure no longer counts: of a child, or of a link to the given peer. */
   | { readonly do: 'forgive-later'; readonly fingerprint?: string }
@@ -176,8 +186,12 @@ export function inSequence(...steps: readonly SupervisorStep[]): SupervisorStep 
 }
 
 export function initialContext(input: SupervisorInput): SupervisorContext {
+  const { wayBack = null, unwritable = null } = input;
   return {
     input,
+    wayBack,
+    unwritable,
+    appsWait: wayBack !== null || unwritable !== null,
     standing: input.standing,
     revoked: input.revoked,
     companions: input.companions ?? [],

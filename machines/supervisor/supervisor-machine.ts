@@ -7,6 +7,8 @@
  * a takeover, a departure, a new payload. A child that throws is replaced and told what it missed. When children fail too
  * often, the node gives up, so that its service manager starts a new process from the disk.
  *
+ * A member whose database is damaged passes through `healing`. If it has lost its payload, it is `rejoining` until a member sends one.
+ *
  * Three things must always hold: every request is answered exactly once; a publisher runs only while the node founds, takes over
  * or leads; and a change of groves ends in the next grove or back in the kept one.
  *
@@ -17,7 +19,14 @@
 import { stateIn } from 'xstate';
 import { linksName } from '../actor-of-node.ts';
 import * as changes from './supervisor-change.ts';
-import { initialContext, inSequence, nothing, type SupervisorEvent } from './supervisor-context.ts';
+import {
+  initialContext,
+  inSequence,
+  nothing,
+  type SupervisorContext,
+  type SupervisorEvent,
+} from './supervisor-context.ts';
+import * as healing from './supervisor-healing.ts';
 import * as joins from './supervisor-join.ts';
 import * as links from './supervisor-links.ts';
 import * as payloads from './supervisor-payloads.ts';
@@ -38,6 +47,30 @@ const inGrove = {
     { actions: 'followApplied' },
   ],
   leave: { target: 'leaving', actions: 'noteLeaving' },
+} as const;
+
+/** For the states without a request under way, in which the node does not lead. The store repeats the event for the others. */
+const heals = { 'store.reopen-due': '#supervisor.healing' } as const;
+
+const joinInvite = {
+  src: 'join',
+  id: 'join',
+  systemId: 'join',
+  input: ({ context }: { readonly context: SupervisorContext }) => joins.joinInput(context),
+} as const;
+
+/** The transitions of a node that waits for its first payload. A leader that lost its disk joins its own grove, and leads again. */
+const awaitsPayload = {
+  'payload.applied': {
+    target: decide,
+    actions: ['takeApplied', 'settleJoined', 'reportRecovered', 'actuate'],
+  },
+  'xstate.error.actor.join': {
+    guard: 'mayRestart',
+    target: decide,
+    actions: ['replaceChild', 'abandonJoin'],
+  },
+  'payload.rejected': { actions: 'reportRejected' },
 } as const;
 
 /** The publisher fails before the node leads, so it is not replaced. */
@@ -148,6 +181,10 @@ export const supervisorMachine = base
       failJoin: on('xstate.done.actor.join', (context, { output }) => joins.failJoin(context, output)),
       withdrawJoin: take(joins.withdrawJoin),
       abandonJoin: take(joins.abandonJoin),
+      beginRejoin: take(healing.beginRejoin),
+      passCaller: take(healing.passCaller),
+      resumeReopened: on('store.reopened', healing.resumeReopened),
+      refuseWaitingApp: on('app.request', requests.refuseWaitingApp),
       resumeGrove: on('grove.resume', services.resumeGrove),
       requestNext: base.sendTo(
         ({ self }) => self,
@@ -180,7 +217,7 @@ export const supervisorMachine = base
       'links.changed': { actions: 'noteLinks' },
       'world.changed': { actions: 'passWorldChange' },
       'book.save': { actions: 'saveBook' },
-      'app.request': { actions: 'passAppRequest' },
+      'app.request': [{ guard: 'appsWait', actions: 'refuseWaitingApp' }, { actions: 'passAppRequest' }],
       'app.settled': { actions: 'settleApp' },
       'app.happened': { actions: 'reportApp' },
       'trial.happened': { actions: 'reportTrial' },
@@ -201,11 +238,13 @@ export const supervisorMachine = base
           { guard: 'follows', target: 'member.following', actions: 'retryTakeOver' },
           { guard: 'hasNext', target: 'changingGroves' },
           { guard: 'mustReturn', target: 'returning' },
+          { guard: 'hasWayBack', target: 'rejoining' },
           { target: 'outside' },
         ],
       },
       outside: {
         on: {
+          ...heals,
           found: { target: 'founding', actions: 'foundGrove' },
           join: { target: 'joining', actions: 'beginJoin' },
           'grove.resume': { target: decide, actions: 'resumeGrove' },
@@ -222,26 +261,40 @@ export const supervisorMachine = base
         },
       },
       joining: {
-        invoke: {
-          src: 'join',
-          id: 'join',
-          systemId: 'join',
-          input: ({ context }) => joins.joinInput(context),
-        },
+        invoke: joinInvite,
         on: {
-          // A leader that lost its disk joins its own grove, and leads again.
-          'payload.applied': {
-            target: decide,
-            actions: ['takeApplied', 'settleJoined', 'reportRecovered', 'actuate'],
-          },
+          ...awaitsPayload,
           'xstate.done.actor.join': { target: decide, actions: 'failJoin' },
-          'xstate.error.actor.join': {
-            guard: 'mayRestart',
-            target: decide,
-            actions: ['replaceChild', 'abandonJoin'],
-          },
           'request.withdraw': { guard: 'withdrawsJoin', target: decide, actions: 'withdrawJoin' },
-          'payload.rejected': { actions: 'reportRejected' },
+        },
+      },
+      // g[impl healing.one-way]
+      healing: {
+        invoke: { src: 'reopenStore', id: 'reopenStore', input: {} },
+        on: {
+          'store.reopened': { target: decide, actions: 'resumeReopened' },
+          // The store is closed. A new process begins from the disk.
+          'xstate.error.actor.reopenStore': { target: 'failed', actions: ['noteFailure', 'abandonJoin'] },
+        },
+      },
+      // g[impl healing.rejoin]
+      // A join that nobody has asked for, and that never gives up.
+      rejoining: {
+        entry: 'beginRejoin',
+        initial: 'asking',
+        on: {
+          ...awaitsPayload,
+          ...heals,
+          join: { target: 'joining', actions: ['abandonJoin', 'beginJoin'] },
+          leave: { target: 'leaving', actions: ['abandonJoin', 'noteLeaving'] },
+        },
+        states: {
+          asking: {
+            invoke: joinInvite,
+            entry: 'passCaller',
+            on: { 'xstate.done.actor.join': { target: 'resting', actions: ['abandonJoin', 'beginRejoin'] } },
+          },
+          resting: { always: { guard: 'hasCaller', target: 'asking' }, after: { rejoinRetry: 'asking' } },
         },
       },
       member: {
@@ -270,6 +323,7 @@ export const supervisorMachine = base
           following: {
             initial: 'trusted',
             on: {
+              ...heals,
               publish: [
                 { guard: 'takesOverRemoved', actions: 'refuseTakeOver' },
                 { guard: 'takesOver', target: 'takingOver', actions: 'takeOver' },
@@ -317,7 +371,7 @@ export const supervisorMachine = base
         },
       },
       // g[impl membership.revoked]
-      revoked: { entry: ['dialLeader', 'restApplier'], on: inGrove },
+      revoked: { entry: ['dialLeader', 'restApplier'], on: { ...inGrove, ...heals } },
       // g[impl terms.removed]
       // Revoked in a grove with standbys, where a thief of the leader's key may have published the removal.
       removed: {
@@ -325,6 +379,7 @@ export const supervisorMachine = base
         exit: 'clearSuspicion',
         on: {
           ...inGrove,
+          ...heals,
           'payload.applied': [inGrove['payload.applied'][0], { actions: 'takeApplied' }],
           'payload.rejected': { actions: 'reportRejected' },
           publish: [

@@ -109,6 +109,8 @@ export function settleLeft(context: SupervisorContext): SupervisorStep {
       companions: [],
       degraded: null,
       book: [],
+      // A change of groves may return to this one.
+      ...(context.changing == null && { wayBack: null }),
     },
     effects,
   };
@@ -144,6 +146,8 @@ export const unfitting = [
   { state: 'outside', toEnter: 'busy', others: 'outside' },
   { state: 'founding', toEnter: 'busy', others: 'outside' },
   { state: 'joining', toEnter: 'busy', others: 'outside' },
+  { state: 'rejoining', toEnter: 'rejoining', others: 'rejoining' },
+  { state: 'healing', toEnter: 'busy', others: 'busy' },
   { state: 'member', toEnter: 'member', others: 'follower' },
   { state: 'revoked', toEnter: 'member', others: 'revoked' },
   { state: 'removed', toEnter: 'member', others: 'revoked' },
@@ -175,6 +179,11 @@ const refusals = {
     code: 'operation_in_progress',
     message: 'the node is just founding, joining or leaving a grove: try again when that has ended',
   }),
+  rejoining: (): Refusal =>
+    refuseWithSteps(
+      'operation_in_progress',
+      say`this node has healed its database, and is looking for its grove: wait, or ${run(step('grove leave'))}`,
+    ).reason,
   removed: (): Refusal => removedRefusal,
   takingOver: (): Refusal => ({
     code: 'operation_in_progress',
@@ -208,6 +217,20 @@ export function settleApp(
 
 export function reportApp(_context: SupervisorContext, { events }: AppHappened): SupervisorStep {
   return { changes: {}, effects: events.map((event) => ({ do: 'emit', event })) };
+}
+
+export function refuseWaitingApp(
+  { wayBack, unwritable }: SupervisorContext,
+  { requestId }: AppRequest,
+): SupervisorStep {
+  const message =
+    wayBack == null
+      ? `the apps of this node wait until its disk takes writes: ${unwritable}`
+      : `the apps of this node wait until it has version ${wayBack.confirmed.seq} again, which its disk lost: see \`status\``;
+  return {
+    changes: {},
+    effects: [settle(requestId, { ok: false, reason: { code: 'operation_in_progress', message } })],
+  };
 }
 
 export function refuseApp({ failure }: SupervisorContext, { requestId }: AppRequest): SupervisorStep {

@@ -31,8 +31,38 @@ const services: readonly ServiceName[] = [
 ];
 
 export function startServices(context: SupervisorContext): SupervisorStep {
-  const spawned = services.map((name): SupervisorEffect => ({ do: 'spawn-service', name }));
-  return { changes: {}, effects: [{ do: 'post' }, ...spawned, ...refusals(context), { do: 'tell-links' }] };
+  return {
+    changes: {},
+    effects: [{ do: 'post' }, ...spawnAll(context), { do: 'tell-links' }, ...reportHealed(context)],
+  };
+}
+
+/** Replaces all children of a node that does not lead. `after` is the context that the new ones begin with. */
+export function restartServices(before: SupervisorContext, after: SupervisorContext): SupervisorStep {
+  const stops = runningIn(before).map((id): SupervisorEffect => ({ do: 'stop', id }));
+  const answers = [
+    ...unanswered(before.appRequests, lostApp),
+    ...unanswered(before.accepting === null ? [] : [before.accepting], lostJump),
+  ];
+  return {
+    changes: { appRequests: [], accepting: null },
+    effects: [...stops, ...spawnAll(after), ...primed(after, 'links'), ...answers, ...reportHealed(after)],
+  };
+}
+
+function runningIn({ appsWait }: SupervisorContext): readonly ServiceName[] {
+  return services.filter((name) => name !== 'paramActuator' || appsWait !== true);
+}
+
+function spawnAll(context: SupervisorContext): SupervisorEffect[] {
+  return [
+    ...runningIn(context).map((name): SupervisorEffect => ({ do: 'spawn-service', name })),
+    ...refusals(context),
+  ];
+}
+
+function reportHealed({ input: { healed = null } }: SupervisorContext): SupervisorEffect[] {
+  return healed === null ? [] : [{ do: 'emit', event: { type: 'grove.store-healed', detail: healed } }];
 }
 
 // g[impl membership.instead]

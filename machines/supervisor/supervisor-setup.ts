@@ -7,7 +7,7 @@ import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
-import type { LinkReject, TrustSet, VoicesSave } from '../events.ts';
+import type { LinkReject, TrustSet, VoicesSave, WayBackEnded } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
 import { interpreter } from '../interpreter.ts';
 import type { NodeChanged } from '../links/links-events.ts';
@@ -30,6 +30,7 @@ import type {
   SupervisorInput,
   SupervisorStep,
 } from './supervisor-context.ts';
+import * as healing from './supervisor-healing.ts';
 import * as joins from './supervisor-join.ts';
 import * as links from './supervisor-links.ts';
 import * as requests from './supervisor-requests.ts';
@@ -39,7 +40,8 @@ import * as trials from './supervisor-trial.ts';
 
 const actors = {
   endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
-  bookkeeper: unprovidedActor<Record<never, never>, BookSave | VoicesSave>('bookkeeper'),
+  bookkeeper: unprovidedActor<Record<never, never>, BookSave | VoicesSave | WayBackEnded>('bookkeeper'),
+  reopenStore: unprovidedActor<Record<never, never>>('reopenStore'),
   replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
   enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard | LinkReady | LinkEnded>('enrolments'),
   probes: unprovidedActor<Record<never, never>, ProbeHeard>('probes'),
@@ -101,13 +103,16 @@ export const base = setup({
     hasNext: ({ context }) => context.changing?.refusal === null,
     isAwaited: ({ context, event }) => event === context.changing?.next,
     mustReturn: ({ context }) => context.changing?.refusal != null,
+    hasWayBack: ({ context }) => context.wayBack != null,
+    hasCaller: ({ context }) => context.join?.linkId != null,
+    appsWait: ({ context }) => context.appsWait === true,
     mayRestart: ({ context }) => !services.failsTooOften(context),
     hasNoLinks: ({ context }) => Object.keys(context.links).length === 0,
   },
   actions: {
     postLife: unprovidedAction<LifeNotice>('postLife'),
   },
-  delays: supervisorDelays,
+  delays: { ...supervisorDelays, rejoinRetry: ({ context }) => healing.rejoinDelay(context) },
 });
 
 export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
@@ -151,10 +156,11 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
       enqueue.sendTo(linksName, { type: 'node.changed', node, membersRemoved } satisfies NodeChanged);
     },
     post: (enqueue, _effect, { after }) => {
-      const { standing, revoked, degraded, book, input } = after();
+      const { standing, revoked, degraded, book, input, wayBack } = after();
+      const life = { standing, revoked, degraded, book, ownFingerprint: input.ownFingerprint };
       enqueue({
         type: 'postLife',
-        params: { standing, revoked, degraded, book, ownFingerprint: input.ownFingerprint },
+        params: wayBack == null ? life : { ...life, wayBack },
       });
     },
     // Some events for operators also go to the replaced actor, or update the node's own report.
@@ -166,7 +172,7 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
       if (news !== null) enqueue.sendTo(reportsName, news);
     },
   },
-  (before, step) => shared(changes.withChangeOfGroves(before, step)),
+  (before, step) => shared(healing.withWaitingApps(before, changes.withChangeOfGroves(before, step))),
 );
 
 /** Adds effects before a step's own: post changed facts on the notice board, and tell the links actor if a publisher starts or stops. */
@@ -174,7 +180,7 @@ function shared(step: SupervisorStep): SupervisorStep {
   const changed = step.changes;
   let { effects } = step;
   if ('publishes' in changed) effects = [{ do: 'tell-links' }, ...effects];
-  if ('standing' in changed || 'degraded' in changed || 'book' in changed)
+  if ('standing' in changed || 'degraded' in changed || 'book' in changed || 'wayBack' in changed)
     effects = [{ do: 'post' }, ...effects];
   return { changes: changed, effects };
 }

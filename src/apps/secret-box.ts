@@ -4,7 +4,7 @@
  * distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
-import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFileDurably } from '../files/index.ts';
 import type { SecretBox, SecretFailure, SecretPlace } from '../ports/index.ts';
@@ -50,7 +50,10 @@ export function openSecretBox(dataDirectory: string): SecretBox {
       if (!held.ok) return held;
       const key = held.value;
       if (key === null) {
-        return refuse('key_missing', `${path} is gone, and secrets were sealed with it: ${howToRecover}`);
+        return refuse(
+          'key_missing',
+          `${path} is gone or damaged, and secrets were sealed with it: ${howToRecover}`,
+        );
       }
       if (keyId(key).toString('base64url') !== id) {
         return refuse('wrong_key', `${path} is not the key this secret was sealed with: ${howToRecover}`);
@@ -94,7 +97,7 @@ function fromText(text: string): Buffer {
   return Buffer.from(text, 'base64url');
 }
 
-/** Null when there is none. Read each time: a key that was replaced or opened to others is noticed at once. */
+/** Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to others is noticed at once. */
 function readKey(path: string): KeyVerdict {
   let descriptor: number;
   try {
@@ -109,13 +112,7 @@ function readKey(path: string): KeyVerdict {
       const octal = (mode & 0o777).toString(8).padStart(4, '0');
       return refuse('key_exposed', `${path} is open to other users (mode ${octal}): run chmod 600 ${path}`);
     }
-    if (size !== keyBytes) {
-      return refuse(
-        'key_unusable',
-        `${path} is no key (${size} bytes): restore it from a backup, or delete it and set each secret anew`,
-      );
-    }
-    return { ok: true, value: readFileSync(descriptor) };
+    return { ok: true, value: size === keyBytes ? readFileSync(descriptor) : null };
   } catch (error) {
     return refuse('key_unusable', `${path} cannot be read (${codeOf(error)})`);
   } finally {
@@ -123,9 +120,12 @@ function readKey(path: string): KeyVerdict {
   }
 }
 
+// g[impl healing.made-again]
 function createKey(path: string): Buffer | Refused {
   const key = randomBytes(keyBytes);
   try {
+    // An operator may still find the key in the damaged file.
+    if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) renameSync(path, `${path}.damaged`);
     createFileDurably(path, key, 0o600);
     return key;
   } catch (error) {

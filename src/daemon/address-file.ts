@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFileDurably } from '../files/index.ts';
+import { isCode, replaceFileDurably } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { problemOf } from '../protocol/index.ts';
@@ -52,7 +52,11 @@ export function writeAddressFile({ dataDir, listening, clock, log }: AddressFile
     remove: () => {
       clock.clearTimeout(retry);
       // After a failed write, a file with this name was written by somebody else and stays.
-      if (problem === null) rmSync(path, { force: true });
+      try {
+        if (problem === null) rmSync(path, { force: true });
+      } catch (error) {
+        if (!isCode(error, 'EROFS')) throw error;
+      }
     },
   };
 }

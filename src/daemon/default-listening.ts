@@ -31,9 +31,9 @@ export class DefaultListening {
     this.#endpoint = endpoint;
   }
 
-  /** Listens where the node did before it stopped. Throws `ListenError`. */
-  async resume(): Promise<void> {
-    if (existsSync(this.#path)) await this.#move();
+  /** Listens where the node did before it stopped. `isRecorded`: a member's record says that it had the file. Throws `ListenError`. */
+  async resume(isRecorded = false): Promise<void> {
+    if (isRecorded || existsSync(this.#path)) await this.#move();
   }
 
   /** For the token of the setting `join`. Writes no file, because the setting is read at each start. Throws `ListenError`. */

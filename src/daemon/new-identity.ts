@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
 import { isService, localKeyFileName } from '../operator/index.ts';
-import { databaseFiles, loadStore, type NodeStore, openStore } from '../store/index.ts';
+import { databaseFiles, loadStore, type NodeStore, openStore, recordFiles } from '../store/index.ts';
 import {
   fingerprintFileName,
   hasIdentity,
@@ -15,7 +15,7 @@ import {
 } from '../transport/index.ts';
 
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
-const copiedSecrets = [keyFileName, localKeyFileName, tokenFileName];
+const copiedSecrets = [...recordFiles, keyFileName, localKeyFileName, tokenFileName];
 
 // i[impl daemon.new-identity]
 /**
@@ -59,7 +59,11 @@ function replaceKeys(dataDir: string): readonly string[] {
 
 function leaveGrove(store: NodeStore, dataDir: string): boolean {
   const membership = store.membership();
-  if (membership === null) return false;
+  if (membership === null) {
+    const way = store.notes().wayBack;
+    if (way != null) store.leave({ groveId: way.groveId, leaderFingerprint: way.beginner, seqMax: 1 });
+    return way != null;
+  }
   const { role, groveId, leaderFingerprint, current } = membership;
   if (role === 'leader') {
     throw new IdentityError(

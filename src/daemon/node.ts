@@ -30,7 +30,7 @@ import {
   settingsOf,
 } from '../operator/index.ts';
 import { inboundLinksMaxFor, parseAddress, problemOf } from '../protocol/index.ts';
-import { type NodeStore, openStore } from '../store/index.ts';
+import { HealingStore, type NodeStore, type StoredRecord } from '../store/index.ts';
 import {
   createEndpoint,
   createGroveLinks,
@@ -38,7 +38,6 @@ import {
   createVerifier,
   type Endpoint,
   hasIdentity,
-  loadIdentity,
   loadLibsodium,
   type TransportLimits,
 } from '../transport/index.ts';
@@ -60,6 +59,13 @@ import {
   loadInspector,
   offerFeeds,
 } from './node-inspector.ts';
+import {
+  listensEverywhere,
+  loadNodeIdentity,
+  machineRecordOf,
+  mendKeyFiles,
+  ownRecord,
+} from './node-keys.ts';
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
@@ -145,8 +151,10 @@ export interface StartedNode extends GroveNode {
 export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const { dataDir, log = silentNodeLog, listen = listenUnset, quic = true, tcp = true } = options;
   refuseUnsafeLinks(dataDir);
-  const store = openStore({
+  const record = ownRecord(dataDir);
+  const keeping = new HealingStore({
     directory: dataDir,
+    record,
     log: (message, details) => log.info(details, message),
     warn: (message, details) => log.warn(details, message),
     clock: systemClock,
@@ -154,7 +162,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     isUsed: hasIdentity(dataDir),
   });
   try {
-    const identity = loadIdentity(dataDir);
+    const identity = loadNodeIdentity(dataDir, record, log);
+    await keeping.keepRecord(machineRecordOf(dataDir, identity, record), () =>
+      mendKeyFiles(dataDir, identity, log),
+    );
     const limits = options.limits === undefined ? {} : { limits: options.limits };
     const endpoint = await createEndpoint({
       identity,
@@ -166,7 +177,8 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       ...limits,
     });
     try {
-      const byDefault = listen === listenUnset ? await listenByDefault(options, store, endpoint) : null;
+      const byDefault =
+        listen === listenUnset ? await listenByDefault(options, keeping.store, endpoint, record) : null;
       reportMissing(endpoint, log);
       const libsodium = loadLibsodium();
       if (!libsodium.ok)
@@ -174,7 +186,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       const instruments = await loadInspector(options);
       const node = assemble(
         { ...options, log, byDefault },
-        store,
+        keeping,
         endpoint,
         createNodeSigner(identity),
         instruments,
@@ -185,7 +197,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       throw error;
     }
   } catch (error) {
-    store.close();
+    await keeping.close();
     throw error;
   }
 }
@@ -194,9 +206,10 @@ async function listenByDefault(
   { dataDir, join }: NodeOptions,
   store: NodeStore,
   endpoint: Endpoint,
+  record: StoredRecord | null,
 ): Promise<DefaultListening> {
   const listening = new DefaultListening(dataDir, endpoint);
-  await listening.resume();
+  await listening.resume(listensEverywhere(record));
   const token = join === undefined || store.membership() !== null ? null : readToken(join);
   // `enrolNode` reports a token that cannot be read.
   if (token?.ok) await listening.keepReaching(token.value.invite);
@@ -256,11 +269,12 @@ interface AssembledNode extends Omit<StartedNode, 'inspector' | 'metricsUrl'> {
 
 function assemble(
   options: NodeOptions & { readonly log: NodeLog; readonly byDefault: DefaultListening | null },
-  store: NodeStore,
+  keeping: HealingStore,
   endpoint: Endpoint,
   signer: ReturnType<typeof createNodeSigner>,
   instruments: InspectorInstruments | null,
 ): AssembledNode {
+  const { store } = keeping;
   let inspector: Inspector | null = null;
   const hub = () => inspector?.hub ?? null;
   const { dataDir, log, advertise = [] } = options;
@@ -375,14 +389,15 @@ function assemble(
     system.events.append({ type: 'grove.store-repaired', parts, seq, lost_seq: lostSeq });
   }
   const addressFile = writeAddressFile({ dataDir, listening: endpoint.listening, clock: systemClock, log });
-  void definitions.apply(options.appsDir ?? null, control.apps);
+  whenAppsStart(system, () => void definitions.apply(apps.system.appsDir, control.apps));
   system.supervisor.on('grove.retry-asked', ({ param }) => {
     if (param === null) definitions.retry(control.apps);
   });
   const keySharing = shareKeys({ system, store, clock: systemClock, ownFingerprint: signer.fingerprint });
   const { join, joinRefused = () => {} } = options;
   const enrolment =
-    join === undefined
+    // A healed member is still listed, and finds its grove by itself.
+    join === undefined || store.notes().wayBack != null
       ? null
       : enrolNode({ ...systemPorts, join, endpoint, signer, control, store, log, refused: joinRefused });
 
@@ -396,7 +411,7 @@ function assemble(
     keys.close();
     await closeEnds({ system, apps, transport, endpoint });
     addressFile.remove();
-    store.close();
+    await keeping.close();
   };
   let closed: Promise<void> | null = null;
 
@@ -417,6 +432,22 @@ function assemble(
       return closed;
     },
   };
+}
+
+/** Calls `begin` when the apps run for the first time, and again after each healing, which may have lost the apps of files. */
+function whenAppsStart({ supervisor }: NodeSystem, begin: () => void): void {
+  let isDue = true;
+  const look = ({ context }: ReturnType<typeof supervisor.getSnapshot>) => {
+    const begins = isDue && context.appsWait !== true;
+    isDue = context.appsWait === true;
+    if (begins) begin();
+  };
+  supervisor.on('grove.store-healed', () => {
+    isDue = true;
+  });
+  // `createGroveSystem` reports a failure of the supervisor.
+  supervisor.subscribe({ next: look, error: () => {} });
+  look(supervisor.getSnapshot());
 }
 
 /** Links are told before the sockets close, and the store stays open until no command of an app runs. */
@@ -463,9 +494,23 @@ function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKe
   return openAuthorisedKeys({
     dataDirectory: dataDir,
     store: store.operatorKeys,
-    localFingerprint: ensureLocalOperatorKey(dataDir),
+    localFingerprint: localFingerprintOf(dataDir, store, log),
     report: (problem) => log.warn({ problem }, 'authorized_keys'),
   });
+}
+
+/** Null when the key has to be made and the disk takes no file: the leader must hear of that disk all the same. */
+function localFingerprintOf(dataDir: string, store: NodeStore, log: NodeLog): string | null {
+  try {
+    return ensureLocalOperatorKey(dataDir);
+  } catch (error) {
+    if (store.care.condition().disk === null) throw error;
+    log.warn(
+      { err: error },
+      'commands on this machine have no key until the node starts on a disk that takes writes',
+    );
+    return null;
+  }
 }
 
 // i[impl daemon.repaired]

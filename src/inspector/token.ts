@@ -1,8 +1,8 @@
 /** The token file in a data directory. Users who can read it can open the page. */
 import { randomBytes } from 'node:crypto';
-import { statSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readBytes } from '../files/index.ts';
+import { readBytesUpTo } from '../files/index.ts';
 import { decodeText } from '../text/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
@@ -20,25 +20,31 @@ export function loadToken(dataDirectory: string): string {
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(path, cause);
   }
-  return readToken(path);
+  const token = readToken(path);
+  if (token !== null) return token;
+  // g[impl healing.made-again]
+  try {
+    rmSync(path);
+  } catch (cause) {
+    throw unusable(path, cause);
+  }
+  return loadToken(dataDirectory);
 }
 
-function readToken(path: string): string {
+/** Null for a damaged file. */
+function readToken(path: string): string | null {
   let text: string;
   try {
     const { mode } = statSync(path);
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       throw new InspectorError(`${path} is open to other users: delete it, and start the node again`);
     }
-    const decoded = decodeText(readBytes(path, tokenFileBytesMax));
+    const decoded = decodeText(readBytesUpTo(path, tokenFileBytesMax));
     text = decoded.ok ? decoded.text.trim() : '';
   } catch (cause) {
     throw cause instanceof InspectorError ? cause : unusable(path, cause);
   }
-  if (!tokenPattern.test(text)) {
-    throw new InspectorError(`${path} holds no token: delete it, and start the node again`);
-  }
-  return text;
+  return tokenPattern.test(text) ? text : null;
 }
 
 function unusable(path: string, cause: unknown): InspectorError {

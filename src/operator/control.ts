@@ -210,6 +210,13 @@ export interface MemberStanding extends NextSteps {
   /** With the newest version, an app of the member is on probation, or has undone a change. */
   readonly is_on_probation?: true;
   readonly has_undone?: true;
+  /** The member's last healing of a damaged database. `lost` names the first local apps and values of the site that are gone. */
+  readonly healed?: {
+    readonly at: string;
+    readonly id: string;
+    readonly lost: readonly { readonly app: string; readonly param?: string }[];
+    readonly lost_count: number;
+  };
 }
 
 /** One sentence about the state of the grove, to be shown unchanged. */

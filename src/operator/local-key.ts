@@ -2,17 +2,24 @@
  * The key of the local command line: `local.key` in the data directory. The daemon creates and authorises it, and
  * only the daemon's user can read it. Users who can read the data directory can therefore operate the node.
  */
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileReason, inDataDirectory, makeDirectory } from '../files/index.ts';
-import { type Identity, IdentityError, loadIdentityFile } from '../transport/index.ts';
+import { DamagedKeyError, type Identity, IdentityError, loadIdentityFile } from '../transport/index.ts';
 import { type Environment, localKeyFileName, unreadable, userStateDirectory } from './data-directory.ts';
 import { OperatorError } from './operator-error.ts';
 
-// i[impl local.key]
-/** For the daemon, at every start: makes the key when it is missing. Returns the fingerprint to authorise. Throws `IdentityError`. */
+// i[impl local.key] g[impl healing.made-again]
+/** For the daemon, at every start: makes the key when it is missing or damaged. Returns the fingerprint to authorise. Throws `IdentityError`. */
 export function ensureLocalOperatorKey(dataDirectory: string): string {
-  return loadIdentityFile(join(dataDirectory, localKeyFileName)).fingerprint;
+  const path = join(dataDirectory, localKeyFileName);
+  try {
+    return loadIdentityFile(path).fingerprint;
+  } catch (error) {
+    if (!(error instanceof DamagedKeyError)) throw error;
+    rmSync(path);
+    return loadIdentityFile(path).fingerprint;
+  }
 }
 
 /**

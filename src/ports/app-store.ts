@@ -242,6 +242,8 @@ export interface AppStore {
   noteRestart(operation: number): void;
   /** Adds them to the operation, in place of earlier ones with the same name and result. */
   noteChecks?(operation: number, checks: readonly CheckResult[]): void;
+  /** Replaces the damaged copy of a value, and with `isTold` also the value that the app was given. No change follows. Durable. */
+  rewriteValue?(app: string, param: Pick<AppParamRow, 'name' | 'value'>, isTold: boolean): void;
   /** Pauses retries for the app until an operator asks or a newer value arrives. */
   hold(app: string, why: string): void;
   /** Records that a command has to run for the app. */

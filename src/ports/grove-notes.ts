@@ -4,6 +4,7 @@ import type { RecoveryKeyPlace } from '../protocol/leaders/recovery-key-place.ts
 import type { RecoveryKeyOrigin, RemovedLeader } from '../protocol/leaders/removed-leader.ts';
 import type { TrialNotes } from '../protocol/trials/trial-notes.ts';
 import type { Member } from '../protocol/types.ts';
+import type { HealingNotes } from './store-care.ts';
 
 /** A leader that took over or was restored waits for reports, because a member may hold a removal that the leader lacks. */
 export interface RollCall {
@@ -15,7 +16,7 @@ export interface RollCall {
 }
 
 /** Absent and null are the same. */
-export interface GroveNotes {
+export interface GroveNotes extends HealingNotes {
   /** The members that were removed last, oldest first. Finding their labels in the history would take a whole payload for each. */
   readonly lastRemoved?: readonly Member[];
   readonly rollCall?: RollCall | null;

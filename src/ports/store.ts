@@ -17,6 +17,7 @@ import type {
 import type { AppStore, CompleteAppStore } from './app-store.ts';
 import type { GroveNotes, NotesStore } from './grove-notes.ts';
 import type { ReplacedStore } from './replaced-store.ts';
+import type { StoreCare } from './store-care.ts';
 
 export type StoreErrorCode = 'disk_full' | 'busy' | 'corrupt' | 'newer_schema' | 'locked_by_process' | 'io';
 
@@ -318,6 +319,7 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   readonly wasInterrupted: boolean;
 
   readonly apps: AppStore;
+  readonly care?: StoreCare;
 
   close(): void;
 }

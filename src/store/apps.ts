@@ -91,6 +91,9 @@ export function appsTable(
   const noteFailure = relaxed.prepare(
     'UPDATE apps SET attempts = attempts + 1, last_error = ?, failed_step = NULL, failed_exit_code = NULL WHERE name = ?',
   );
+  const rewrite = durable.prepare(
+    'UPDATE app_params SET value = @value, told_value = iif(@isTold, @value, told_value) WHERE app_name = @app AND name = @name',
+  );
   const writeProgress = progressWriter(durable);
   const follow = ({ definition }: NewAppRow) => {
     const mapped = Object.entries(definition.follow ?? {}).map(([appParam, groveParam]) => {
@@ -133,6 +136,9 @@ export function appsTable(
     createApp: (row) => durable.write(() => insertApp(row)),
     removeApp: (name) => durable.write(() => deleteApp(name)),
     changeApp: (change) => (change.durable ? changeDurably(change) : changeRelaxed(change)),
+    rewriteValue: (app, param, isTold) => {
+      rewrite.run({ app, ...param, isTold: Number(isTold) });
+    },
     noteFailure: (app, detail) => {
       noteFailure.run(detail, app);
     },

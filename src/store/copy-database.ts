@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { inDataDirectory, isRoot } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { Connection } from './database.ts';
-import { refuseNewerSchema, schemaVersion, shippedMigrations } from './migrate.ts';
+import { refuseNewerSchema, shippedMigrations } from './migrate.ts';
 import { openStore } from './open-store.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
 
-const databaseName = 'grove.db';
+export const databaseName = 'grove.db';
 export const databaseFiles = ['', '-wal', '-shm', '-journal'].map((ending) => databaseName + ending);
 
 /**
@@ -82,11 +82,37 @@ export function readDatabaseCopy(image: Uint8Array): Membership | null {
   }
 }
 
-/** An empty file is a valid database to SQLite, and a node that lost everything to its operator. */
+// g[impl healing.daily]
+/** Reads every page of a data directory's database, also while its node runs. Returns the damage, or null. Throws `StoreError`. */
+export function findDamage(directory: string): string | null {
+  const path = join(directory, databaseName);
+  // SQLite would create a missing database, and delete the log of an empty one.
+  const size = statSync(path, { throwIfNoEntry: false })?.size;
+  if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
+  try {
+    const source = openSource(directory);
+    try {
+      source.checkPages();
+    } finally {
+      source.close();
+    }
+    return null;
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.code !== 'corrupt') throw error;
+    return `${path} is damaged (${String(error.details['reason'])})`;
+  }
+}
+
 function refuseDamaged(connection: Connection, path: string): void {
-  const found = schemaVersion(connection) === 0 ? 'it is empty' : connection.pragma('integrity_check');
-  if (found === 'ok') return;
-  throw new StoreError('corrupt', `${path} is damaged: ${String(found)}`, { details: { path } });
+  try {
+    connection.checkPages();
+  } catch (cause) {
+    if (!(cause instanceof StoreError) || cause.code !== 'corrupt') throw cause;
+    throw new StoreError('corrupt', `${path} is damaged: ${String(cause.details['reason'])}`, {
+      cause,
+      details: { path },
+    });
+  }
 }
 
 /** Marks the copy as a database without a write-ahead log, which it does not have. */

@@ -25,6 +25,10 @@ export interface ConnectionOptions {
   readonly image?: Uint8Array;
   /** Writes that would make the file larger fail as `disk_full`. */
   readonly databaseBytesMax?: number;
+  /** Of a new database in memory. Default: `memoryPageBytes`. */
+  readonly pageBytes?: number;
+  /** Neither the file nor its log is changed. */
+  readonly isReadOnly?: boolean;
 }
 
 const pagesMax = 0x7fff_ffff;
@@ -46,13 +50,15 @@ export class Connection {
     this.path = options.path;
     this.#durability = options.durability;
     const content = options.image === undefined ? this.path : Buffer.from(options.image);
-    this.#database = wrapErrors(this.path, () => new SqliteDatabase(content, { timeout: busyTimeoutMs }));
+    const settings = { timeout: busyTimeoutMs, readonly: options.isReadOnly ?? false };
+    this.#database = wrapErrors(this.path, () => new SqliteDatabase(content, settings));
     this.#transaction = this.#database.transaction((body: () => unknown) => body());
+    if (settings.readonly) return;
     try {
       // SQLite gives its journal files the mode of the database file, so the mode is set before the first write.
       if (this.path !== ':memory:') wrapErrors(this.path, () => chmodSync(this.path, 0o600));
       // In memory there may be thousands, most of whose tables hold a few rows.
-      if (this.path === ':memory:') this.pragma(`page_size = ${memoryPageBytes}`);
+      if (this.path === ':memory:') this.pragma(`page_size = ${options.pageBytes ?? memoryPageBytes}`);
       // In write-ahead mode SQLite's default does not flush every commit: a power failure could take back a
       // sequence number that was already announced.
       this.#flushAs(this.#durability);
@@ -109,6 +115,16 @@ export class Connection {
   /** Runs a pragma and returns the first column of its first row. */
   pragma(source: string): unknown {
     return wrapErrors(this.path, () => this.#database.pragma(source, { simple: true }));
+  }
+
+  /** Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to SQLite. */
+  checkPages(): void {
+    const found = this.pragma('user_version') === 0 ? 'it is empty' : this.pragma('integrity_check(1)');
+    if (found === 'ok') return;
+    const reason = String(found).replace(/^\*\*\* .*\n/, '');
+    throw new StoreError('corrupt', `${this.path} is damaged: ${reason}`, {
+      details: { path: this.path, reason },
+    });
   }
 
   /** Sets a function that runs before each durable write. It may throw. */
@@ -250,6 +266,13 @@ export class Statement<Row> {
 
   all(...parameters: readonly SqlParameter[]): Row[] {
     return wrapErrors(this.#path, () => this.#statement.all(...parameters));
+  }
+
+  /** Visits the rows one by one, so that those before a damaged page are not lost. */
+  each(visit: (row: Row) => void): void {
+    wrapErrors(this.#path, () => {
+      for (const row of this.#statement.iterate()) visit(row);
+    });
   }
 
   get(...parameters: readonly SqlParameter[]): Row | undefined {

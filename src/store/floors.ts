@@ -3,17 +3,22 @@ import type { GroveFloor, GroveStore } from '../ports/store.ts';
 import { isLater } from '../protocol/index.ts';
 import type { Version } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
-import { uuidToBytes, versionFrom } from './encoding.ts';
+import { bytesToUuid, uuidToBytes, versionFrom } from './encoding.ts';
 import { floorsMax } from './limits.ts';
 
 export interface FloorsTable extends Pick<GroveStore, 'floor'> {
   /** Stores a floor. A higher floor that is already stored stays. */
   keep(floor: GroveFloor): void;
+  /** Of the newest grove. */
+  last(): GroveFloor | null;
 }
 
 export function floorsTable(connection: Connection): FloorsTable {
   const select = connection.prepare<{ readonly seqMax: number; readonly line: string | null }>(
     'SELECT seq_max AS seqMax, line FROM grove_floors WHERE grove_id = ? AND leader_fingerprint = ?',
+  );
+  const newest = connection.prepare<{ readonly groveId: Uint8Array; readonly beginner: string }>(
+    'SELECT grove_id AS groveId, leader_fingerprint AS beginner FROM grove_floors ORDER BY sequence DESC LIMIT 1',
   );
   const upsert = connection.prepare(
     `INSERT INTO grove_floors (grove_id, leader_fingerprint, seq_max, line) VALUES (?, ?, ?, ?)
@@ -33,6 +38,10 @@ export function floorsTable(connection: Connection): FloorsTable {
 
   return {
     floor,
+    last: () => {
+      const row = newest.get();
+      return row === undefined ? null : floor(bytesToUuid(row.groveId), row.beginner);
+    },
     // g[impl store.floor]
     keep: (left) => {
       const { groveId, leaderFingerprint, seqMax, line } = left;

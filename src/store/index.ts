@@ -1,7 +1,18 @@
 /** Exports of the store: the SQLite implementation of the store port, and the lock on a data directory. */
 
-export { copyDatabase, databaseFiles, loadStore, readDatabaseCopy } from './copy-database.ts';
+export { copyDatabase, databaseFiles, findDamage, loadStore, readDatabaseCopy } from './copy-database.ts';
 export type { PayloadCells } from './encoding.ts';
+export { heal } from './healing/heal.ts';
+export { HealingStore } from './healing/healing-store.ts';
+export { isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
+export {
+  type MachineRecord,
+  readRecord,
+  readRecords,
+  recordFiles,
+  type StoredRecord,
+} from './healing/record-files.ts';
+export { withoutTable } from './healing/salvage.ts';
 export { flushDelayMs } from './limits.ts';
 export { type DirectoryLock, lockDirectory } from './lock.ts';
 export type { StoreLog } from './log.ts';

@@ -3,10 +3,10 @@
  * the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid` beside it
  * only makes the refusal readable.
  */
-import { chmodSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { isLink, makeDirectory, readBytes } from '../files/index.ts';
+import { isCode, isLink, makeDirectory, readBytes } from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
@@ -29,18 +29,38 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
     makeDirectory(directory, 0o700);
     // The lock's files hold nothing of value, so a link in the place of one is deleted and never followed.
     for (const path of lockFiles.map((name) => join(directory, name))) if (isLink(path)) unlinkSync(path);
-    // No file function may ever open lock.db: closing such a descriptor would drop the locks of this process.
-    const database = new SqliteDatabase(join(directory, 'lock.db'), { timeout: lockAttemptTimeoutMs });
+    const database = openLock(directory);
     try {
-      chmodSync(join(directory, 'lock.db'), 0o600);
-      takeExclusively(database, directory);
       announce(directory, log);
     } catch (error) {
-      database.close();
-      throw error;
+      // Without `lock.pid` the lock holds all the same.
+      if (!isCode(error, 'ENOSPC', 'EDQUOT')) {
+        database.close();
+        throw error;
+      }
     }
     return { directory, release: () => release(database, directory) };
   });
+}
+
+// g[impl healing.made-again]
+/** SQLite takes its lock before it reads the file, so a file that it calls damaged has no holder, and is emptied. */
+function openLock(directory: string, mayMend = true): SqliteDatabase.Database {
+  const path = join(directory, 'lock.db');
+  // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of this process.
+  const database = new SqliteDatabase(path, { timeout: lockAttemptTimeoutMs });
+  try {
+    chmodSync(path, 0o600);
+    takeExclusively(database, directory);
+    return database;
+  } catch (error) {
+    database.close();
+    const isDamaged =
+      error instanceof SqliteDatabase.SqliteError && /^SQLITE_(NOTADB|CORRUPT)/.test(error.code);
+    if (!isDamaged || !mayMend) throw error;
+    truncateSync(path);
+    return openLock(directory, false);
+  }
 }
 
 // g[impl store.lock-freed]
@@ -48,7 +68,8 @@ function takeExclusively(database: SqliteDatabase.Database, directory: string): 
   let holder: number | null = null;
   for (let attempt = 0; attempt < lockAttemptsMax; attempt += 1) {
     try {
-      database.exec('BEGIN EXCLUSIVE');
+      // A journal on the disk would need room.
+      database.exec('PRAGMA journal_mode = memory; BEGIN EXCLUSIVE');
       return;
     } catch (error) {
       if (!isBusy(error)) throw error;
@@ -80,8 +101,13 @@ function announce(directory: string, log: StoreLog | undefined): void {
 
 function release(database: SqliteDatabase.Database, directory: string): void {
   if (!database.open) return;
-  rmSync(join(directory, 'lock.pid'), { force: true });
-  database.close();
+  try {
+    rmSync(join(directory, 'lock.pid'), { force: true });
+  } catch (error) {
+    if (!isCode(error, 'EROFS')) throw error;
+  } finally {
+    database.close();
+  }
 }
 
 const pidFileBytesMax = 64;

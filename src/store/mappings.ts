@@ -9,8 +9,8 @@ import type {
   PendingMapping,
   PendingNotice,
 } from '../ports/app-store.ts';
+import type { ParamRow } from '../ports/store.ts';
 import { assert } from '../protocol/index.ts';
-import type { Param, ParamKind } from '../protocol/types.ts';
 import type { Connections, Writer } from './database.ts';
 import { bytesToUuid } from './encoding.ts';
 
@@ -46,11 +46,16 @@ const joined = 'grove_param_mappings JOIN grove_mapping_progress USING (app_name
 const followable = '(SELECT * FROM grove_params UNION ALL SELECT * FROM grove_facts) AS followed';
 
 /** A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their keys. */
-function followedColumn(column: 'name' | 'kind' | 'value' | 'version_seq'): string {
+function followedColumn(column: 'name' | 'version_seq'): string {
   return `(SELECT followed.${column} FROM ${followable} WHERE followed.name = grove_param_name)`;
 }
 
-export function mappingsTable({ durable }: Connections): MappingsTable {
+// g[impl healing.followed-values]
+/** `verified` gives a param as it was projected from the payload. Without it the rows on the disk are believed. */
+export function mappingsTable(
+  { durable }: Connections,
+  verified?: (name: string) => ParamRow | undefined,
+): MappingsTable {
   const remove = durable.prepare(
     'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
   );
@@ -79,12 +84,16 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
        WHERE signed_value IS NOT NULL AND value IS NOT NULL)`,
   );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
-  const groveParam = durable.prepare<Param & { readonly seq: number }>(
-    `SELECT name, kind, value, version_seq AS seq FROM ${followable} WHERE name = ?`,
+  const stored = durable.prepare<ParamRow>(
+    `SELECT name, kind, value, version_seq FROM ${followable} WHERE name = ?`,
   );
+  const groveParam: MappingsTable['groveParam'] = (name) => {
+    const row = verified === undefined ? stored.get(name) : verified(name);
+    return row === undefined ? null : { name, kind: row.kind, value: row.value, seq: row.version_seq };
+  };
 
   return {
-    ...readMappings(durable),
+    ...readMappings(durable, groveParam),
     ...readFollows(durable),
     ...changedSide(durable),
     unmap: (app, appParam) => remove.run(app, appParam) > 0,
@@ -97,7 +106,7 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
       const columns = groveId.get();
       return columns === undefined ? null : bytesToUuid(columns.grove_id);
     },
-    groveParam: (name) => groveParam.get(name) ?? null,
+    groveParam,
     // g[impl mapping.leave]
     clear: () => {
       clear.run();
@@ -106,14 +115,9 @@ export function mappingsTable({ durable }: Connections): MappingsTable {
   };
 }
 
-interface PendingColumns extends MappingRow {
-  readonly pendingSeq: number;
-  readonly kind: ParamKind | null;
-  readonly value: string | null;
-}
-
 function readMappings(
   connection: Writer,
+  groveParam: MappingsTable['groveParam'],
 ): Pick<MappingsTable, 'mappings' | 'mappingsOf' | 'misfits' | 'mappingsCount' | 'pending' | 'pendingOf'> {
   const all = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined} ORDER BY app_name, app_param_name`,
@@ -134,10 +138,8 @@ function readMappings(
      WHERE pending_seq IS NOT NULL AND EXISTS (SELECT 1 FROM apps WHERE apps.name = app_name)
      ORDER BY app_name, app_param_name`,
   );
-  const pendingOf = connection.prepare<PendingColumns>(
-    `SELECT ${mappingColumns}, ${followedColumn('kind')} AS kind, ${followedColumn('value')} AS value
-     FROM ${joined}
-     WHERE app_name = ? AND pending_seq IS NOT NULL ORDER BY app_param_name`,
+  const pendingOf = connection.prepare<Omit<PendingMapping, 'groveValue'>>(
+    `SELECT ${mappingColumns} FROM ${joined} WHERE app_name = ? AND pending_seq IS NOT NULL ORDER BY app_param_name`,
   );
 
   return {
@@ -146,7 +148,11 @@ function readMappings(
     misfits: () => misfits.all(),
     mappingsCount: () => count.get()?.mappings ?? 0,
     pending: () => pending.all(),
-    pendingOf: (app) => pendingOf.all(app).map(toPending),
+    pendingOf: (app) =>
+      pendingOf.all(app).map((mapping) => {
+        const row = groveParam(mapping.groveParam);
+        return { ...mapping, groveValue: row && { name: row.name, kind: row.kind, value: row.value } };
+      }),
   };
 }
 
@@ -184,11 +190,6 @@ function readFollows(
     requiredParams: () => required.all().map(({ name }) => name),
     followedParams: () => followed.all().map(({ name }) => name),
   };
-}
-
-function toPending({ kind, value, ...mapping }: PendingColumns): PendingMapping {
-  const groveValue = kind === null || value === null ? null : { name: mapping.groveParam, kind, value };
-  return { ...mapping, groveValue };
 }
 
 // g[impl actuation.same-transaction] g[impl actuation.touched-only]

@@ -18,6 +18,8 @@ import { floorsTable } from './floors.ts';
 import { forkEvidenceTable } from './fork-evidence.ts';
 import { formerMembersTable } from './former-members.ts';
 import { notesTable } from './grove-notes.ts';
+import { type Recording, recordingOf } from './healing/recording.ts';
+import { revivingApps } from './healing/revive-app.ts';
 import { type HistoryReading, historyTable } from './history.ts';
 import { leadingKeysTable } from './leading-keys.ts';
 import { type DirectoryLock, lockDirectory } from './lock.ts';
@@ -58,11 +60,14 @@ export interface OpenStoreOptions {
   readonly verify?: VerifySignature;
   /** The directory was in use before: an empty database is then one that the disk lost. */
   readonly isUsed?: boolean;
+  /** Reads every page first, and refuses a damaged or empty database. */
+  readonly checksPages?: boolean;
 }
 
 export type NodeStore = CompleteStore & {
   readonly operatorKeys: OperatorKeyStore;
   readonly enrolments: EnrolmentStore;
+  readonly recording: Recording;
   /** The whole database as it is now: a backup, to open another one in memory from. */
   image(): Uint8Array;
   /** Null when nothing was damaged. */
@@ -70,6 +75,13 @@ export type NodeStore = CompleteStore & {
 };
 
 const inMemory = ':memory:';
+
+/** A store that is opened by itself keeps no record. `HealingStore` brings the care of a running node. */
+const plainCare: NodeStore['care'] = {
+  condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
+  watch: () => () => {},
+  reopen: () => {},
+};
 
 /** Throws a `StoreError`: `locked_by_process`, `newer_schema`, `corrupt`, `disk_full`, `busy` or `io`. */
 export function openStore(options: OpenStoreOptions): NodeStore {
@@ -138,6 +150,7 @@ function connect(options: OpenStoreOptions): Connections {
   try {
     const migrations = shippedMigrations();
     refuseNewerSchema(durable, migrations);
+    if (options.checksPages === true) durable.checkPages();
     durable.useWriteAheadLog();
     migrate(durable, migrations, options.log);
     return { durable, relaxed: durable.relaxed() };
@@ -161,15 +174,17 @@ function refuseEmpty(path: string): void {
 function createTables({ durable, relaxed }: Connections, reading: HistoryReading): Required<GroveTables> {
   const { cells, isAuthentic, damage } = reading;
   const membership = membershipTable(durable, cells, isAuthentic);
+  const params = paramsTable(durable, 'grove_params');
+  const facts = paramsTable(durable, 'grove_facts');
   return {
     cells,
     membership,
     history: historyTable(durable, reading, membership.leaderKey),
-    params: paramsTable(durable, 'grove_params'),
-    facts: paramsTable(durable, 'grove_facts'),
+    params,
+    facts,
     messages: messagesTable(durable),
     markRetries: retriesWriter(durable),
-    mappings: mappingsTable({ durable, relaxed }),
+    mappings: mappingsTable({ durable, relaxed }, (name) => params.param(name) ?? facts.param(name)),
     formerMembers: formerMembersTable(durable),
     leadingKeys: leadingKeysTable(durable),
     notes: notesTable(durable, damage),
@@ -204,12 +219,15 @@ function assemble(
 ): NodeStore {
   const { durable, relaxed } = connections;
   const { membership, audit, mappings } = tables;
+  const notes: Pick<NodeStore, 'notes' | 'keepNotes'> = {
+    notes: tables.notes.notes,
+    keepNotes: (given) => durable.write(() => tables.notes.put(given)),
+  };
   return {
     membership: membership.membership,
     leadingKeys: tables.leadingKeys.leadingKeys,
     markDestroyed: tables.leadingKeys.markDestroyed,
-    notes: tables.notes.notes,
-    keepNotes: (notes) => durable.write(() => tables.notes.put(notes)),
+    ...notes,
     formerLabels: tables.notes.formerLabels,
     // g[impl store.durable]
     commitPayload: (commit) => writePayload(durable, tables, commit, true),
@@ -249,7 +267,9 @@ function assemble(
     audit: audit.audit,
     appendAudit: audit.appendAudit,
     damaged: damage.damaged,
-    apps: appsTable(connections, mappings, tables.params.assigned),
+    apps: revivingApps(durable, appsTable(connections, mappings, tables.params.assigned), notes),
+    care: plainCare,
+    recording: recordingOf(durable, tables),
     operatorKeys: operatorKeysTable(durable),
     enrolments: enrolmentTables(durable),
     image: () => durable.image(),

@@ -7,6 +7,8 @@ import type { Connection } from './database.ts';
 
 export interface ParamsTable {
   params(): readonly ParamRow[];
+  /** From memory, where the rows are as they were projected from the verified payload. */
+  param(name: string): ParamRow | undefined;
   /** The params of the kind `app`, without the empty ones. */
   readonly assigned?: () => readonly AssignedText[];
   /** Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names. */
@@ -39,6 +41,7 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
 
   return {
     params: () => [...rows().values()].map((row) => ({ ...row })),
+    param: (name) => rows().get(name),
     assigned: () => {
       assigned ??= [...rows().values()].flatMap(assignedIn);
       return assigned;

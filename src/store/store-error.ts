@@ -53,7 +53,7 @@ function classify(code: string): StoreErrorCode | null {
   // The file shared by readers cannot grow: on a full disk the first thing that fails.
   if (/^(SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)/.test(code)) return 'disk_full';
   if (/^SQLITE_(BUSY|LOCKED)/.test(code)) return 'busy';
-  if (/^SQLITE_(CORRUPT|NOTADB|FORMAT)/.test(code)) return 'corrupt';
+  if (/^SQLITE_(CORRUPT|NOTADB|FORMAT|IOERR_CORRUPTFS)/.test(code)) return 'corrupt';
   if (/^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/.test(code)) return 'io';
   return code.startsWith('SQLITE_') ? null : 'io';
 }

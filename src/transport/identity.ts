@@ -32,6 +32,9 @@ export class IdentityError extends Error {
   override readonly name = 'IdentityError';
 }
 
+/** The file holds no key at all, as after damage by the disk. */
+export class DamagedKeyError extends IdentityError {}
+
 /** An Ed25519 key in PKCS#8 has 48 bytes. A much larger file is not a key. */
 const keyFileBytesMax = 4_096;
 const spkiPrefixBytes = 12;
@@ -57,6 +60,11 @@ export function loadIdentity(dataDirectory: string): Identity {
 /** Reads or creates a key at a path of the caller's choice, without a fingerprint file. Throws `IdentityError`. */
 export function loadIdentityFile(path: string): Identity {
   return identityOf(readKeyFile(path) ?? createKeyFile(path));
+}
+
+/** From the PKCS#8 DER that the private key of an identity was exported as. */
+export function identityOfKey(key: Buffer): Identity {
+  return identityOf(createPrivateKey({ key, format: 'der', type: 'pkcs8' }));
 }
 
 /** A key that lives only as long as the process, for a probe. */
@@ -87,13 +95,13 @@ function readKeyFile(path: string): KeyObject | null {
     const octal = (mode & 0o777).toString(8).padStart(4, '0');
     throw new IdentityError(`${path} is open to other users (mode ${octal}): run chmod 600 ${path}`);
   }
-  if (size > keyFileBytesMax) throw new IdentityError(`${path} is not a PKCS#8 key (${size} bytes)`);
+  if (size > keyFileBytesMax) throw new DamagedKeyError(`${path} is not a PKCS#8 key (${size} bytes)`);
   const bytes = readOrRefuse(path);
   let key: KeyObject;
   try {
     key = createPrivateKey({ key: plainPkcs8(bytes), format: 'der', type: 'pkcs8' });
   } catch (cause) {
-    throw new IdentityError(
+    throw new DamagedKeyError(
       `${path} is not a PKCS#8 DER key: restore it from a backup, or move it away for a new identity`,
       {
         cause,

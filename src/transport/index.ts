@@ -15,10 +15,12 @@ export {
 } from './grove-links.ts';
 export {
   createEphemeralIdentity,
+  DamagedKeyError,
   fingerprintFileName,
   hasIdentity,
   type Identity,
   IdentityError,
+  identityOfKey,
   keyFileName,
   loadIdentity,
   loadIdentityFile,

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
+import { databaseFindings } from '../doctor/database-findings.ts';
 import { directoryFindings } from '../doctor/directory-findings.ts';
 import { bad, type Finding } from '../doctor/finding.ts';
 import { nameFindings } from '../doctor/name-findings.ts';
@@ -29,7 +30,11 @@ async function doctor(context: CommandContext): Promise<void> {
   if (options.host !== undefined)
     throw usageError('doctor looks at files and disks as well: run it on the machine of the node');
   const directory = dataDirectoryOf(io, options);
-  const ofNode = [...(await askNode(context)), ...directoryFindings(directory)];
+  const ofNode = [
+    ...(await askNode(context)),
+    ...directoryFindings(directory),
+    ...(await databaseFindings(directory)),
+  ];
   const findings = isService(directory) ? [...serviceFindings(), ...ofNode.map(withServiceCommand)] : ofNode;
   const wanting = findings.filter(({ state }) => state === 'bad').length;
   output.result({ ok: wanting === 0, checks: findings.map(({ node: _node, ...finding }) => finding) });

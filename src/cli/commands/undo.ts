@@ -68,9 +68,9 @@ export function addUndoCommands(grove: Command, run: Run): void {
   grove
     .command('dismiss')
     .description(
-      'accept that the changes of a version stay lost, and that its revoked members are back (leader only)',
+      'accept a loss: the changes and revocations of a version, or what a healed member lost (leader only)',
     )
-    .argument('<hash>', 'of the version, as `status` shows it')
+    .argument('<hash>', 'of the version or the loss, as `status` shows it')
     .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
     .action(run(dismiss));
 }
@@ -163,5 +163,8 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
 async function dismiss({ request, output }: CommandContext, hash: string): Promise<void> {
   const answer = await request('/grove/undone/dismiss', { hash: hash.toLowerCase() });
   output.result(answer);
-  if (!output.json) output.line(`the grove stays without the changes of version ${answer.seq}`);
+  if (output.json) return;
+  if (answer.member === undefined)
+    output.line(`the grove stays without the changes of version ${answer.seq}`);
+  else output.line(`the healing of ${answer.member} is dismissed`);
 }

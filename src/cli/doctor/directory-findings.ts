@@ -17,6 +17,8 @@ const privateFiles = [
   'grove.db',
   'grove.db-wal',
   'grove.db-shm',
+  'record.1',
+  'record.2',
 ];
 /** Files that the node writes, and that others may read. */
 const otherFiles = ['oi.fingerprint', 'oi.address', 'lock.db', 'lock.pid'];
@@ -33,7 +35,7 @@ function diskFindings(directory: string): readonly Finding[] {
   const free = `${Math.floor(freeBytes / 1_048_576).toLocaleString('en')} MiB are free on the disk of ${directory}`;
   const findings: Finding[] = [];
   if (isReadOnly(directory)) {
-    const message = `the file system of ${directory} is read-only, so a node cannot start there`;
+    const message = `the file system of ${directory} is read-only, so a node stores nothing there`;
     findings.push(
       bad('disk', message, 'look for disk errors in the log of the system, and mount it writable'),
     );

@@ -5,6 +5,7 @@ import {
   asOneStep,
   at,
   ctlStep,
+  describeLostParts,
   keepsOutput,
   type LikelyCause,
   type ListedApp,
@@ -15,6 +16,7 @@ import {
   type PublishedVersion,
   problemTable,
   programStep,
+  type ReportedHealing,
   reportedWords,
   run,
   runOn,
@@ -52,6 +54,7 @@ export interface Described {
   readonly told?: Told | null;
   /** The likely cause of a failure. */
   readonly likely?: LikelyCause | null;
+  readonly healing?: ReportedHealing | null;
 }
 
 /** `own`: Grove's own reason, or empty. */
@@ -229,8 +232,11 @@ function describeApplying({ cause, troubles = [] }: Described, machine: Machine)
   return { ...words, text: words.reason };
 }
 
+/** Problems of a member that explain the troubles of its apps. */
+const causesOfTroubles = ['upgrade-needed', 'disk-full', 'disk-read-only', 'version-lost'];
+
 function describeFailing(member: Described, machine: Machine): MemberWords {
-  const { cause, problems, troubles = [], failing = 0, told = null, likely = null } = member;
+  const { cause, problems, troubles = [], failing = 0, told = null, likely = null, healing = null } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
@@ -238,6 +244,13 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
     });
   }
   const head = 'has the new version, but';
+  if (cause === 'lost-data' && healing !== null) {
+    const reason = `it healed its damaged database at ${healing.at}, and lost ${describeLostParts(healing)}`;
+    return described(head, {
+      reason,
+      next: say`when you have seen this, ${run(ctlStep('grove dismiss', healing.id))}`,
+    });
+  }
   const upgradeNeeded = problemTable['upgrade-needed'].ofMember(machine);
   if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
   if (cause === 'no-app-kind')
@@ -258,7 +271,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
     return described(head, { reason: noKey, next });
   }
   const [first] = troubles;
-  if (first === undefined || problems.includes('upgrade-needed')) {
+  if (first === undefined || problems.some((code) => causesOfTroubles.includes(code))) {
     const otherwise = {
       reason: 'an app does not follow it',
       next: say`${runOn(machine, 'apps list')}, which says why`,

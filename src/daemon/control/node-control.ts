@@ -223,7 +223,7 @@ async function execute(
         foundAgain(parts, actor, command),
       );
     case 'dismiss':
-      return audited('dismiss', `dismiss the undone version ${command.hash}`, () =>
+      return audited('dismiss', `dismiss the loss ${command.hash}`, () =>
         dismissUndone(parts, command.hash, (change) =>
           execute(parts, { type: 'change', change }, requestId, actor),
         ),

@@ -12,6 +12,7 @@ import {
   formatTimestamp,
   type GroveVerdicts,
   groupsByMember,
+  healingOf,
   type JudgedMember,
   type LikelyCause,
   likelyCause,
@@ -206,9 +207,11 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const askedMs = () => (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
   const current = heard?.report.hash === newest.hash ? troubles : [];
   const groups = scene.groups.get(fingerprint);
-  const isSuspect = leads && (lostAfter !== null || state === 'failing');
+  const isSuspect = leads && (lostAfter !== null || (state === 'failing' && cause !== 'lost-data'));
   const likely = isSuspect ? likelyCause(member, scene.verdicts.wanted, scene.effectOf) : null;
+  const healing = heard === null ? null : healingOf(heard.report);
   const words = describeMember({
+    healing,
     state,
     fingerprint,
     problems,
@@ -248,6 +251,9 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ...(scene.trialMembers.has(fingerprint) && { is_in_trial: true }),
     ...(current.some(({ code }) => code === 'on-probation') && { is_on_probation: true }),
     ...(heard?.report.hash === newest.hash && problems.includes('app-rolled-back') && { has_undone: true }),
+    ...(healing !== null && {
+      healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
+    }),
     ...words,
     text: isOlder ? `${words.text} (older program)` : words.text,
   };

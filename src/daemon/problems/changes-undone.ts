@@ -14,6 +14,7 @@ import {
 import type { Change, Json, Member, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
+import { dismissLoss } from './storage.ts';
 
 /** A wanted payload arrives within this time, and often shows that nothing was lost. */
 const claimQuietMs = 5_000;
@@ -110,7 +111,7 @@ function lostChanges(version: UndoneVersion, leader: string): LostChanges {
 }
 
 // g[impl undone.ends]
-/** `name`: the beginning of a hash. Dismissing a version twice is no mistake. */
+/** `name`: the beginning of a hash, or the id of a member's loss. Dismissing a version twice is no mistake. */
 export async function dismissUndone(
   parts: ControlSources,
   name: string,
@@ -123,6 +124,8 @@ export async function dismissUndone(
     const details = { leader_fp: standing.leaderFingerprint };
     return { ok: false, reason: { code: 'requirements_invalid', message, details } };
   }
+  const loss = dismissLoss(parts, name);
+  if (loss !== null) return { ok: true, value: { ...loss } };
   const rows = store.replacedPayloads().filter(({ hash }) => hash.startsWith(name));
   const [row] = rows;
   if (rows.length > 1) {

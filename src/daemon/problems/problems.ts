@@ -26,6 +26,7 @@ import { peersBehind } from './peers-behind.ts';
 import { noLinks } from './reach.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
+import { storageProblems } from './storage.ts';
 
 // i[impl daemon.problems]
 export function findProblems(parts: ControlSources): readonly Problem[] {
@@ -37,6 +38,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   const [parked, evidence] = waiting(parts, problems);
 
   if (loopbackOnly) problems.push(problemOf('loopback-only'));
+  problems.push(...storageProblems(parts));
   if (degraded !== null) problems.push(problemOf('store-degraded', degraded));
   if (snapshot.matches('revoked') || snapshot.matches('removed')) problems.push(problemOf('revoked'));
   if (snapshot.matches({ member: { following: 'suspectedRevoked' } }))

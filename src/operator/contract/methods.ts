@@ -552,7 +552,7 @@ export const contract = {
   },
   /** Versions that members had and that the grove went on without. */
   '/grove/undone': { role: 'read', params: none, result: result<readonly UndoneVersion[]>() },
-  /** Accepts that the changes of such a version stay undone. */
+  /** Accepts that the changes of such a version stay undone, or what a healed member has lost. */
   '/grove/undone/dismiss': {
     role: 'admin',
     params: () => z.strictObject({ hash: hashSchema }),

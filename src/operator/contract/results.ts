@@ -207,6 +207,8 @@ export interface Dismissed {
   readonly hash: string;
   /** False: the version was not listed as undone. */
   readonly dismissed: boolean;
+  /** The label of the healed member whose loss has this id. `seq` is then the version in force. */
+  readonly member?: string;
 }
 
 export type ListedToken = {

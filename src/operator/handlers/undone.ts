@@ -6,6 +6,6 @@ import { implement, type Method } from '../method.ts';
 export const undoneMethods = [
   implement('/grove/undone', ({ control }) => control.undone()),
   implement('/grove/undone/dismiss', (call, { hash }) =>
-    execute(call, { type: 'dismiss', hash }, ['seq', 'hash', 'dismissed']),
+    execute(call, { type: 'dismiss', hash }, ['seq', 'hash', 'dismissed', 'member']),
   ),
 ] satisfies Method[];

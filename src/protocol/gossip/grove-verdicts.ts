@@ -22,6 +22,7 @@ import {
 } from './member-standing.ts';
 import { isFailing } from './report-course.ts';
 import { detailsOf } from './report-details.ts';
+import { healingOf } from './report-healing.ts';
 import type { RelayState } from './report-relay.ts';
 
 /** Times are milliseconds by the node's monotonic clock. */
@@ -38,6 +39,8 @@ export interface GroveEvidence {
   readonly met: (fingerprint: string) => { readonly seenMs: number | null; readonly hasJoined: boolean };
   /** Members whose key this node saw in two processes. */
   readonly conflicts: readonly string[];
+  /** By fingerprint, the id of the loss that an operator has seen. Only the leader knows that, and only it counts a loss. */
+  readonly dismissedLosses?: { readonly [fingerprint: string]: string };
   readonly startedMs: number;
   readonly newLeaderMs: number | null;
   readonly nowMs: number;
@@ -80,6 +83,7 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
     const evidence: MemberEvidence = {
       cutOff: cutOffOf(fp),
       hasConflict: conflicts.has(fp),
+      ...(hasUnseenLoss(grove, fp, presence) && { hasUnseenLoss: true }),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...presence,
       ...(hasApps && { assigned: [...assignedApps(payload, fp).keys()] }),
@@ -105,6 +109,16 @@ function unheardPredecessor({ payload, relay, newLeaderMs }: GroveEvidence): str
   const fingerprint = fingerprintOfKey(previous.leader_key);
   const heardMs = relay.known.get(fingerprint)?.heardMs ?? newLeaderMs;
   return heardMs <= newLeaderMs ? fingerprint : null;
+}
+
+// g[impl healing.dismissed]
+function hasUnseenLoss(
+  { dismissedLosses }: GroveEvidence,
+  fingerprint: string,
+  { heard }: Presence,
+): boolean {
+  const healing = dismissedLosses === undefined || heard === null ? null : healingOf(heard.report);
+  return healing !== null && healing.lostCount > 0 && dismissedLosses?.[fingerprint] !== healing.id;
 }
 
 interface LevelNeeds {

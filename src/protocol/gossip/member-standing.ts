@@ -44,6 +44,8 @@ export type VerdictCause =
   /** Two processes use the member's key, so its word does not say which machine has the version. */
   | 'identity-conflict'
   | 'left'
+  /** The member has healed its database and lost something, which no operator has dismissed yet. */
+  | 'lost-data'
   /** The member's number is not lower, and its payload is another one. */
   | 'other-payload'
   /** The member's program does not know all parts of the payload. */
@@ -103,6 +105,7 @@ export interface MemberEvidence {
   readonly hasJoined: boolean;
   readonly hasConflict: boolean;
   readonly lacksKey: boolean;
+  readonly hasUnseenLoss?: boolean;
   /** Absent in a grove without groups, own values and a trial. `concerned`: the member needs a program that knows them. */
   readonly levels?: 'concerned' | 'unconcerned';
   /** The params of the signed apps that are assigned to the member. Absent in a grove without signed apps. */
@@ -167,13 +170,14 @@ function verdict(
 
 /** The member holds the newest payload. A program that sends no reports says nothing of its apps. */
 function judgeHolder(
-  { heard, lacksKey, levels, assigned = [] }: MemberEvidence,
+  { heard, lacksKey, hasUnseenLoss, levels, assigned = [] }: MemberEvidence,
   wanted: Wanted,
   nowMs: number,
 ): MemberVerdict {
   const sinceMs = heard?.sinceMs ?? null;
   const isOlder = heard === null || detailsOf(heard.report).features === null;
   if (isOlder && wanted.needsFeatures) return verdict('failing', sinceMs, 'upgrade-needed');
+  if (hasUnseenLoss === true) return verdict('failing', sinceMs, 'lost-data');
   // g[impl report.levels]
   if (levels !== undefined && heard === null) return verdict('failing', sinceMs, 'upgrade-needed');
   if (levels === 'concerned' && heard !== null && !knowsLevels(heard.report))

@@ -10,6 +10,7 @@ import { isObject } from '../payload/payload.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
+import { type Healing, healedField } from './report-healing.ts';
 import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
 /** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
@@ -87,6 +88,7 @@ export interface OwnDetails {
   readonly trial?: TriedApps;
   readonly listed?: OwnApps;
   readonly leftFiles?: readonly LeftFile[];
+  readonly healed?: Healing;
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -170,6 +172,11 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
     fields['recovery_key'] = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
   if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
+  const healed = own.healed && healedField(own.healed, room - ',"healed":'.length);
+  if (healed != null) {
+    fields.healed = healed;
+    room -= bytesOf({ healed });
+  }
   if (own.trial !== undefined) {
     const { trouble: _trouble, ...counts } = own.trial;
     const trial = [own.trial, counts].find((said) => bytesOf({ trial: said }) <= room);

@@ -82,6 +82,43 @@ function refusedApp(title: string, why: string, remedy: (app: string) => Wording
 
 export const problemTable = {
   // Versions that a node cannot take or use
+  'disk-read-only': {
+    gravity: 'grave',
+    title: 'The disk takes no writes',
+    words: (error: string | null) =>
+      say`the disk is read-only: the node follows its grove in memory, and its apps wait. It goes on by itself when the disk takes writes: ${error ?? ''}`,
+    memberIs: 'failing',
+    ofMember: () => ({
+      reason: 'its disk is read-only, so it stores nothing and its apps wait',
+      next: say`have its disk checked or replaced; it then goes on by itself`,
+    }),
+  },
+  'disk-full': {
+    gravity: 'grave',
+    title: 'The disk is full',
+    words: (error: string | null) =>
+      error === null
+        ? say`the disk of the data directory is full, and the node lives on its reserve: make room`
+        : say`the disk is full: the node follows its grove in memory, and its apps wait. It goes on by itself when there is room: ${error}`,
+    memberIs: 'failing',
+    ofMember: () => ({
+      reason: 'its disk is full',
+      next: say`publish a signed app that makes room there; it then goes on by itself`,
+    }),
+  },
+  'version-lost': {
+    gravity: 'grave',
+    title: 'The apps wait for a version that the disk lost',
+    words: ({ seq, hasGrove }: { seq: number; hasGrove: boolean }) =>
+      hasGrove
+        ? say`the disk lost version ${seq}, and no app changes a file until a member sends it or a later one`
+        : say`the disk lost the grove: the node asks its members for version ${seq} or a later one, and no app changes a file until then. If none of their addresses is right any more, ${run(step('grove join', 'INVITE'))}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'its disk lost a later version than it has now, so its apps wait',
+      next: say`if that version is gone for good, as after a restore, ${run(ctlStep('retry', ...('fingerprint' in member ? ['--on', String(member.fingerprint).slice(0, 12)] : [])))}`,
+    }),
+  },
   'store-degraded': {
     gravity: 'grave',
     title: 'The newest version cannot be stored',
@@ -154,6 +191,16 @@ export const problemTable = {
       reason: 'it cannot read its database, and so cannot say how its apps stand',
       next: runOn(member, 'doctor'),
     }),
+  },
+  'store-damaged': {
+    gravity: 'grave',
+    title: 'The database is damaged',
+    words: (damage: string, { leads }: { leads: boolean }) =>
+      leads
+        ? say`${damage}. A leader does not heal itself: bring its backup back with ${ctlStep('restore', 'FILE', '--replace')}, or let a standby take over`
+        : say`${damage}. A member heals itself; a node that never was in a grove needs ${ctlStep('restore', 'FILE', '--replace')}`,
+    memberIs: 'failing',
+    ofMember: () => ({ reason: 'its database is damaged', next: say`wait: it heals itself` }),
   },
   'upgrade-needed': {
     gravity: 'warning',
@@ -525,6 +572,19 @@ export const problemTable = {
       behind === null
         ? say`the disk had damaged parts of the stored grove (${parts.join(', ')}), which are repaired. ${lookAtDisk}`
         : say`the disk damaged parts of the stored grove (${parts.join(', ')}): version ${behind.seq} is in force until a member sends version ${behind.lostSeq}. ${lookAtDisk}`,
+  },
+  'store-healed': {
+    gravity: 'warning',
+    title: 'A damaged database was healed',
+    words: (
+      { at: when, lost }: { at: string; lost: string | null },
+      member: { label: string; id: string } | null,
+    ) => {
+      const healed = `${member?.label ?? 'this node'} healed its damaged database at ${when}, and lost ${lost ?? 'nothing'}`;
+      return member === null
+        ? say`${healed}. ${lookAtDisk}`
+        : say`${healed}. Its disk may be failing. When you have seen this, ${run(ctlStep('grove dismiss', member.id))}`;
+    },
   },
   'network-disk': {
     gravity: 'warning',

@@ -7,6 +7,7 @@ import { claimsAreStored } from './claims-are-stored.ts';
 import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
 import { filesAreGood } from './files-are-good.ts';
+import { healedWaits } from './healed-waits.ts';
 import { heldChangeStays } from './held-change-stays.ts';
 import { membersFindBack } from './members-find-back.ts';
 import { noActorFails } from './no-actor-fails.ts';
@@ -54,6 +55,7 @@ export function standardChecks(): readonly Check[] {
     promotedAfterBake(),
     oneCommandAnApp(),
     filesAreGood(),
+    healedWaits(),
     serviceRunsWhatWorked(),
     signersAllow(),
     triedAppStaysInTrial(),

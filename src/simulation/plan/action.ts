@@ -3,6 +3,7 @@
  * back, played again, and made smaller until only what matters is left. Nodes go by their numbers; 0 leads first.
  */
 
+import type { StoreDamage } from '../world/damaged-store.ts';
 import type { CrashPoint } from '../world/simulated-disk.ts';
 import type { HubDeed } from './hub-deeds.ts';
 import type { LevelDeed } from './level-deeds.ts';
@@ -127,6 +128,8 @@ export type Deed =
    * use a number twice.
    */
   | { readonly do: 'restore'; readonly node: number; readonly recovers?: boolean }
+  /** The machine goes off, and its database is damaged. Nothing happens to the leader, which does not heal. */
+  | { readonly do: 'damage-store'; readonly node: number; readonly how: StoreDamage }
   | { readonly do: 'lie'; readonly node: number; readonly how: Lie }
   | { readonly do: 'strict-window'; readonly node: number; readonly on: boolean }
   | TokenDeed

@@ -167,6 +167,9 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       node.restore(backups.get(number));
       if (backups.has(number) && node.process === null) endRestoredTokens(world, node);
       return;
+    case 'damage-store':
+      node.damageStore(action.how, backups.get(number));
+      return;
     case 'lie':
       node.lie(action.how, lyingOf(action.how, world, node));
       return;

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { isName } from '../../protocol/index.ts';
+import { storeDamages } from '../world/damaged-store.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
 import { hubSchemas } from './hub-deeds.ts';
@@ -103,6 +104,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({ do: z.literal('withdraw-token'), token: name }),
   action({ do: z.literal('enrol'), token: name, node }),
   ofNode('backup'),
+  action({ do: z.literal('damage-store'), node, how: z.enum(storeDamages) }),
   action({ do: z.literal('restore'), node, recovers: z.boolean().optional() }),
   action({ do: z.literal('lie'), node, how: z.enum(lies) }),
   action({ do: z.literal('strict-window'), node, on: z.boolean() }),

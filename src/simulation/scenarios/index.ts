@@ -12,6 +12,7 @@ import { restoredAlone, restoredMeetsPeers } from './backups.ts';
 import { clocksOff, leaderClockAhead, leaderClockBehind } from './clocks.ts';
 import { coldStart } from './cold-start.ts';
 import { crashOfApps, crashOfFollowers, crashOfTheLeader } from './crashes.ts';
+import { damagedStores } from './damaged-stores.ts';
 import { fullDisks, slowDisks } from './disks.ts';
 import { everything, everythingBriefly } from './everything.ts';
 import { behindNat } from './hubs.ts';
@@ -104,6 +105,7 @@ export const scenarios: readonly Scenario[] = [
   groupsAndTrials,
   trialEvidence,
   signedApps,
+  damagedStores,
   thousandNodes,
 ];
 

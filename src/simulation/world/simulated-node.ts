@@ -17,8 +17,10 @@ import {
 import type { GroveEvent } from '../../../machines/grove-events.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
 import type { Signer } from '../../ports/index.ts';
+import { isLater } from '../../protocol/index.ts';
 import type { Change, Version } from '../../protocol/types.ts';
 import { type NodeStore, openStore } from '../../store/index.ts';
+import { healedAfterDamage, type StoreDamage } from './damaged-store.ts';
 import type { Due } from './due-heap.ts';
 import { NodeClock } from './node-clock.ts';
 import { Programs } from './programs.ts';
@@ -105,6 +107,8 @@ export class SimulatedNode {
   restores = 0;
   /** The payload on the node's disk; null outside a grove. */
   onDisk: Version | null;
+  /** The version that the node had when its store was damaged, until it stores that one or a later one, or leaves. */
+  lostVersion: Version | null = null;
   /** An operator told the node to leave, or never told it to join. */
   mayBeOutside: boolean;
   /** Requests of operators that its process has not answered, by what was asked. */
@@ -277,6 +281,22 @@ export class SimulatedNode {
     // The machine was off meanwhile.
     this.programs.stopAll();
     this.#world.noted(this, 'restored', '');
+  }
+
+  /** The machine goes off, and its next start finds the database damaged. */
+  damageStore(how: StoreDamage, backup: Uint8Array | undefined): void {
+    const { shared, time } = this.#world;
+    const salt = `${this.name} ${this.starts}`;
+    const image = healedAfterDamage(this.store, { how, backup, cells: shared.cells, nowMs: time.now, salt });
+    if (image === null) return;
+    const { onDisk, mayBeOutside } = this;
+    this.crash();
+    this.restore(image);
+    // A healed member has to find its grove by itself.
+    this.mayBeOutside = mayBeOutside;
+    if (onDisk !== null && (this.onDisk === null || isLater(onDisk, this.onDisk)))
+      this.lostVersion ??= onDisk;
+    this.#world.noted(this, 'damaged', how);
   }
 
   /** Gives this node the key and disk of another one. Other nodes cannot distinguish the two processes. */
@@ -492,12 +512,15 @@ export class SimulatedNode {
           this.#groveId = groveId;
           // A leader waits for its disk, and a member does not.
           if (this.commitMs > 0 && role === 'leader') clock.occupy(this.commitMs);
+          if (groveId !== this.#world.groveId || (this.lostVersion && !isLater(this.lostVersion, version)))
+            this.lostVersion = null;
           this.onDisk = version;
           this.mayBeOutside = false;
           world.stored(this, version, leaderFingerprint, groveId);
         },
         left: () => {
           this.onDisk = null;
+          this.lostVersion = null;
         },
         unflushed: this.#unflushed,
         wasInterrupted: this.#wasInterrupted,

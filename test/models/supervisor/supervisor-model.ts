@@ -80,6 +80,30 @@ const ofOtherGroves = [
   'supervisor.returning xstate.error.actor.readKeptGrove[0]',
   'supervisor.outside grove.resume[0]',
 ];
+/** Healing: `test/daemon/healing` and the scenario `damaged-stores` go through it. */
+const ofHealing = [
+  'supervisor app.request[0]',
+  'supervisor.deciding always[6]',
+  'supervisor.outside store.reopen-due[0]',
+  'supervisor.member.following store.reopen-due[0]',
+  'supervisor.revoked store.reopen-due[0]',
+  'supervisor.removed store.reopen-due[0]',
+  'supervisor.healing',
+  'supervisor.healing store.reopened[0]',
+  'supervisor.healing xstate.error.actor.reopenStore[0]',
+  'supervisor.rejoining',
+  'supervisor.rejoining join[0]',
+  'supervisor.rejoining leave[0]',
+  'supervisor.rejoining payload.applied[0]',
+  'supervisor.rejoining payload.rejected[0]',
+  'supervisor.rejoining store.reopen-due[0]',
+  'supervisor.rejoining xstate.error.actor.join[0]',
+  'supervisor.rejoining.asking',
+  'supervisor.rejoining.asking xstate.done.actor.join[0]',
+  'supervisor.rejoining.resting',
+  'supervisor.rejoining.resting always[0]',
+  'supervisor.rejoining.resting after.rejoinRetry[0]',
+];
 const oneLeader = 'this model has one leader for ever';
 
 const led = standing(5, 'leader');
@@ -209,6 +233,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
   unreachable: Object.fromEntries([
     ...ofOtherLeaders.map((name) => [name, oneLeader]),
     ...ofOtherGroves.map((name) => [name, 'the store of this model keeps no grove']),
+    ...ofHealing.map((name) => [name, 'the store of this model is never damaged']),
     ['links links.inherit[0]', 'the links actor fails in the tests of whole nodes only'],
   ]),
   mutants,

@@ -1,0 +1,34 @@
+/** Reads and ends the notes that a healing leaves in the store. */
+import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.ts';
+
+/** The member has its version again. A signed app that this version does not assign will not come back. */
+export function endWayBack(store: CompleteStore): void {
+  const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
+    !isSigned || store.apps.assignments.of(name) !== null;
+  store.keepNotes({ wayBack: null, lostApps: store.notes().lostApps?.filter(isAwaited) ?? null });
+}
+
+/** For a healed member that leaves before it has found its grove. */
+export function floorOfWayBack(store: CompleteStore): GroveFloor | null {
+  const { wayBack = null } = store.notes();
+  if (wayBack === null) return null;
+  const { seq: seqMax, line } = wayBack.confirmed;
+  return {
+    groveId: wayBack.groveId,
+    leaderFingerprint: wayBack.beginner,
+    seqMax,
+    ...(line !== undefined && { line }),
+  };
+}
+
+// g[impl healing.told]
+/** The last healing, without the lost parts that are back, such as the apps of `apps_dir`. */
+export function openHealing(store: CompleteStore): Healing | null {
+  const { apps } = store;
+  const { healing = null } = store.notes();
+  const isBack = ({ app, param }: Healing['lost'][number]) =>
+    param === undefined
+      ? apps.app(app) !== null
+      : apps.values(app).some(({ name, value }) => name === param && value !== null);
+  return healing && { ...healing, lost: healing.lost.filter((part) => !isBack(part)) };
+}

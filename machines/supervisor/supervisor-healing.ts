@@ -1,0 +1,114 @@
+/**
+ * The supervisor's part of healing: going on with a store that was opened anew, finding the grove again, and keeping the apps waiting.
+ *
+ * A healed member may hold an older version than its machine runs, or none. An app would take the machine's right files for drift, and
+ * write older values over them. So the param actuator does not run until the member has the version that it had confirmed, nor while the
+ * store is a copy in memory, which would forget what the apps did.
+ */
+import type { WayToGrove } from '../../src/protocol/index.ts';
+import { isLater, parseTimestamp } from '../../src/protocol/index.ts';
+import { supervisorDelays } from '../delays.ts';
+import type { Standing, StoreReopened } from '../events.ts';
+import {
+  inSequence,
+  nothing,
+  type SupervisorContext,
+  type SupervisorEffect,
+  type SupervisorStep,
+} from './supervisor-context.ts';
+import { restartServices } from './supervisor-services.ts';
+
+// g[impl healing.one-way]
+/** Every child has read from the earlier database, so all begin anew, and the links end. */
+export function resumeReopened(
+  context: SupervisorContext,
+  { type: _type, ...event }: StoreReopened,
+): SupervisorStep {
+  const {
+    standing,
+    revoked,
+    companions,
+    book,
+    revocationVoices = [],
+    reports,
+    wayBack,
+    unwritable,
+    healed,
+  } = event;
+  const input = { ...context.input, reports, healed, wasInterrupted: true };
+  const changes = {
+    ...{ standing, revoked, companions, book, revocationVoices, wayBack, unwritable, input },
+    ...{ join: null, degraded: null, appsWait: wayBack !== null || unwritable !== null },
+  };
+  return inSequence({ changes, effects: [] }, restartServices(context, { ...context, ...changes }));
+}
+
+// g[impl healing.rejoin]
+/** Opens the gate for the members that may dial, also between two tries. Each try has an id of its own, so that no link counts for the next. */
+export function beginRejoin({ wayBack, input, rejoins = 0 }: SupervisorContext): SupervisorStep {
+  if (wayBack == null) return nothing;
+  const { groveId, leaderFingerprint, leaderKey, recoveryKey, targets, callers } = wayBack;
+  const pin = {
+    groveId,
+    leaderFingerprint,
+    leaderKey,
+    acceptRollback: false,
+    ...(recoveryKey !== null && { recoveryKey }),
+  };
+  const actor = { kind: 'node', id: input.ownFingerprint, display: 'healing' };
+  return {
+    changes: {
+      join: { requestId: `rejoin.${rejoins}`, actor, pin, targets, callers, linkId: null },
+      rejoins: rejoins + 1,
+    },
+    effects: [{ do: 'applier', event: { type: 'join.began', pin } }, { do: 'tell-links' }],
+  };
+}
+
+/** A member has dialled between two tries, and the join waits for the version on that link. */
+export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
+  const link = links[join?.linkId ?? ''];
+  if (link === undefined) return nothing;
+  const { linkId, address } = link;
+  return { changes: {}, effects: [{ do: 'join', event: { type: 'join.dialled', linkId, address } }] };
+}
+
+export function rejoinDelay({ wayBack, rejoins = 0 }: SupervisorContext): number {
+  const { rejoinRetryMin, rejoinRetryMax, rejoinRetryRevoked } = supervisorDelays;
+  return wayBack?.isRevoked ? rejoinRetryRevoked : Math.min(rejoinRetryMax, rejoinRetryMin * 2 ** rejoins);
+}
+
+// g[impl healing.floor]
+/** Completes every step while the apps wait: it ends the wait when the step allows that, and otherwise keeps events from the actuator. */
+export function withWaitingApps(before: SupervisorContext, step: SupervisorStep): SupervisorStep {
+  if ((step.changes.appsWait ?? before.appsWait) !== true) return step;
+  const { wayBack = null, unwritable = null, standing } = { ...before, ...step.changes };
+  const isBack = wayBack !== null && standing !== null && hasCaughtUp(wayBack, standing, step);
+  const goesOn = (isBack || wayBack === null) && unwritable === null;
+  const effects: SupervisorEffect[] = step.effects.filter((effect) => effect.do !== 'paramActuator');
+  if (isBack) effects.push({ do: 'bookkeeper', event: { type: 'way-back.ended' } });
+  if (goesOn) effects.push({ do: 'spawn-service', name: 'paramActuator' }, factsChanged);
+  return {
+    changes: {
+      ...step.changes,
+      ...(isBack && { wayBack: null, rejoins: 0 }),
+      ...(goesOn && { appsWait: false }),
+    },
+    effects,
+  };
+}
+
+const factsChanged: SupervisorEffect = { do: 'reports', event: { type: 'facts.changed' } };
+
+/** A leader that was restored may never have the confirmed version. Its operator then ends the wait with a retry in a newer payload. */
+function hasCaughtUp(
+  { groveId, confirmed }: WayToGrove,
+  standing: Standing,
+  { effects }: SupervisorStep,
+): boolean {
+  if (standing.groveId !== groveId || !isLater({ ...confirmed, hash: '' }, standing.version)) return true;
+  const isRetried = effects.some(
+    (effect) => effect.do === 'emit' && effect.event.type === 'grove.retry-asked',
+  );
+  return isRetried && (parseTimestamp(standing.createdAt) ?? 0) >= (parseTimestamp(confirmed.createdAt) ?? 0);
+}

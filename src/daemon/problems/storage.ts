@@ -1,0 +1,78 @@
+/** What a disk has done to this node or to a member, and the leader's dismissal of a member's loss. */
+import { openHealing } from '../../../actors/index.ts';
+import type { Problem, ResultOf } from '../../operator/index.ts';
+import {
+  describeLostParts,
+  healingOf,
+  parseTimestamp,
+  problemOf,
+  type ReportedHealing,
+} from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { currentPayload, knownReports } from '../control/grove-view.ts';
+
+/** A healing without a loss is shown this long, because a disk that fails once fails again. */
+const shownMs = 7 * 24 * 60 * 60_000;
+const membersMax = 10;
+
+// g[impl healing.told]
+export function storageProblems(parts: ControlSources): readonly Problem[] {
+  const { system, store, clock } = parts;
+  const { standing, wayBack = null } = system.supervisor.getSnapshot().context;
+  const { disk, unwritable, damage } = store.care.condition();
+  const problems: Problem[] = [];
+  if (damage !== null)
+    problems.push(problemOf('store-damaged', damage, { leads: standing?.role === 'leader' }));
+  if (disk !== null) problems.push(problemOf(`disk-${disk}`, unwritable));
+  if (wayBack?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
+  else if (wayBack !== null)
+    problems.push(problemOf('version-lost', { seq: wayBack.confirmed.seq, hasGrove: standing !== null }));
+  // Nothing below can be read from a damaged database.
+  if (damage !== null) return problems;
+
+  const isRecent = ({ at }: { at: string }) => Math.abs(clock.now() - (parseTimestamp(at) ?? 0)) < shownMs;
+  const told = ({ at, ...healing }: ReportedHealing) => ({
+    at,
+    lost: healing.lostCount > 0 ? describeLostParts(healing) : null,
+  });
+  if (standing?.role !== 'leader') {
+    const own = openHealing(store);
+    if (own === null || !isRecent(own)) return problems;
+    return [...problems, problemOf('store-healed', told({ ...own, lostCount: own.lost.length }), null)];
+  }
+  const dismissed = store.notes().dismissedLosses ?? {};
+  const open = healedMembers(parts)
+    .filter(({ fp, healing }) => dismissed[fp] !== healing.id && (healing.lostCount > 0 || isRecent(healing)))
+    .sort((left, right) => right.healing.lostCount - left.healing.lostCount)
+    .slice(0, membersMax);
+  return [
+    ...problems,
+    ...open.map(({ label, healing }) => problemOf('store-healed', told(healing), { label, id: healing.id })),
+  ];
+}
+
+function healedMembers(parts: ControlSources) {
+  const { known } = knownReports(parts);
+  return (currentPayload(parts)?.members ?? []).flatMap(({ fp, label }) => {
+    const healing = healingOf(known.get(fp)?.report ?? {});
+    return healing === null ? [] : [{ fp, label, healing }];
+  });
+}
+
+// g[impl healing.dismissed]
+/** Null when no member's healing has this id. The id names one loss, so an operator cannot dismiss a later one unseen. */
+export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove/undone/dismiss'> | null {
+  const { system, store } = parts;
+  const healed = system.standing?.role === 'leader' ? healedMembers(parts) : [];
+  const member = healed.find(({ healing }) => healing.id === id);
+  if (member === undefined) return null;
+  const before = store.notes().dismissedLosses ?? {};
+  const seen = healed.filter((one) => one === member || before[one.fp] === one.healing.id);
+  store.keepNotes({ dismissedLosses: Object.fromEntries(seen.map(({ fp, healing }) => [fp, healing.id])) });
+  return {
+    seq: system.standing?.version.seq ?? 0,
+    hash: id,
+    dismissed: before[member.fp] !== id,
+    member: member.label,
+  };
+}

@@ -1,0 +1,70 @@
+/** The part of the store that looks after its own files, and what a member knows after it has healed. */
+import type { AppFailure, AppHold } from '../apps/rules/index.ts';
+import type { Healing } from '../protocol/gossip/report-healing.ts';
+import type { WayToGrove } from '../protocol/joining/way-back.ts';
+
+export type { Healing, WayToGrove };
+
+/** A value of an app's param. Secrets are encrypted as in the database. */
+export interface RecordedValue {
+  readonly name: string;
+  readonly isSecret: boolean;
+  /** The value was set on this machine, and follows no param of the grove. */
+  readonly isOwn: boolean;
+  /** The last good value and the wanted one. In their place, for values that do not fit the record: their hash. */
+  readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
+}
+
+/** What an app needs, besides its definition, to go on where it was. */
+export interface RecordedApp {
+  readonly name: string;
+  readonly isSigned: boolean;
+  /** Tells the wanted definition from another one. */
+  readonly digest: string;
+  /** The wanted definition is also the last good one. */
+  readonly isDefinitionGood: boolean;
+  readonly hasWorked: boolean;
+  readonly isPrepared: boolean;
+  readonly installed: boolean;
+  readonly hold: AppHold | null;
+  /** Why the wanted state was found bad. */
+  readonly undone: AppFailure | null;
+  /** Names of grove params, by the app's param. */
+  readonly follows: { readonly [appParam: string]: string };
+  readonly values: readonly RecordedValue[];
+}
+
+/** The notes that a healing leaves. Absent and null are the same. */
+export interface HealingNotes {
+  /** The number of the newest record that was made from this database. */
+  readonly recordSerial?: number;
+  /** Set until the node has the confirmed version again. */
+  readonly wayBack?: WayToGrove | null;
+  /** Apps whose definition has not come back yet. */
+  readonly lostApps?: readonly RecordedApp[] | null;
+  readonly healing?: Healing | null;
+  /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
+  readonly dismissedLosses?: { readonly [fingerprint: string]: string };
+}
+
+export interface StoreCondition {
+  readonly disk: 'full' | 'read-only' | null;
+  /** Why the store works on a copy in memory, which ends with the process; null while it writes to its disk. */
+  readonly unwritable: string | null;
+  /** The damage that was found and is not healed, as on a leader. */
+  readonly damage: string | null;
+  /** The damage that the last opening of the store has healed. */
+  readonly healed: string | null;
+}
+
+export interface StoreCare {
+  /** Reads no file. */
+  condition(): StoreCondition;
+  /**
+   * Tells `changed` when the condition has changed, and `reopen-due` when the database is damaged or its disk takes writes again.
+   * That is repeated until `reopen` is called, and never happens inside a call of the store. Returns a function that ends the watch.
+   */
+  watch(tell: (news: 'changed' | 'reopen-due') => void): () => void;
+  /** Opens the database as at a start, which heals it. Whatever was read from the store before is outdated. */
+  reopen(): void;
+}

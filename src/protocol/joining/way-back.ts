@@ -1,0 +1,19 @@
+/** The part of a member's record that leads back into its grove. */
+
+/** How a node finds its grove without a payload: what an invite has, with current addresses. */
+export interface WayToGrove {
+  readonly groveId: string;
+  readonly isRevoked: boolean;
+  /** The founder, so that any later leader is accepted. After a recovery, the leader. */
+  readonly leaderFingerprint: string;
+  readonly leaderKey: string | null;
+  readonly recoveryKey: string | null;
+  /** Who began the grove, as in `GroveFloor`. */
+  readonly beginner: string;
+  /** The newest version that the node has stored. */
+  readonly confirmed: { readonly seq: number; readonly line?: string; readonly createdAt: string };
+  /** Best first. */
+  readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
+  /** Members whose dials are answered: a hub may be unable to dial anybody. */
+  readonly callers: readonly string[];
+}

@@ -1,0 +1,88 @@
+/**
+ * The record of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
+ * no time of day and no counter, so two records differ only if something has changed that is worth a write.
+ */
+import type { AddressRow, GroveFloor, Membership, PeerRow } from '../../ports/store.ts';
+import type { Healing, RecordedApp, WayToGrove } from '../../ports/store-care.ts';
+import { beginnersOf, isLater, payloadView, pinsOf } from '../../protocol/index.ts';
+import type { NodeStore } from '../open-store.ts';
+import type { OperatorKey } from '../operator-keys.ts';
+import { recordedApps } from './recorded-apps.ts';
+
+export type NodeRecord =
+  /** A leader does not heal, and a node that never was in a grove has nothing to go back to. */
+  { readonly is: 'leader' | 'new' } | HealableRecord;
+
+export type HealableRecord = (
+  | { readonly is: 'member'; readonly way: WayToGrove }
+  | { readonly is: 'left'; readonly floor: GroveFloor }
+) & {
+  readonly apps: readonly RecordedApp[];
+  readonly operatorKeys: readonly OperatorKey[];
+  readonly healing: Healing | null;
+};
+
+const targetsMax = 32;
+const targetsPerMemberMax = 4;
+const callersMax = 32;
+
+export function isHealable(record: NodeRecord | undefined): record is HealableRecord {
+  return record?.is === 'member' || record?.is === 'left';
+}
+
+// g[impl healing.record]
+export function recordOf(store: NodeStore): NodeRecord {
+  if (store.recording.leads()) return { is: 'leader' };
+  const { wayBack = null, lostApps, healing = null } = store.notes();
+  const membership = store.membership();
+  const way = membership === null ? wayBack : wayOf(membership, store.peers(), wayBack);
+  const floor = store.recording.lastFloor();
+  const place = way === null ? floor && { is: 'left' as const, floor } : { is: 'member' as const, way };
+  if (place === null) return { is: 'new' };
+  const apps = [...recordedApps(store.apps), ...(lostApps ?? [])];
+  return { ...place, apps, operatorKeys: store.operatorKeys.list(), healing };
+}
+
+function wayOf(membership: Membership, peers: readonly PeerRow[], earlier: WayToGrove | null): WayToGrove {
+  const { groveId, leaderFingerprint: leader, leaderKey, current, revokedAtSeq } = membership;
+  const payload = payloadView(membership.signed.payload);
+  const { founder, recoveryKey } = pinsOf(leader, payload);
+  const [beginner = leader] = beginnersOf(leader, payload);
+  const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];
+  const members = peers.filter(({ label }) => label !== null);
+  const met = members.flatMap(({ fingerprint, lastConnectedAt }) => (lastConnectedAt ? [fingerprint] : []));
+  const { hash: _hash, ...held } = current;
+  const isBehind = earlier?.groveId === groveId && isLater({ ...earlier.confirmed, hash: '' }, current);
+  return {
+    groveId,
+    isRevoked: revokedAtSeq !== null,
+    leaderFingerprint: founder ?? leader,
+    leaderKey: (founder ?? leader) === leader ? leaderKey : null,
+    recoveryKey,
+    beginner,
+    confirmed: isBehind ? earlier.confirmed : { ...held, createdAt: payload.created_at },
+    targets: targetsOf(members, leaders),
+    callers: [...new Set([...leaders, ...met])].slice(0, callersMax),
+  };
+}
+
+/** The leaders' addresses, and then those that are most likely to answer a dial. */
+function targetsOf(members: readonly PeerRow[], leaders: readonly string[]): WayToGrove['targets'] {
+  return members
+    .flatMap(({ fingerprint, addresses }) =>
+      addresses
+        .map((row) => ({ fingerprint, address: row.address, rank: rankOf(row) }))
+        .sort((left, right) => left.rank - right.rank || (left.address < right.address ? -1 : 1))
+        .slice(0, targetsPerMemberMax)
+        .map((target) => (leaders.includes(fingerprint) ? { ...target, rank: target.rank - 1.5 } : target)),
+    )
+    .sort((left, right) => left.rank - right.rank)
+    .slice(0, targetsMax)
+    .map(({ fingerprint, address }) => ({ fingerprint, address }));
+}
+
+function rankOf({ source, reach }: AddressRow): number {
+  if (reach === 'dialled') return 0;
+  if (reach === 'marked' || source === 'configured') return 1;
+  return reach === 'source' ? 3 : 2;
+}

@@ -1,0 +1,67 @@
+/** The apps' part of a node's record. `revive-app.ts` reads it back. */
+import { createHash } from 'node:crypto';
+import { type AppDefinition, needsPrepare, resumed, undoneIn } from '../../apps/rules/index.ts';
+import type { AppRow, CompleteAppStore } from '../../ports/app-store.ts';
+import type { RecordedApp, RecordedValue } from '../../ports/store-care.ts';
+
+/** Of the values of all apps together. */
+const valueCharactersMax = 65_536;
+
+export function recordedApps(apps: CompleteAppStore): readonly RecordedApp[] {
+  const whole = apps.appsCount() === 0 ? [] : apps.apps().map((row) => recordedApp(apps, row));
+  // Nothing else has the values that were set on site, so they get their room first.
+  const byWorth = whole
+    .flatMap(({ values }) => values.map((value) => ({ value, size: JSON.stringify(value.kept).length })))
+    .sort((left, right) => Number(right.value.isOwn) - Number(left.value.isOwn) || left.size - right.size);
+  const unfitting = new Set<RecordedValue>();
+  let room = valueCharactersMax;
+  for (const { value, size } of byWorth) {
+    if (size <= room) room -= size;
+    else unfitting.add(value);
+  }
+  const fitted = (value: RecordedValue) =>
+    unfitting.has(value) ? { ...value, kept: hashOf(value.kept) } : value;
+  return whole.map((app) => ({ ...app, values: app.values.map(fitted) }));
+}
+
+function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
+  const { definition, lastGood, hasGoodValues, installed, hold } = row;
+  const { name } = definition;
+  const follows = new Map(apps.mappingsOf(name).map(({ appParam, groveParam }) => [appParam, groveParam]));
+  const isDefinitionGood = hasGoodValues && (lastGood === null || lastGood.revision === row.revision);
+  const phase = resumed(row.phase);
+  // An undo that has not ended can be finished only with the last good definition.
+  const isUndoing = phase.is === 'undoing' && phase.isBad && isDefinitionGood;
+  const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
+  const values = apps.values(name).flatMap(({ name: param, value, toldValue }): RecordedValue[] => {
+    const isSecret = definition.params.some((one) => one.name === param && one.secret);
+    const isOwn = !follows.has(param);
+    const isCopied = lastGood !== null && lastGood.sealed.includes(param) === isSecret;
+    const good = isCopied ? (lastGood.values[param] ?? null) : toldValue;
+    // The grove has the wanted value of a followed param. An undone one is kept to recognise it.
+    const wanted = isOwn || undone !== null ? value : good;
+    return good === null && wanted === null ? [] : [{ name: param, isSecret, isOwn, kept: { good, wanted } }];
+  });
+  return {
+    name,
+    isSigned: definition.signed !== undefined,
+    digest: digestOf(definition),
+    isDefinitionGood,
+    hasWorked: hasGoodValues,
+    isPrepared: !needsPrepare(row),
+    installed,
+    hold,
+    undone,
+    follows: Object.fromEntries(follows),
+    values,
+  };
+}
+
+export function digestOf(definition: AppDefinition): string {
+  return hashOf(definition.signed?.digest ?? definition);
+}
+
+/** 64 bits of the SHA-256 of a value's JSON: enough to tell two states of one machine apart. */
+export function hashOf(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+}

@@ -1,0 +1,37 @@
+/** What the record and the healing need of a database, beyond the port of the store. */
+import type { GroveFloor } from '../../ports/store.ts';
+import type { GroveTables } from '../commit-payload.ts';
+import type { Connection } from '../database.ts';
+
+export interface Recording {
+  /** Without reading the payload. */
+  leads(): boolean;
+  /** Of the grove that the node has left last. */
+  lastFloor(): GroveFloor | null;
+  keepFloor(floor: GroveFloor): void;
+  /** Rises with every written row. */
+  changes(): number;
+  /** Stores and returns the serial number of the next record, which is above `recorded`. The caller flushes the log. */
+  raiseSerial(recorded: number): number;
+}
+
+export function recordingOf(
+  connection: Connection,
+  { membership, floors, notes }: Required<GroveTables>,
+): Recording {
+  const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
+  return {
+    leads: () => membership.standing()?.role === 'leader',
+    lastFloor: floors.last,
+    keepFloor: (floor) => connection.write(() => floors.keep(floor)),
+    changes: () => changes.get()?.count ?? 0,
+    raiseSerial: (recorded) => {
+      const stored = notes.notes().recordSerial;
+      const recordSerial = Math.max(recorded, stored ?? 0) + 1;
+      connection.writeUnflushed(() => notes.put({ recordSerial }));
+      // A database without a number counts as one from a release without records, so the first number must outlive the log.
+      if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
+      return recordSerial;
+    },
+  };
+}

@@ -1,0 +1,107 @@
+/**
+ * Gives an app that was created again the state that the record has of it.
+ *
+ * The machine still runs what the app put there. So the app must not begin as a new one, whose first failure would take the service
+ * away with `on_first_undo`. It gets its last good values back, and its first run is a repair, as after a restore. Whatever the grove has
+ * changed meanwhile is then an ordinary change with an ordinary undo.
+ */
+import {
+  type AppDefinition,
+  type AppFailure,
+  type AppPhase,
+  afterRestore,
+  prepareMark,
+  settledPhase,
+} from '../../apps/rules/index.ts';
+import type { AppChange, AppRow, CompleteAppStore } from '../../ports/app-store.ts';
+import type { NotesStore } from '../../ports/grove-notes.ts';
+import type { RecordedApp } from '../../ports/store-care.ts';
+import { assert, isParamKind, isSecretKind } from '../../protocol/index.ts';
+import type { Connection } from '../database.ts';
+import { digestOf } from './recorded-apps.ts';
+
+/** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
+export function revivingApps(
+  connection: Connection,
+  apps: CompleteAppStore,
+  notes: Pick<NotesStore, 'notes' | 'keepNotes'>,
+): CompleteAppStore {
+  const created = ({ name }: AppDefinition, create: () => void) =>
+    connection.write(() => {
+      create();
+      const lost = notes.notes().lostApps ?? [];
+      const recorded = lost.find((app) => app.name === name);
+      if (recorded === undefined) return;
+      reviveApp(apps, recorded);
+      notes.keepNotes({ lostApps: lost.filter((app) => app !== recorded) });
+    });
+  return {
+    ...apps,
+    createApp: (row) => created(row.definition, () => apps.createApp(row)),
+    assignments: {
+      ...apps.assignments,
+      begin: (definition, ...rest) => created(definition, () => apps.assignments.begin(definition, ...rest)),
+    },
+  };
+}
+
+// g[impl healing.apps]
+function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
+  const { name: app, hasWorked, hold } = recorded;
+  const row = (): AppRow => {
+    const stored = apps.app(app);
+    assert(stored !== null, `the app ${app} is stored when it is revived`);
+    return stored;
+  };
+  const { definition, createdAt: at } = row();
+  const change = (part: Partial<Pick<AppChange, 'map' | 'values'>>) => {
+    const generation = row().generation + (part.values?.length ? 1 : 0);
+    const nothing = { map: null, values: [], told: false, progress: [], operation: null };
+    apps.changeApp({ app, at, generation, durable: true, ...nothing, ...part });
+  };
+  const isSameDefinition = digestOf(definition) === recorded.digest;
+  if (isSameDefinition) {
+    for (const { appParam } of apps.mappingsOf(app)) apps.unmap(app, appParam);
+    for (const [appParam, groveParam] of Object.entries(recorded.follows))
+      change({ map: { appParam, groveParam } });
+    apps.markMissed();
+  }
+
+  const values = valuesFor(apps, definition, recorded);
+  if (hasWorked) {
+    change({ values: values.map(({ name, good }) => ({ name, value: good })) });
+    apps.changeSafety(app, { phase: settledPhase, runsWith: 'wanted', isLastGood: true });
+    // Another definition than the last good one is judged, and undone with the files of the journal.
+    apps.owe(app, isSameDefinition && recorded.isDefinitionGood ? 'run' : 'definition');
+  }
+  const newer = values.filter(({ good, wanted }) => !hasWorked || wanted !== good);
+  change({ values: newer.map(({ name, wanted }) => ({ name, value: wanted })) });
+
+  const undone = isSameDefinition ? recorded.undone : null;
+  if (undone !== null)
+    apps.changeSafety(app, { phase: undonePhase(row(), recorded, undone), failure: undone });
+  const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
+  const isPrepared = isSameDefinition && recorded.isPrepared && definition.prepare !== undefined;
+  apps.changeSafety(app, { phase, hold, prepared: isPrepared ? prepareMark(definition) : null });
+}
+
+/** The recorded values that this definition can use. A followed value that did not fit the record is taken to be the grove's. */
+function valuesFor(apps: CompleteAppStore, { name: app, params }: AppDefinition, recorded: RecordedApp) {
+  const mapped = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
+  return recorded.values.flatMap(({ name, isSecret, isOwn, kept }) => {
+    if (!params.some((param) => param.name === name && param.secret === isSecret)) return [];
+    if (typeof kept !== 'string') return [{ name, ...kept }];
+    const row = isOwn || isSecret ? null : apps.groveParam(mapped.get(name) ?? '');
+    if (row === null || !isParamKind(row.kind) || isSecretKind(row.kind)) return [];
+    return [{ name, good: row.value, wanted: row.value }];
+  });
+}
+
+/** The undone state does not run again by itself. Without the whole last good state, that state cannot be repaired either. */
+function undonePhase({ generation, revision }: AppRow, recorded: RecordedApp, cause: AppFailure): AppPhase {
+  const isGoodKnown =
+    recorded.isDefinitionGood && recorded.values.every(({ kept }) => typeof kept !== 'string');
+  if (recorded.hasWorked && !isGoodKnown) return { is: 'stopped', why: cause.message, resumes: settledPhase };
+  const change = { generation, revision, link: null, starts: 0, unknowns: 0 };
+  return { is: 'undone', change, cause, retry: 'never', templates: null };
+}

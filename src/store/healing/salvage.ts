@@ -1,0 +1,119 @@
+/** Copies the rows that can still be read from a damaged database into a new one in memory. */
+import { Connection, type SqlValue } from '../database.ts';
+import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';
+import { StoreError } from '../store-error.ts';
+
+export interface Salvage {
+  /** A sound database of the newest schema. */
+  readonly image: Uint8Array;
+  /** Whether every row of this table was saved. */
+  isWhole(table: string): boolean;
+}
+
+type Row = { readonly [column: string]: SqlValue };
+
+/** SQLite's default, which suits a file. */
+const filePageBytes = 4_096;
+
+// g[impl healing.salvage]
+/** `damaged` is null when the database cannot be opened at all. */
+export function salvage(damaged: Connection | null): Salvage {
+  const fresh = new Connection({ path: ':memory:', durability: 'normal', pageBytes: filePageBytes });
+  try {
+    const migrations = shippedMigrations();
+    // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
+    migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
+    fresh.pragma('foreign_keys = off');
+    const whole = new Set(tablesOf(fresh).filter((table) => damaged && copyTable(damaged, fresh, table)));
+    deleteOrphans(fresh);
+    fresh.pragma('foreign_keys = on');
+    migrate(fresh, migrations);
+    return { image: fresh.image(), isWhole: (table) => whole.has(table) };
+  } finally {
+    fresh.close();
+  }
+}
+
+/** Tables named `grove_…` whose rows are about this machine and its apps. */
+const ownTables = ['grove_floors', 'grove_former_labels', 'grove_param_mappings', 'grove_mapping_progress'];
+
+/** The database without its membership and everything that came with payloads. `kept` names further tables that stay. */
+export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
+  const connection = new Connection({ path: ':memory:', durability: 'normal', image });
+  try {
+    for (const table of tablesOf(connection))
+      if (table.startsWith('grove_') && ![...ownTables, ...kept].includes(table))
+        connection.execute(`DELETE FROM ${table}`);
+    return connection.image();
+  } finally {
+    connection.close();
+  }
+}
+
+/** For the simulation: a database in which this table cannot be read. */
+export function withoutTable(image: Uint8Array, table: string): Uint8Array {
+  const connection = new Connection({ path: ':memory:', durability: 'normal', image });
+  try {
+    connection.execute(`PRAGMA foreign_keys = off; DROP TABLE ${table}`);
+    return connection.image();
+  } finally {
+    connection.close();
+  }
+}
+
+function tablesOf(connection: Connection): readonly string[] {
+  return connection
+    .prepare<{ readonly name: string }>(
+      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'",
+    )
+    .all()
+    .map(({ name }) => name);
+}
+
+/** Copies up to the first page that cannot be read. Returns whether every row was copied. */
+function copyTable(damaged: Connection, fresh: Connection, table: string): boolean {
+  const columns = fresh
+    .prepare<{ readonly name: string }>('SELECT name FROM pragma_table_info(?)')
+    .all(table)
+    .map(({ name }) => name);
+  const insert = fresh.prepare(`INSERT INTO ${table} VALUES (${columns.map((name) => `@${name}`).join()})`);
+  let isWhole = true;
+  const copy = (row: Row) => {
+    isWhole = hasWholeJson(row) && readable(() => insert.run(row)) !== null && isWhole;
+  };
+  const select = damaged.prepare<Row>(`SELECT ${columns.join()} FROM ${table} NOT INDEXED`);
+  return fresh.write(() => readable(() => select.each(copy))) !== null && isWhole;
+}
+
+/** SQLite does not notice damage in the last page of a long value. */
+function hasWholeJson(row: Row): boolean {
+  return Object.entries(row).every(
+    ([column, text]) =>
+      !column.endsWith('json') || text === null || readable(() => [JSON.parse(String(text))]) !== null,
+  );
+}
+
+/** Rows whose parent is lost, and mappings without their progress. */
+function deleteOrphans(fresh: Connection): void {
+  if (!tablesOf(fresh).includes('apps')) return;
+  fresh.execute(`DELETE FROM grove_param_mappings WHERE app_name NOT IN (SELECT name FROM apps)
+    OR (app_name, app_param_name) NOT IN (SELECT app_name, app_param_name FROM grove_mapping_progress)`);
+  const references = fresh.prepare<{ readonly parent: string; readonly own: string; readonly keys: string }>(
+    `SELECT "table" AS parent, group_concat("from") AS own, group_concat("to") AS keys
+     FROM pragma_foreign_key_list(?) GROUP BY id`,
+  );
+  for (const table of tablesOf(fresh))
+    for (const { parent, own, keys } of references.all(table))
+      fresh.execute(`DELETE FROM ${table} WHERE (${own}) NOT IN (SELECT ${keys} FROM ${parent})`);
+}
+
+/** Null when damage makes the step fail. Damage also shows as a missing table, a broken constraint, or a text that is no JSON. */
+function readable<Result>(read: () => Result): Result | null {
+  try {
+    return read();
+  } catch (error) {
+    const isOfSqlite = error instanceof Error && error.name === 'SqliteError';
+    if (error instanceof StoreError || error instanceof SyntaxError || isOfSqlite) return null;
+    throw error;
+  }
+}

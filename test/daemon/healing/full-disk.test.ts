@@ -1,0 +1,68 @@
+/** A member on a small file system of its own, which is full or read-only. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../../apps/fixture.ts';
+import { canMount, mountSmallDisk } from '../../processes/small-disk.ts';
+import { expectToFollow } from '../secret-nodes.ts';
+import { leaderAndSite, soon } from './site.ts';
+
+async function siteOnSmallDisk() {
+  const dataDir = temporaryDirectory();
+  const disk = mountSmallDisk(dataDir, 24 * 1_024);
+  onTestFinished(disk.unmount);
+  const grove = await leaderAndSite(dataDir);
+  await soon(() => expect(statSync(join(dataDir, 'reserve')).size).toBe(8 * 1_048_576));
+  return { ...grove, disk };
+}
+
+describe.runIf(canMount)('a member', () => {
+  // g[verify healing.reserve]
+  it('stores a version on a full disk and runs its app, also after a start, and tells the leader', async () => {
+    const { leader, site, disk, start, read, rowOf, expectBack } = await siteOnSmallDisk();
+    disk.fill();
+    await leader.run('set', 'release', '3');
+    await soon(() =>
+      expect([read('shop.conf'), rowOf()?.reason]).toEqual([
+        '3 k8Zq-Vw3x-T7pL-9sRd attic',
+        'its disk is full',
+      ]),
+    );
+    await site.close();
+    disk.fill();
+    const started = await start();
+    await leader.run('set', 'release', '4');
+    await soon(() =>
+      expect([read('shop.conf'), rowOf()?.reason]).toEqual([
+        '4 k8Zq-Vw3x-T7pL-9sRd attic',
+        'its disk is full',
+      ]),
+    );
+    disk.empty();
+    await expectBack(started, '4');
+  });
+
+  // g[verify healing.unwritable]
+  it.each(['disk-read-only', 'disk-full'] as const)(
+    'starts and reports %s without a reserve, and goes on when the disk does',
+    async (code) => {
+      const { leader, site, dataDir, disk, start, read, rowOf, expectBack } = await siteOnSmallDisk();
+      await site.close();
+      rmSync(join(dataDir, 'reserve'));
+      const remount = (mode: string) =>
+        expect(spawnSync('mount', ['-o', `remount,${mode}`, dataDir]).status).toBe(0);
+      if (code === 'disk-full') disk.fill();
+      else remount('ro');
+      const started = await start();
+      await leader.run('set', 'release', '3');
+      await expectToFollow(leader, started);
+      await soon(() => expect(rowOf()).toMatchObject({ state: 'failing', problems: [code] }));
+      expect(read('route.conf')).toBe('2');
+      if (code === 'disk-full') disk.empty();
+      else remount('rw');
+      await expectBack(started, '3');
+      expect(existsSync(join(dataDir, 'damaged'))).toBe(false);
+    },
+  );
+});

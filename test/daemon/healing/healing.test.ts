@@ -1,0 +1,200 @@
+/** What a healed member does and tells, and who does not heal. */
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import SqliteDatabase from 'better-sqlite3';
+import { describe, expect, it } from 'vitest';
+import { startNode } from '../../../src/daemon/node.ts';
+import { temporaryDirectory } from '../../apps/fixture.ts';
+import {
+  codesOf,
+  expectToFollow,
+  groveOf,
+  type OperatedNode,
+  operatedNode,
+  payloadOf,
+} from '../secret-nodes.ts';
+import { destroyDatabase, leaderAndSite, overwrite, pageBytes, recorded, snapshotOf, soon } from './site.ts';
+
+const again = ({ dataDir, listening }: OperatedNode) => operatedNode({ dataDir, listen: listening });
+const pair = async () => (await groveOf('site')) as [OperatedNode, OperatedNode];
+
+describe('a member whose database is gone', () => {
+  // g[verify healing.told] g[verify healing.dismissed] g[verify healing.apps] g[verify healing.record]
+  it('runs its signed app again, and is not up to date until its lost local app is dismissed', async () => {
+    const { leader, site, dataDir, start, rowOf, expectBack, runs, read } = await leaderAndSite();
+    await site.run('keys', 'authorise', 'ab'.repeat(32), 'colleague');
+    await site.close();
+    expect(readFileSync(join(dataDir, 'record.1'), 'utf8')).not.toContain('k8Zq');
+    destroyDatabase(dataDir);
+    const healed = await start();
+    await expectBack(healed, '2');
+    expect(await healed.run('keys', 'list')).toContain('colleague');
+    expect(rowOf()).toMatchObject({ state: 'failing', text: expect.stringContaining('the local app route') });
+    expect(codesOf(leader)).toContain('store-healed');
+
+    const [dismiss] = rowOf()?.actions ?? [];
+    expect(await leader.run(...(dismiss?.command.split(' ') ?? []), ...(dismiss?.args ?? []))).toContain(
+      'site',
+    );
+    expect(rowOf()).toMatchObject({ state: 'up-to-date', healed: { lost: [{ app: 'route' }] } });
+    expect(codesOf(leader)).not.toContain('store-healed');
+
+    expect((await leader.attempt('set', 'release', 'bad', '--wait')).exitCode).toBe(4);
+    await soon(() =>
+      expect([read('shop.conf'), runs()]).toEqual(['2 k8Zq-Vw3x-T7pL-9sRd attic', ['2', 'bad']]),
+    );
+  });
+
+  it('does not run an undone value again, and gets the apps of its files back with their holds', async () => {
+    const { leader, site, dataDir, start, rowOf, read, routeFile } = await leaderAndSite();
+    await site.run('apps', 'hold', 'route');
+    await leader.attempt('set', 'release', 'bad', '--wait');
+    await soon(() => expect(read('runs')).toBe('bad\n2\n'));
+    await site.close();
+    destroyDatabase(dataDir);
+    const appsDir = temporaryDirectory();
+    cpSync(routeFile, join(appsDir, 'route.json'));
+    const healed = await start({ appsDir });
+    await soon(() => {
+      expect(codesOf(healed)).toEqual(expect.arrayContaining(['app-rolled-back', 'app-held']));
+      expect(rowOf()).toMatchObject({ has_undone: true, healed: { lost_count: 0 } });
+      expect(read('runs')).toBe('bad\n2\n2\n');
+    });
+    expect([read('shop.conf'), read('route.conf')]).toEqual(['2 k8Zq-Vw3x-T7pL-9sRd attic', '2']);
+  });
+
+  // g[verify healing.rejoin]
+  it('is found by a leader that it cannot dial', async () => {
+    const [leader, hub] = await pair();
+    await Promise.all([hub.close(), leader.close()]);
+    destroyDatabase(hub.dataDir);
+    const healed = await again(hub);
+    expect(codesOf(healed)).toContain('version-lost');
+    await expectToFollow(await operatedNode({ dataDir: leader.dataDir }), healed);
+  });
+
+  it.each(['revoked', 'left'] as const)(
+    'stays out after it has been %s, whatever a stale member says',
+    async (how) => {
+      const [leader, site] = await pair();
+      const putLeaderBack = snapshotOf(leader.dataDir);
+      if (how === 'left') await site.run('leave');
+      else await leader.run('revoke', 'site');
+      await soon(() => expect(site.system.standing === null || codesOf(site).includes('revoked')).toBe(true));
+      await Promise.all([site.close(), leader.close()]);
+      putLeaderBack();
+      destroyDatabase(site.dataDir);
+      await again(leader);
+      const healed = await again(site);
+      const expected = how === 'left' ? 'outside' : { rejoining: 'resting' };
+      await soon(() => expect(healed.system.supervisor.getSnapshot().value).toEqual(expected));
+      expect([healed.system.standing, codesOf(healed).includes('revoked')]).toEqual([
+        null,
+        how === 'revoked',
+      ]);
+    },
+  );
+});
+
+// g[verify healing.floor]
+it('a member that lost its log changes no file below its version, until the leader says that the version is gone', async () => {
+  const { leader: first, site: before, dataDir, start, read, rowOf } = await leaderAndSite();
+  await Promise.all([before.close(), first.close()]);
+  const putLeaderBack = snapshotOf(first.dataDir);
+  const [leader, site] = [await again(first), await start()];
+  await leader.run('set', 'other', 'x');
+  await leader.run('set', 'release', '3', '--wait');
+  await recorded(site, '3');
+  const cutPower = snapshotOf(dataDir);
+  await Promise.all([site.close(), leader.close()]);
+  cutPower();
+  overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
+  putLeaderBack();
+
+  const [restored, healed] = [await again(leader), await start()];
+  await soon(() => expect(rowOf(restored)).toMatchObject({ state: 'failing', problems: ['version-lost'] }));
+  expect((await healed.attempt('apps', 'run', 'route')).stderr).toContain('wait until it has version');
+  expect([read('route.conf'), read('shop.conf')]).toEqual(['3', '3 k8Zq-Vw3x-T7pL-9sRd attic']);
+  const [retry] = rowOf(restored)?.actions ?? [];
+  await restored.run(retry?.command ?? '', ...(retry?.args ?? []));
+  await soon(() =>
+    expect([read('route.conf'), read('shop.conf')]).toEqual(['2', '2 k8Zq-Vw3x-T7pL-9sRd attic']),
+  );
+});
+
+// g[verify healing.followed-values]
+it('a followed value that the disk has changed is taken from the payload again', async () => {
+  const { site, dataDir, read, runs } = await leaderAndSite();
+  const database = new SqliteDatabase(join(dataDir, 'grove.db'));
+  database.exec(`UPDATE app_params SET value = '7', told_value = '7' WHERE name = 'release';
+    UPDATE grove_params SET value = '7' WHERE name = 'release'`);
+  database.close();
+  await site.run('apps', 'run', 'shop');
+  await soon(() => expect(runs()).toEqual(['2']));
+  expect(read('shop.conf')).toBe('2 k8Zq-Vw3x-T7pL-9sRd attic');
+});
+
+// g[verify healing.one-way] g[verify healing.set-aside] g[verify healing.daily]
+it('damage that appears while a member runs is found by doctor, and healed without a restart', async () => {
+  const { leader, site, dataDir, expectBack, read } = await leaderAndSite();
+  await recorded(site, '2');
+  const path = join(dataDir, 'grove.db');
+  const database = new SqliteDatabase(path);
+  const page = database.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'app_params'").pluck().get();
+  database.exec(
+    "INSERT INTO grove_notes VALUES ('outdates the cache', '0'); PRAGMA wal_checkpoint(TRUNCATE)",
+  );
+  database.close();
+  overwrite(path, Buffer.alloc(pageBytes), (Number(page) - 1) * pageBytes);
+  await leader.run('set', 'release', '3');
+  await expectBack(site, '3');
+  expect(read('route.conf')).toBe('3');
+  expect(readdirSync(join(dataDir, 'damaged'))).toContain('grove.db');
+
+  const finding = async () =>
+    (await site.json('doctor')).checks.find(({ check }: { check: string }) => check === 'database');
+  expect(await finding()).toMatchObject({ state: 'good' });
+  await site.close();
+  truncateSync(path, statSync(path).size / 2);
+  expect(await finding()).toMatchObject({ state: 'bad', next: expect.stringContaining('heals itself') });
+});
+
+// g[verify healing.leader]
+it('a leader refuses a damaged database and names the backup and the takeover, and its standby heals', async () => {
+  const [leader, standby] = await pair();
+  await leader.run('grove', 'standby', 'add', 'site');
+  await expectToFollow(leader, standby);
+  await standby.close();
+  truncateSync(join(standby.dataDir, 'grove.db'));
+  await expectToFollow(leader, await again(standby));
+  await leader.close();
+  truncateSync(join(leader.dataDir, 'grove.db'));
+  await expect(startNode({ dataDir: leader.dataDir })).rejects.toThrow(/restore FILE.*take-over/);
+  expect(existsSync(join(leader.dataDir, 'damaged'))).toBe(false);
+});
+
+// g[verify healing.replaced]
+it('an older database that an operator put there, or a restore, is used as it is', async () => {
+  const [leader, site] = await pair();
+  const [backup, copy] = [join(temporaryDirectory(), 'backup'), join(temporaryDirectory(), 'grove.db')];
+  await site.run('backup', backup);
+  await site.close();
+  cpSync(join(site.dataDir, 'grove.db'), copy);
+  const { seq } = payloadOf(leader);
+  for (const replace of [
+    () => cpSync(copy, join(site.dataDir, 'grove.db')),
+    () => site.run('restore', backup, '--replace'),
+  ]) {
+    const running = await again(site);
+    await leader.run('set', 'round', String(payloadOf(leader).seq));
+    await expectToFollow(leader, running);
+    await running.close();
+    await replace();
+    const replaced = await again(site);
+    expect(replaced.system.supervisor.getSnapshot().context).toMatchObject({
+      input: { healed: null, standing: { version: { seq } } },
+      appsWait: false,
+    });
+    await replaced.close();
+  }
+});

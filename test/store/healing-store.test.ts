@@ -1,0 +1,76 @@
+/** When the store of a running node writes its record and reads its pages, on a clock that the test moves. */
+import { truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { HealingStore, readRecord, readRecords } from '../../src/store/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { ManualClock } from '../machines/manual-clock.ts';
+import { withDatabase } from '../support/migrated-database.ts';
+import { event, payloadCommit } from './payload-fixture.ts';
+
+const dayMs = 24 * 3_600_000;
+
+async function runningMember() {
+  const directory = withDatabase(temporaryDirectory());
+  const time = new ManualClock();
+  const clock = Object.assign(time, { monotonicMs: () => time.now() });
+  const keeping = new HealingStore({ directory, clock, record: null, warn: () => {} });
+  onTestFinished(() => keeping.close());
+  const { store } = keeping;
+  store.commitPayloadUnflushed(payloadCommit(1));
+  await keeping.keepRecord(
+    () => ({ key: 'a key', listensEverywhere: false }),
+    () => {},
+  );
+  const serial = () => store.notes().recordSerial ?? 0;
+  /** Lets the time pass, and each write of the record end. */
+  async function pass(ms: number): Promise<void> {
+    for (let passedMs = 0; passedMs < ms; passedMs += 100) {
+      time.advance(100);
+      await setImmediate();
+      while (readRecords(directory).some((copy) => copy?.serial !== serial())) await setImmediate();
+    }
+  }
+  const confirmed = () => {
+    const node = readRecord(directory)?.node;
+    return node?.is === 'member' ? node.way.confirmed.seq : null;
+  };
+  return { directory, time, store, serial, pass, confirmed };
+}
+
+// g[verify healing.seldom]
+it('the record is written after the turn of a commit, twice for a burst, and not for events', async () => {
+  const { store, serial, pass, confirmed } = await runningMember();
+  const first = serial();
+  store.appendEvents([event(1)]);
+  await pass(500);
+  store.commitPayloadUnflushed(payloadCommit(2));
+  expect([serial(), confirmed()]).toEqual([first, 1]);
+  for (let seq = 3; seq <= 30; seq += 1) {
+    await pass(200);
+    store.commitPayloadUnflushed(payloadCommit(seq));
+  }
+  await pass(2_000);
+  await vi.waitFor(async () => {
+    await pass(100);
+    expect([serial(), confirmed()]).toEqual([first + 2, 30]);
+  });
+});
+
+// g[verify healing.daily]
+it('damage that no call meets is found within a day, and a damaged copy of the record is written again', async () => {
+  const { directory, time, store } = await runningMember();
+  const news: string[] = [];
+  store.care.watch((told) => news.push(told));
+  writeFileSync(join(directory, 'record.2'), 'garbage');
+  time.advance(dayMs);
+  await vi.waitFor(() => expect(readRecords(directory)).not.toContain(null));
+  expect(news).toEqual([]);
+
+  truncateSync(join(directory, 'grove.db'));
+  time.advance(dayMs / 2 + 600_000);
+  expect(news).toContain('reopen-due');
+  store.care.reopen();
+  expect(store.notes()).toMatchObject({ wayBack: { confirmed: { seq: 1 } }, healing: { lost: [] } });
+});
