@@ -19,6 +19,7 @@ import { readContainerfile } from './containerfile.mjs';
 import { tryBadDays } from './package-tests/bad-days.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
+import { tryListedValues } from './package-tests/listed-values.mjs';
 import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
@@ -35,6 +36,7 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
+  lists            the recipes for an exporter and for users, with broken versions on trial
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
   full-disk        a full disk during the undo of a firewall
@@ -50,6 +52,7 @@ const allParts = [
   'tutorial',
   'bad-days',
   'recipes',
+  'lists',
   'wireguard',
   'address',
   'full-disk',
@@ -161,6 +164,7 @@ async function test(out) {
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
     'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),
+    lists: () => tryListedValues(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
     'full-disk': () => tryFullDisk(site, image),

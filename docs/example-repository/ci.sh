@@ -1,6 +1,9 @@
 #!/bin/sh
-# Previews the settings for a pull request. With the argument `publish`, after the merge, it tries and promotes them.
+# Checks and previews the settings for a pull request. With the argument `publish`, after the merge, it tries and promotes them.
 set -eu
+# This step needs no key, so it also runs for a pull request that gets none.
+seedling-ctl check settings.yaml
+
 : "${SEEDLING_HOST:?}" "${SEEDLING_FINGERPRINT:?}" "${GROVE_KEY:?}"
 XDG_STATE_HOME=$(mktemp -d)
 export XDG_STATE_HOME

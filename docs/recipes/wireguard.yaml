@@ -1,12 +1,11 @@
-# A WireGuard tunnel from each machine to one server. A change after which the server does not answer through the tunnel, or
+# A WireGuard tunnel from each machine to a list of peers. A change after which the server does not answer through the tunnel, or
 # the node cannot open a new connection to its grove, is undone within a minute.
+# A peer has a public-key and networks, and an endpoint unless it dials this machine. Such a machine needs vpn-port.
 #
-# Needs: a server that knows each machine's public key, and a node that is linked with another member
+# Needs: peers that know each machine's public key, and a node that is linked with another member
 # On the leader:
-#   seedling-ctl set vpn-endpoint 192.0.2.1:51820
-#   seedling-ctl set vpn-server-key "$(cat server.pub)"
+#   echo "vpn-peers: [{public-key: '$(cat server.pub)', endpoint: '192.0.2.1:51820', networks: [10.77.0.0/24]}]" | seedling-ctl apply -
 #   seedling-ctl set vpn-server-address 10.77.0.1
-#   seedling-ctl set vpn-networks 10.77.0.0/24
 #   seedling-ctl set vpn-address 10.77.0.3/32 --on clinic-3
 #   seedling-ctl set vpn-key --kind password --file clinic-3.key --on clinic-3
 # On each machine:
@@ -15,17 +14,15 @@ app: wireguard
 user: root
 tell_leader: true
 params:
-  - {name: endpoint, description: address and port of the server, required: true, pattern: '[A-Za-z0-9.\[\]:-]+:[0-9]+'}
-  - {name: server-key, description: public key of the server, required: true, pattern: '[A-Za-z0-9+/]{43}='}
-  - {name: server-address, description: address of the server in the tunnel, required: true, pattern: '[0-9a-f.:]+'}
-  - {name: networks, description: 'networks behind the tunnel, separated by commas', required: true, pattern: '[0-9a-f.:/, ]+'}
+  - {name: peers, description: a record for each peer, kind: multiline, required: true, pattern: '\{.*\}(\n\{.*\})*\n?'}
+  - {name: port, description: on which this machine listens, default_value: "", pattern: '[0-9]{1,5}'}
+  - {name: server-address, description: address of the peer that the health check pings, required: true, pattern: '[0-9a-f.:]+'}
   - {name: address, description: address of this machine in the tunnel, required: true, pattern: '[0-9a-f.:]+/[0-9]+'}
   - {name: key, description: private key of this machine, kind: password, required: true, pattern: '[A-Za-z0-9+/]{43}=\n?'}
 follow:
-  endpoint: vpn-endpoint
-  server-key: vpn-server-key
+  peers: vpn-peers
+  port: vpn-port
   server-address: vpn-server-address
-  networks: vpn-networks
   address: vpn-address
   key: vpn-key
 prepare:
@@ -45,13 +42,20 @@ render:
     template: |
       [Interface]
       Address = {{address}}
+      {{#port}}
+      ListenPort = {{port}}
+      {{/port}}
       PrivateKey = {{{key}}}
+      {{#peers}}
 
       [Peer]
-      PublicKey = {{server-key}}
-      Endpoint = {{endpoint}}
-      AllowedIPs = {{networks}}
+      PublicKey = {{.public-key}}
+      AllowedIPs = {{#.networks}}{{.}}{{^-last}}, {{/-last}}{{/.networks}}
+      {{#.endpoint}}
+      Endpoint = {{.endpoint}}
       PersistentKeepalive = 25
+      {{/.endpoint}}
+      {{/peers}}
 on_change: [systemctl, enable, --quiet, wg-quick@grove0.service]
 restart: {unit: wg-quick@grove0.service}
 # Without its file wg-quick cannot take the tunnel down, and the routes would stay.

@@ -18,19 +18,32 @@ export async function tryWireGuard(site, image) {
   const { leader, member, publish } = pair;
   // On a kernel without WireGuard, wg-quick runs wireguard-go.
   await leader.run(`umask 077
-    for name in server clinic-3; do wg genkey | tee $name.key | wg pubkey >$name.pub; done
+    for name in server clinic-3 laptop; do wg genkey | tee $name.key | wg pubkey >$name.pub; done
     printf '%s\\n' '[Interface]' Address=10.77.0.1/24 ListenPort=51820 PrivateKey=$(cat server.key) \\
       '[Peer]' PublicKey=$(cat clinic-3.pub) AllowedIPs=10.77.0.3 >/etc/wireguard/wg0.conf
     systemctl start wg-quick@wg0`);
-  const cutting = 'vpn-networks 10.77.0.0/24,192.0.2.0/25';
+  const [server, laptop] = [leader.read('server.pub').trim(), leader.read('laptop.pub').trim()];
+  const peers = (/** @type {string} */ network) => {
+    const list = [
+      { 'public-key': server, endpoint: '192.0.2.1:51820', networks: ['10.77.0.0/24', network] },
+      { 'public-key': laptop, networks: ['10.78.0.9/32'] },
+    ];
+    return `vpn-peers '${list.map((peer) => JSON.stringify(peer)).join('\n')}'`;
+  };
+  const cutting = peers('192.0.2.0/25');
   await beginWith(pair, 'wireguard.yaml', cutting);
   await undone(pair, 'vpn-');
   assert.doesNotMatch(await member.run('ip link; ls /etc/wireguard'), /grove0/);
   say('a first tunnel whose routes cut the member off is taken down');
 
-  await publish('vpn-networks 10.77.0.0/24', 0);
+  await publish(peers('10.79.0.0/24'), 0);
+  assert.deepEqual(
+    (await member.run('wg show grove0 allowed-ips')).split('\n').sort(),
+    [`${server}\t10.77.0.0/24 10.79.0.0/24`, `${laptop}\t10.78.0.9/32`].sort(),
+  );
+  say('the tunnel has each peer of the list, with its networks');
   await leader.run(`ping -c 1 10.77.0.3; seedling-ctl grove param set ${cutting}`);
-  await undone(pair, 'vpn-networks');
+  await undone(pair, 'vpn-peers');
   await member.reboot();
   await leader.shows('ping -c 1 -W 1 10.77.0.3', / 1 received/);
   say('the tunnel carries packets, also after such routes were undone and the machine was rebooted');

@@ -35,6 +35,7 @@ export async function tryTutorial(site, deb) {
 
   await next(laptop);
   for (const file of ['config/web.yaml', 'config/settings.yaml']) await save(laptop, file, page.take(file));
+  assert.match((await next(laptop)).output, /<h1>Hello<\/h1>/);
   await next(laptop);
   const shown = page.take('on site-1 and site-2').trim();
   const line = find(new RegExp(shown.replaceAll(/[A-Z_]{5,}/g, '.+')), await next(office));

@@ -1,0 +1,69 @@
+# Accounts that log in with the SSH keys that the leader lists. They get no privileges, and an account that this app did not make is
+# refused, so a stolen leader gets a shell and not root. For root's keys use ssh-keys.yaml.
+# A user who leaves the list can log in no more. The account, its files and its open sessions stay.
+#
+# On the leader:
+#   echo "users: [{name: ana, keys: ['$(cat ana.pub)']}]" | seedling-ctl apply -
+# On each machine:
+#   sudo seedling-ctl apps apply users.yaml
+app: users
+user: root
+tell_leader: true
+params:
+  - name: users
+    description: a record for each user, with a name and a list of keys
+    kind: multiline
+    required: true
+    pattern: '(\{.*\}(\n\{.*\})*\n?)?'
+follow: {users: users}
+prepare:
+  command:
+    - sh
+    - -c
+    - |
+      export DEBIAN_FRONTEND=noninteractive
+      # A power cut leaves packages unconfigured, although their programs are there.
+      dpkg --configure -a
+      install() { apt-get install -y --fix-broken --no-upgrade openssh-server; }
+      { install || { apt-get update && install; }; } && groupadd --force grove-users
+  timeout_ms: 300000
+render:
+  - target: /etc/ssh/grove-users
+    mode: 0644
+    template: |
+      {{#users}}
+      {{! A record that has no field of this name is refused. For a user without keys, write an empty list. }}
+      {{^.keys}}{{.keys}}{{/.keys}}{{#.keys}}{{.name}} {{.}}
+      {{/.keys}}{{/users}}
+    check:
+      - sh
+      - -c
+      - |
+        refuse() { echo "$name $1" >&2; exit 1; }
+        grep . "$0" | while read -r name key; do
+          echo "$name" | grep -Eqx '[a-z][a-z0-9_-]{0,31}' || refuse 'is no name of a user'
+          ! id "$name" >/dev/null 2>&1 || id -nG "$name" | tr ' ' '\n' | grep -qx grove-users || refuse 'is an account that this app did not make'
+          echo "$key" | grep -E '^(ssh|ecdsa|sk)-' | ssh-keygen -l -f - >/dev/null || refuse 'has a damaged key'
+        done
+      - "{{file}}"
+  - target: /etc/ssh/sshd_config.d/grove-users.conf
+    template: |
+      Match Group grove-users
+        AuthorizedKeysFile none
+        AuthorizedKeysCommand /bin/sed -n "s/^%u //p" /etc/ssh/grove-users
+        AuthorizedKeysCommandUser nobody
+check: [sh, -c, 'mkdir -p /run/sshd && sshd -t']
+on_change:
+  - sh
+  - -ec
+  - |
+    test -e /etc/ssh/grove-users || exit 0
+    for name in $(cut -d ' ' -f 1 /etc/ssh/grove-users | sort -u); do
+      id "$name" >/dev/null 2>&1 || useradd --create-home --shell /bin/bash --groups grove-users --password '*' "$name"
+    done
+restart: {unit: ssh, action: reload-or-restart}
+confirm:
+  command: [ssh-keyscan, localhost]
+  for: 2s
+  within: 30s
+  every: 1m
