@@ -22,7 +22,8 @@ export async function tryListedValues(site, image) {
   await foundGrove(leader, sites);
   await leader.run(`for name in signer ana ben; do ssh-keygen -q -t ed25519 -N '' -f $name; done
     seedling-ctl group add sites site-1 site-2`);
-  for (const machine of sites) await machine.run(`seedling-ctl apps trust '${leader.read('signer.pub').trim()}'`);
+  for (const machine of sites)
+    await machine.run(`seedling-ctl apps trust '${leader.read('signer.pub').trim()}'`);
   await tryExporter(leader, sites);
   await tryUsers(leader, sites);
 }
@@ -78,7 +79,10 @@ function serveRelease(leader, version) {
   const name = `node_exporter-${version}.linux-amd64`;
   const metrics = `node_exporter_build_info{goversion="go1.22",version="${version}"} 1\\n# `;
   const server = `require('http').createServer((_, answer) => answer.end('${metrics}' + process.argv.slice(2).join(' '))).listen(9100)`;
-  leader.write(`${name}/node_exporter`, `#!/usr/lib/grove/bin/node\n${version === '1.9.0' ? 'process.exit(1)' : server}\n`);
+  leader.write(
+    `${name}/node_exporter`,
+    `#!/usr/lib/grove/bin/node\n${version === '1.9.0' ? 'process.exit(1)' : server}\n`,
+  );
   return leader.run(`chmod -R 755 ${name}; mkdir /var/www/html/v${version}
     tar -czf /var/www/html/v${version}/${name}.tar.gz ${name}
     cd /var/www/html/v${version}; sha256sum *.tar.gz >sha256sums.txt`);
@@ -113,7 +117,10 @@ async function tryUsers(leader, sites) {
   say('a listed user logs in with her key');
 
   assert.match(await publish([{ name: 'ben', keys: [ben.slice(0, 40)] }], 4), /ben has a damaged key/);
-  assert.match(await publish([{ name: 'root', keys: [ben] }], 4), /root is an account that this app did not make/);
+  assert.match(
+    await publish([{ name: 'root', keys: [ben] }], 4),
+    /root is an account that this app did not make/,
+  );
   assert.deepEqual(await logins(), ['ana:ana', 'ana:ana']);
   say('a trial aborts a list with a damaged key, and one that names root');
 

@@ -20,7 +20,7 @@ import { didYouMeanInstead, editDistance, naturalOrder } from '../text/index.ts'
 import { describeProblems } from '../text/yaml/index.ts';
 import { assignedDefinition, followedBy } from './assigned-definitions.ts';
 import { type AppProblem, type ResolvedApp, resolveApp, withoutValue } from './resolve-app.ts';
-import type { AppDefinition, Finding } from './rules/index.ts';
+import { type AppDefinition, type AppParam, appValueProblem, type Finding } from './rules/index.ts';
 
 export interface CheckOptions {
   /** Null leaves the secret's text unchecked. */
@@ -41,7 +41,7 @@ export interface MembersProblem extends AppProblem {
 }
 
 export interface CheckedApps {
-  /** Members with the same results share an entry. */
+  /** Members with the same values share an entry. A followed label is that of the first. */
   readonly resolved: readonly {
     readonly members: readonly Member[];
     readonly apps: readonly ResolvedApp[];
@@ -49,7 +49,11 @@ export interface CheckedApps {
   readonly problems: readonly MembersProblem[];
 }
 
+type Members = readonly [Member, ...Member[]];
+
 const labelsMax = 20;
+/** Every helper for text takes it, and it reads as neither true nor false. */
+const ordinaryLabel = /^(?!(?:true|yes|on|1|false|no|off|0)$)[\p{L}\p{M}\p{N}_ .-]+$/iu;
 
 export const uncheckedFinding: Finding = {
   code: 'unchecked',
@@ -117,38 +121,40 @@ class Check {
     const narrowed = narrowedTo(payload, names);
     const isRead = ({ name }: { readonly name: string }) => names.has(name);
     const likenessOf = likenessIn({ ...payload, values: (payload.values ?? []).filter(isRead) });
-    const alike = new Map<string, [Member, ...Member[]]>();
-    for (const member of this.#options.members ?? payload.members) {
-      const likeness = likenessOf(member.fp);
-      if (alike.get(likeness)?.push(member) === undefined) alike.set(likeness, [member]);
-    }
-    const resolved = [...alike.values()].flatMap((members) => {
+    const alike = groupBy(this.#options.members ?? payload.members, ({ fp }) => likenessOf(fp));
+    const resolved = alike.flatMap((members) => {
       const [{ fp }] = members;
       return this.#checkAlike(members, readableValues(narrowed(fp), fp));
     });
     return { resolved, problems: [...this.#problems.values()] };
   }
 
-  #checkAlike(members: readonly Member[], values: ReadonlyMap<string, Value>): CheckedApps['resolved'] {
+  #checkAlike(members: Members, values: ReadonlyMap<string, Value>): CheckedApps['resolved'] {
     const assigned = [...values.values()].filter(({ kind, value }) => kind === 'app' && value !== '');
     const meant = assigned.filter((app) => this.#meant.has(app));
     this.#checkTargets(members, assigned);
-    const followsLabel = (app: Value) => this.#meant.get(app)?.includes(memberLabelName) === true;
-    const check = (some: readonly Member[], apps: readonly Value[], label: string | null) => ({
-      members: some,
-      apps: apps.flatMap((app) => this.#checkApp(some, app, values, label)),
+    const definitions = meant.map(({ value }) => assignedDefinition(value));
+    const labelParams = definitions.flatMap((file) =>
+      file.ok
+        ? file.definition.params.filter(({ name }) => file.definition.follow?.[name] === memberLabelName)
+        : [],
+    );
+    return this.#byLabel(members, labelParams).map((some) => {
+      const [{ fp, label }] = some;
+      const known = this.#options.standIns?.has(fp) ? null : label;
+      return { members: some, apps: meant.flatMap((app) => this.#checkApp(some, app, values, known)) };
     });
-    const labelled = meant.filter(followsLabel);
-    return [
-      check(
-        members,
-        meant.filter((app) => !followsLabel(app)),
-        null,
-      ),
-      ...(labelled.length === 0 ? [] : members).map((member) =>
-        check([member], labelled, this.#options.standIns?.has(member.fp) ? null : member.label),
-      ),
-    ];
+  }
+
+  /** Ordinary labels that fit these params give the same problems, so the first of them stands for all. */
+  #byLabel(members: Members, params: readonly AppParam[]): readonly Members[] {
+    if (params.length === 0) return [members];
+    const strict = params.filter(({ kind, pattern }) => kind !== 'text' || pattern !== undefined);
+    const isOrdinary = ({ fp, label }: Member) =>
+      ordinaryLabel.test(label) &&
+      !this.#options.standIns?.has(fp) &&
+      strict.every((param) => appValueProblem(param, label) === null);
+    return groupBy(members, (member) => (isOrdinary(member) ? '' : member.fp));
   }
 
   #checkApp(
@@ -157,8 +163,9 @@ class Check {
     values: ReadonlyMap<string, Value>,
     label: string | null,
   ): ResolvedApp[] {
-    const inputs = [app, ...(this.#meant.get(app) ?? []).map((name) => values.get(name))];
-    const key = `${inputs.map((value) => this.#idOf(value)).join()} ${label}`;
+    const follows = this.#meant.get(app) ?? [];
+    const inputs = [app, ...follows.map((name) => values.get(name))];
+    const key = `${inputs.map((value) => this.#idOf(value)).join()} ${follows.includes(memberLabelName) && label}`;
     let resolved = this.#resolved.get(key);
     if (resolved === undefined) {
       const file = assignedDefinition(app.value);
@@ -255,6 +262,15 @@ function nearestText(name: string, known: readonly string[], slip: string | null
     .filter(({ other, edits }) => 2 * edits <= Math.max(name.length, other.length))
     .sort((left, right) => left.edits - right.edits);
   return nearest === undefined ? '' : ` (the nearest name is ${nearest.other})`;
+}
+
+function groupBy(members: readonly Member[], keyOf: (member: Member) => string): readonly Members[] {
+  const groups = new Map<string, [Member, ...Member[]]>();
+  for (const member of members) {
+    const key = keyOf(member);
+    if (groups.get(key)?.push(member) === undefined) groups.set(key, [member]);
+  }
+  return [...groups.values()];
 }
 
 let timed: { readonly script: Script; readonly context: object } | undefined;

@@ -6,6 +6,7 @@ import { fileReason, readTextFile } from '../files/index.ts';
 import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import { writtenListProblem } from './app-signers.ts';
+import { assignedDefinition } from './assigned-definitions.ts';
 import { parseDefinitionFile } from './definition-file.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from './rules/index.ts';
 import type { Environment } from './scrubbed-environment.ts';
@@ -66,7 +67,7 @@ export async function checkAppValue(
 ): Promise<Verdict<SignedApp, SignatureRefusal>> {
   const verified = await verifySignedApp(value, 'any', environment);
   if (!verified.ok) return verified;
-  const parsed = parseDefinitionFile(verified.value.text);
+  const parsed = assignedDefinition(value);
   const message = parsed.ok
     ? (signedDefinitionProblem(parsed.definition) ??
       nameProblem(param, parsed.definition) ??

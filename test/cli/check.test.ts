@@ -67,6 +67,11 @@ const mistakes = [
     ', required: true$1',
     /port is required and follows nothing.*follow: \{port: kiosk-port\}/,
   ],
+  [
+    '{name: site}',
+    "{name: site, pattern: 'n.*'}",
+    /^kiosk on south: site will refuse the value of member.label/,
+  ],
   ['groups:', 'groups:\n  site: {set: {title: Hi}}', /group site .*did you mean sites\?/],
   ['/etc/kiosk.conf', '/etc/{{site}}.conf', /kiosk.yaml:12: render\[0\].target: \{\{site\}\} stays/],
 ] as const;

@@ -121,6 +121,9 @@ export function likenessIn(
     ...secrets.flatMap((secret) => ('for' in secret ? secret.for.map(({ fp }) => fp) : [])),
     ...(trial?.set ?? []).filter(isSealed).flatMap((secret) => secret.readers ?? []),
   ]);
-  return (fp) =>
-    levels.has(fp) || readers.has(fp) ? fp : JSON.stringify([tried.has(fp), groupNames.get(fp)]);
+  return (fp) => {
+    if (levels.has(fp) || readers.has(fp)) return fp;
+    const groups = groupNames.get(fp);
+    return (tried.has(fp) ? 'tried' : 'untried') + (groups === undefined ? '' : JSON.stringify(groups));
+  };
 }
