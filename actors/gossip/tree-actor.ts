@@ -65,8 +65,8 @@ function share({ links }: TreeState, { system }: ReducerScope): void {
 function carryOut(output: Output, state: TreeState, { self, system, timers }: ReducerScope): void {
   switch (output.do) {
     case 'send-payload': {
-      const { linkId, version, base } = output;
-      sendFrom<TreeToWire>(self, wireOfLink(system, linkId), { type: 'version', base, ...version });
+      const { do: _, linkId, version, ...base } = output;
+      sendFrom<TreeToWire>(self, wireOfLink(system, linkId), { type: 'version', ...base, ...version });
       return;
     }
     case 'say-hello':

@@ -10,6 +10,7 @@ import type {
   EnrolmentHeard,
   PeerToWire,
   ProbeHeard,
+  SendVersion,
   VersionEvent,
   WireToPeer,
 } from '../../machines/peer/peer-events.ts';
@@ -29,10 +30,10 @@ import type {
   ReplacedMessage,
   ReportsMessage,
   SetAsideMessage,
-  Version,
 } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
+import { patchBaseOf } from '../payloads/payload-shelf.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 import { SendSlots } from './send-slots.ts';
 
@@ -64,16 +65,17 @@ export function wireActor(needs: WireNeeds) {
       slots.release(link.id);
     };
     /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
-    let held: { readonly version: Version; readonly base: string | null } | null = null;
-    const sendPayload = (version: Version, base: string | null, { mayWait = true } = {}) => {
-      const payload = shelf.get(version);
+    let held: SendVersion | null = null;
+    const sendPayload = (wanted: SendVersion, { mayWait = true } = {}) => {
+      const payload = shelf.get(wanted);
       // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
       if (payload === null) return;
-      const isPatched = base !== null && payload.patch?.base === base;
-      const line = isPatched ? payload.patch.line : payload.line;
-      const size = { bytes: line.length, isWhole: !isPatched };
+      const { base, baseSeq = 0 } = wanted;
+      const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
+      const line = patch ?? payload.line;
+      const size = { bytes: line.length, isWhole: patch === null };
       if (mayWait && !slots.ask(link.id, size, sendHeld)) {
-        held = { version, base };
+        held = wanted;
         return;
       }
       link.send(line);
@@ -82,14 +84,14 @@ export function wireActor(needs: WireNeeds) {
     const sendHeld = () => {
       const next = held;
       held = null;
-      if (next !== null) sendOrHold(next.version, next.base);
+      if (next !== null) sendOrHold(next);
     };
     // g[impl gossip.one-queued]
-    const sendOrHold = ({ seq, hash }: Version, base: string | null) => {
-      // The peer never gets a payload that is replaced here, so the next one cannot be a patch of it.
-      if (held !== null) held = { version: { seq, hash }, base: null };
-      else if (link.waitingBytes > 0) held = { version: { seq, hash }, base };
-      else sendPayload({ seq, hash }, base);
+    const sendOrHold = (wanted: SendVersion) => {
+      // The peer never gets a payload that is replaced here, so the next one is a patch of the same base.
+      if (held !== null && wanted.base === held.hash) held = { ...held, seq: wanted.seq, hash: wanted.hash };
+      else if (held !== null || link.waitingBytes > 0) held = wanted;
+      else sendPayload(wanted);
     };
     const pass = (event: WireToPeer) => {
       tell(event);
@@ -143,12 +145,11 @@ export function wireActor(needs: WireNeeds) {
       if (event.type === 'wire.close') {
         isClosing = true;
         // The held payload is sent before the close, because it may be the one that removes the peer.
-        if (held !== null)
-          sendPayload(held.version, held.base, { mayWait: event.code !== closeCodes.revoked });
+        if (held !== null) sendPayload(held, { mayWait: event.code !== closeCodes.revoked });
         held = null;
         link.close(event.code, event.reason);
       } else if (event.type === 'version' && 'hash' in event) {
-        sendOrHold(event, event.base);
+        sendOrHold(event);
       } else if (event.type === 'enrolment') {
         link.send(utf8Bytes(JSON.stringify(event)));
       } else if (event.type === 'probe') {
@@ -203,10 +204,9 @@ function eventOf(line: Uint8Array, needs: WireNeeds, now: () => string): WireToP
 function versionOf(patch: PatchMessage, line: Uint8Array, { shelf, work, patches }: WireNeeds): WireToPeer {
   const base = shelf.peek(patch.base);
   if (base === null) return { type: 'patch.unreadable' };
-  const { hash, canonical, signed } = base;
-  const message = work.applyPatch(patch, { hash, canonical, payload: signed.payload });
+  const message = work.applyPatch(patch, patchBaseOf(base));
   if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its version' };
-  patches.set(message.payload, { base: hash, line });
+  patches.set(message.payload, { base: base.hash, line });
   return message;
 }
 

@@ -5,10 +5,12 @@
 import type { GroveStore, HeldPayload, Signer } from '../../src/ports/index.ts';
 import { type PayloadDigest, payloadView, versionLineBytes } from '../../src/protocol/index.ts';
 import type { Payload, Version } from '../../src/protocol/types.ts';
-import type { PayloadWork } from './payload-work.ts';
+import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const shelvedMax = 8;
+/** Members that come back together have missed the same few versions. */
+const catchUpsMax = 16;
 
 export interface ShelvedPayload {
   readonly hash: string;
@@ -42,6 +44,10 @@ export interface PayloadShelf {
    * line that a peer sent.
    */
   patch(payload: ShelvedPayload, previous: Version, received?: PatchLine): PatchLine | null;
+  /**
+   * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
+   */
+  patchFrom(base: Version, payload: ShelvedPayload): Uint8Array | null;
 }
 
 /** A leader uses its own key, even if an old store lacks it. */
@@ -53,6 +59,8 @@ export function createPayloadShelf(
   const shelf = new Map<string, ShelvedPayload>();
   /** The last entry of the shelf. */
   let latest: ShelvedPayload | null = null;
+  /** The results of `patchFrom` for one payload, by the hash of their base. */
+  let catchUps = { payload: latest as ShelvedPayload | null, lines: new Map<string, Uint8Array | null>() };
 
   function keep(payload: ShelvedPayload): ShelvedPayload {
     if (payload === latest) return payload;
@@ -87,23 +95,48 @@ export function createPayloadShelf(
     );
   }
 
-  // g[impl gossip.patch]
   function patch(payload: ShelvedPayload, previous: Version, received?: PatchLine): PatchLine | null {
     const base = shelf.get(previous.hash);
     if (base === undefined || !(payload instanceof Shelved)) return null;
-    const { hash, canonical, signed } = base;
-    const { signature } = payload.signed;
-    const line =
-      received?.base === hash
-        ? received.line
-        : work.encodePatch({ hash, canonical, payload: signed.payload }, payload.canonical, signature);
-    payload.patch = line.length < payload.lineBytes ? { base: hash, line } : null;
+    const line = received?.base === base.hash ? received.line : encodePatch(patchBaseOf(base), payload);
+    payload.patch = line.length < payload.lineBytes ? { base: base.hash, line } : null;
     return payload.patch;
+  }
+
+  // g[impl gossip.patch]
+  function patchFrom(version: Version, payload: ShelvedPayload): Uint8Array | null {
+    if (payload.patch?.base === version.hash) return payload.patch.line;
+    if (catchUps.payload !== payload || catchUps.lines.size >= catchUpsMax)
+      catchUps = { payload, lines: new Map() };
+    const known = catchUps.lines.get(version.hash);
+    if (known !== undefined) return known;
+    const base = findBase(version);
+    if (base === null) return null;
+    const line = encodePatch(base, payload);
+    const shorter = line.length < payload.lineBytes ? line : null;
+    catchUps.lines.set(version.hash, shorter);
+    return shorter;
+  }
+
+  /**
+   * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only the history counts: not a
+   * set-aside payload, or one that was merely verified. The base is not shelved, where it would evict newer payloads.
+   */
+  function findBase({ seq, hash }: Version): PatchBase | null {
+    const stored = store.payloadAt(seq);
+    if (stored?.version.hash !== hash) return null;
+    const { payload } = stored.signed;
+    return { hash, payload, canonical: work.digestPayload(payload).canonical };
+  }
+
+  function encodePatch(base: PatchBase, { canonical, signed }: ShelvedPayload): Uint8Array {
+    return work.encodePatch(base, canonical, signed.signature);
   }
 
   return {
     put,
     patch,
+    patchFrom,
     peek: (hash) => shelf.get(hash) ?? null,
     get: ({ seq, hash }) => {
       const known = shelf.get(hash);
@@ -113,6 +146,10 @@ export function createPayloadShelf(
       return put(stored.signed, work.digestPayload(stored.signed.payload));
     },
   };
+}
+
+export function patchBaseOf({ hash, canonical, signed }: ShelvedPayload): PatchBase {
+  return { hash, canonical, payload: signed.payload };
 }
 
 /**

@@ -58,8 +58,12 @@ export type WireToPeer =
   | WireClosed;
 
 // Tree → wire. A payload is named by its hash: the wire sends the line that was made once for it.
-/** Send this payload: whole if `base` is null, otherwise as a patch of the payload with the hash `base`. */
-export type SendVersion = { readonly type: 'version'; readonly base: string | null } & Version;
+/** Send this payload, if possible as a patch of the one with the hash `base`. `baseSeq` finds that one in the history. */
+export type SendVersion = {
+  readonly type: 'version';
+  readonly base: string | null;
+  readonly baseSeq?: number;
+} & Version;
 export type TreeToWire = HelloMessage | SendVersion;
 
 // Peer → wire.

@@ -32,7 +32,7 @@ export interface Offer {
   readonly version: Version;
   /** Of its whole `version` line. */
   readonly lineBytes: number;
-  /** The payload it can be sent as a patch of, and the bytes of that line; null when there is no patch. */
+  /** The payload before it, and the bytes of the patch from that one; null when there is no such patch. */
   readonly patch: { readonly base: string; readonly lineBytes: number } | null;
 }
 
@@ -179,12 +179,13 @@ export type TreeEvent =
 
 export type TreeOutput =
   | { readonly do: 'say-hello'; readonly linkId: string; readonly hello: HelloMessage }
-  /** `base`: send the patch of this payload instead of the whole one. */
+  /** `base`, `baseSeq`: the hash and number of a payload that the peer holds, and of which it can be sent a patch. */
   | {
       readonly do: 'send-payload';
       readonly linkId: string;
       readonly version: Version;
       readonly base: string | null;
+      readonly baseSeq?: number;
     }
   | { readonly do: 'close-link'; readonly linkId: string }
   /** Set the timer anew. */
@@ -874,15 +875,16 @@ class Turn {
   }
 
   #sending(link: TreeLink, version: Version): SendPayload {
-    return { do: 'send-payload', linkId: link.linkId, version, base: this.#patchFor(link)?.base ?? null };
+    const base = this.#baseFor(link, version);
+    const whole = { do: 'send-payload', linkId: link.linkId, version, base: null } as const;
+    return base === null ? whole : { ...whole, base: base.hash, baseSeq: base.seq };
   }
 
   // g[impl gossip.patch]
-  /** The patch that the peer can apply: it holds the payload before, or was sent it over this link. */
-  #patchFor({ readsPatches, theirs, sent }: TreeLink): Offer['patch'] {
-    const { patch } = this.state.newest;
-    if (patch === null || !readsPatches) return null;
-    return theirs.hash === patch.base || sent?.hash === patch.base ? patch : null;
+  /** The newest payload that the peer holds or was sent over this link; null if `version` has to be sent whole. */
+  #baseFor({ readsPatches, theirs, sent }: TreeLink, version: Version): Version | null {
+    const base = sent !== null && isLater(sent, theirs) ? sent : theirs;
+    return readsPatches && base.seq > 0 && isLater(version, base) ? base : null;
   }
 
   /**
@@ -890,7 +892,7 @@ class Turn {
    * or in answer to a hello that followed the announcement.
    */
   #owes(link: TreeLink, occasion: 'verified' | 'greeting' | 'hello'): boolean {
-    const { version, lineBytes } = this.state.newest;
+    const { version, lineBytes, patch } = this.state.newest;
     const { theirs, sent, told } = link;
     if (version.seq === 0 || isLater(theirs, version) || sameVersion(version, theirs)) return false;
     // g[impl gossip.once]
@@ -902,8 +904,9 @@ class Turn {
     if (link.lacksPush) return true;
     if (link.theyWant !== 'version') return false;
     // g[impl gossip.announce-first]
-    const patch = occasion === 'verified' && isFirstToHave(this.state) ? this.#patchFor(link) : null;
-    if ((patch?.lineBytes ?? lineBytes) <= this.state.announceFirstBytes) return true;
+    const isPatchFirst = occasion === 'verified' && isFirstToHave(this.state);
+    const isPatched = isPatchFirst && patch !== null && patch.base === this.#baseFor(link, version)?.hash;
+    if ((isPatched ? patch.lineBytes : lineBytes) <= this.state.announceFirstBytes) return true;
     if (occasion === 'hello') return link.grafted || (told !== null && isLater(told, theirs));
     // g[impl gossip.branch]
     return occasion === 'verified' && (sent !== null || link.grafted);

@@ -1,5 +1,5 @@
 /**
- * Reads a payload that was sent as a patch of the previous one. A change of one param then fits one datagram, whatever the
+ * Reads a payload that was sent as a patch of an earlier one. A change of one param then fits one datagram, whatever the
  * number of members. Offsets count bytes of the canonical form.
  */
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';

@@ -101,7 +101,12 @@ describe('the first hello of a peer', () => {
   // g[verify gossip.once] g[verify gossip.announcement]
   check([
     ['needs no answer when both hold the same', opened, greets('a', 'p5'), []],
-    ['that claims an older payload is answered with the newest', opened, greets('a', 'p4'), ['a: p5']],
+    [
+      'that claims an older payload is answered with the newest',
+      opened,
+      greets('a', 'p4'),
+      ['a: p5 as patch of p4'],
+    ],
     ['that wants announcements is sent no payload', opened, greets('a', 'p4', { push: 'hello' }), []],
     [
       'that claims a newer payload starts a search, for it comes by itself',
@@ -224,10 +229,10 @@ describe('a verified payload', () => {
       ['a: p6'],
     ],
     [
-      'goes whole to a peer that holds an older payload than the one before',
+      'goes as a patch to a peer that holds an older payload than the one before',
       one,
       publishes('p7'),
-      ['a: p7', 'b: p7'],
+      ['a: p7 as patch of p5', 'b: p7 as patch of p5'],
     ],
     [
       'goes as a patch of the payload that was sent before, whether or not it has been claimed',
@@ -244,13 +249,13 @@ describe('a verified payload', () => {
       'that is long goes at once over a link that carried a payload before',
       walk(one, publishes('p6'), prunes('b', 'p6')),
       publishes('l7'),
-      ['a: l7'],
+      ['a: l7 as patch of p6'],
     ],
     [
       'that is long goes at once over a link that was grafted',
       walk(one, says('b', 'p5')),
       publishes('l6'),
-      ['b: l6'],
+      ['b: l6 as patch of p5'],
     ],
     [
       'that is long goes at once to a peer that knows no announcements',
@@ -362,7 +367,7 @@ describe('a stored payload', () => {
   it('that is long is announced at once over eager links, and sent in answer to the next hello', () => {
     expect(outputs(longStored, stores('l6'))).toEqual(['b: hello l6 eager', soon]);
     const announced = walk(longStored, stores('l6'));
-    expect(outputs(announced, says('b', 'p5'))).toEqual(['b: l6']);
+    expect(outputs(announced, says('b', 'p5'))).toEqual(['b: l6 as patch of p5']);
     expect(outputs(announced, prunes('b', 'p5'))).toEqual([]);
     expect(outputs(announced, says('b', 'l6'))).toEqual([]);
   });
@@ -372,7 +377,7 @@ describe('a stored payload', () => {
     const behind = walk(linked('p4', 'a', 'b'), brings('a', 'l6'));
     expect(outputs(behind, says('b', 'p5'))).toEqual([]);
     // A hello that wants payloads and claims no newer one is a graft.
-    expect(outputs(behind, says('b', 'p4'))).toEqual(['b: l6']);
+    expect(outputs(behind, says('b', 'p4'))).toEqual(['b: l6 as patch of p4']);
   });
 
   // g[verify gossip.hello]
@@ -392,7 +397,7 @@ describe('a payload that a peer asks for', () => {
     const asked = walk(announced, says('a', 'p5'));
     // The hello that answers this announcement was said after the payload was sent.
     expect(outputs(asked, says('a', 'p5'))).toEqual(['a: hello l6 eager']);
-    expect(outputs(asked, says('a', 'p5'), says('a', 'p5'))).toEqual(['a: l6']);
+    expect(outputs(asked, says('a', 'p5'), says('a', 'p5'))).toEqual(['a: l6 as patch of p5']);
     expect(outputs(asked, prunes('a', 'p5'))).toEqual([]);
   });
 
@@ -405,7 +410,7 @@ describe('a payload that a peer asks for', () => {
       stores('p6'),
       publishes('p7'),
     );
-    expect(outputs(announced, says('a', 'p5'))).toEqual(['a: p7']);
+    expect(outputs(announced, says('a', 'p5'))).toEqual(['a: p7 as patch of p5']);
   });
 
   // g[verify gossip.patch]
@@ -641,7 +646,7 @@ describe('a payload that comes a second time', () => {
     const stored = walk(linked('p5', 'a', 'b'), prunes('b', 'p5'), brings('a', 'p6'), copies('b', 'p6'));
     expect(outputs(stored, says('b', 'p5'))).toEqual([]);
     const older = walk(linked('p5', 'a', 'b'), prunes('b', 'p5'), brings('a', 'p7'), copies('b', 'p6'));
-    expect(outputs(older, says('b', 'p5'))).toEqual(['b: p7']);
+    expect(outputs(older, says('b', 'p5'))).toEqual(['b: p7 as patch of p5']);
   });
 
   // g[verify gossip.once]
