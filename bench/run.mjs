@@ -1,7 +1,7 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy traffic field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
+ * `npm run bench [-- transport node apps convergence lossy lines traffic start field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
- * `--part NAME` runs only that part of `field`.
+ * `--part NAME` runs only that part of `field`, or that line of `lines`. `--released DIR` takes a built checkout of the release.
  */
 import { parseArgs } from 'node:util';
 import { buildReleased } from './lib/builds.mjs';
@@ -29,6 +29,13 @@ const benches = {
     ),
   lossy: async (settings, log) =>
     (await import('./convergence/bench.mjs')).benchLossy({ ...settings.group, ...settings.convergence }, log),
+  lines: async (settings, log) =>
+    (await import('./lines/bench.mjs')).benchLines(
+      { ...settings.group, ...settings.lines },
+      log,
+      values.part,
+    ),
+  start: async (settings) => (await import('./start/bench.mjs')).benchStart(settings.start),
   traffic: async (settings, log) =>
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
   field: async (settings, log) =>
@@ -45,6 +52,7 @@ const { positionals, values } = parseArgs({
     quick: { type: 'boolean' },
     long: { type: 'boolean' },
     record: { type: 'boolean' },
+    released: { type: 'string' },
     part: { type: 'string', multiple: true },
   },
 });
@@ -60,12 +68,12 @@ const log = (text) => process.stderr.write(`${text}\n`);
 const all = Object.keys(benches).filter((name) => name !== 'lossy'); // convergence has its table
 const names = positionals.length > 0 ? positionals : all;
 const settings = (values.quick && quick) || (values.long && long) || usual;
-const besideRelease = ['apps', 'convergence', 'lossy', 'inspector'];
+const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'start', 'inspector'];
 
 cleanUpAtTheEnd();
 buildProgram();
 if (names.some((name) => name !== 'field')) installBenchDependencies();
-if (names.some((name) => besideRelease.includes(name))) buildReleased();
+if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 const machine = describeMachine();
 const sections = [];
 for (const name of names) sections.push(await benches[name](settings, log));

@@ -68,7 +68,27 @@ export const long = {
     /** Two rounds give 200 samples, so that the 99th percentile is not the slowest one. */
     lossy: { sizes: [16], publishes: 100, link: { delayMs: 20, lossPercent: 1 } },
   },
-  traffic: { sizes: [16, 50], calmMs: 90_000, idleMs: 300_000 },
+  lines: {
+    /** `delayMs` is half of the round trip, and the loss is that of each way. `thin` runs only when it is named. */
+    lines: {
+      edge: { kbits: 100, delayMs: 300, lossPercent: 2, queueMs: 2_000 },
+      satellite: { kbits: 1_000, delayMs: 350, lossPercent: 5, queueMs: 700 },
+      'mobile-10': { kbits: 1_000, delayMs: 150, lossPercent: 10, queueMs: 500 },
+      'mobile-20': { kbits: 1_000, delayMs: 150, lossPercent: 20, queueMs: 500 },
+      thin: { kbits: 16, delayMs: 150, lossPercent: 0, queueMs: 1_500, isExtra: true },
+    },
+    documentBytes: 16,
+    largeBytes: 150_000,
+    steadyBytes: 1_000,
+    /** A third of the time each: changes that are timed, a change every second, and one every `seldomMs`. */
+    windowMs: 900_000,
+    seldomMs: 60_000,
+    joins: 5,
+    arrivalLimitMs: 180_000,
+    missedChanges: 20,
+  },
+  traffic: { systems: ['gossipsub', ...builds], sizes: [16, 50], calmMs: 90_000, idleMs: 300_000 },
+  start: { rounds: 21 },
   scale: { members: [200, 2_000], apps: [100, 1_000], repeats: 8, scrapes: 100 },
   shortcuts: { members: 2_000, rounds: 200 },
   inspector: {
@@ -146,7 +166,9 @@ export const quick = {
     changes: 5,
     catchUp: { ...long.field.catchUp, offMs: 20_000, afterMs: 5_000 },
   },
-  traffic: { sizes: [16], calmMs: 5_000, idleMs: 15_000 },
+  lines: { ...long.lines, windowMs: 90_000, seldomMs: 20_000, joins: 1, arrivalLimitMs: 120_000 },
+  traffic: { ...long.traffic, sizes: [16], calmMs: 5_000, idleMs: 15_000 },
+  start: { rounds: 7 },
   scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },
   inspector: {
     ...long.inspector,

@@ -2,7 +2,8 @@
  * What a system has to bring to be measured. Each module of `adapters/` exports `createNode(options)`:
  *
  *   options  { system, index, directory, settings }   index within the group; a directory of its own that outlives restarts;
- *                                                     settings.address is the one to listen on
+ *                                                     settings.address is the one to listen on; settings.carrier,
+ *                                                     `quic` or `tcp`, keeps grove to one carrier
  *
  * and returns a node under test:
  *
@@ -11,10 +12,13 @@
  *   join(ticket)        enters the group
  *   rejoin(ticket)      enters it again after a restart in the same directory
  *   linkCount()         how many peers it would send a document to now
- *   publish(marker)     on node 0 only: gives the group a new document that carries the number `marker`
+ *   publish(marker, bulkBytes)  on node 0 only: gives the group a new document that carries the number `marker`, and
+ *                       with it so many bytes of new random text, if any
  *   onApplied(handler)  handler(marker, atNs): the node holds the document with that number since `atNs`
+ *   onDropped(handler)  handler(reason): a link of the node has ended. Only the systems of `lines` have it
  *   stop()
  */
+import { randomBytes } from 'node:crypto';
 import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
 import { builds } from '../lib/builds.mjs';
 
@@ -34,6 +38,11 @@ export function nodeOptionsOf(system) {
 /** A document of `bytes` bytes that starts with its number. */
 export function createDocument(marker, bytes) {
   return `${marker} `.padEnd(bytes, 'abcdefghijklmnopqrstuvwxyz');
+}
+
+/** Text that no patch and no compression makes shorter. */
+export function createBulk(bytes) {
+  return randomBytes(bytes).toString('base64').slice(0, bytes);
 }
 
 export function markerOf(document) {

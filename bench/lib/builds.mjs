@@ -1,12 +1,12 @@
 /** The two builds of Grove that are measured: this checkout's, and the last release, which a run builds from git. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The commit of the release, which is also its name as a system. */
-export const released = '961862f5';
+export const released = '57524ec9';
 export const builds = [released, 'grove'];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -19,9 +19,10 @@ export function fileOf(build, path) {
   return pathToFileURL(join(build === released ? releasedRoot() : root, 'dist', path));
 }
 
-/** Builds the release with today's packages, so that only the programs differ. */
-export function buildReleased() {
+/** Builds the release with today's packages, so that only the programs differ. `built`: a checkout of it that is used as it is. */
+export function buildReleased(built) {
   const cwd = releasedRoot();
+  if (built !== undefined) return symlinkSync(resolve(built), cwd);
   mkdirSync(cwd);
   const input = execFileSync('git', ['archive', released], { cwd: root, maxBuffer: 1e9 });
   execFileSync('tar', ['-x'], { cwd, input });

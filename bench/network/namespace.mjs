@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { endWithRun } from '../lib/ending.mjs';
 
 const linkProgram = fileURLToPath(new URL('link.py', import.meta.url));
-const lossyAddress = '10.20.0.1';
+const ends = ['10.20.0.1', '10.20.0.2'];
 /** In a line of `/proc/net/dev`, after eight counters of what was received. */
 const sentBytesColumn = 8;
 const unshare = ['unshare', '--map-root-user', '--net'];
@@ -23,28 +23,36 @@ export function whyNoNamespace() {
 
 /**
  * Opens a namespace with nothing but loopback or, with a `link`, with an address whose every packet takes `delayMs` and is
- * lost with a chance of `lossPercent`. Resolves with the `address` for nodes to listen on, the command `enter` that runs
- * another one inside, `sentBytes()` over loopback, and `close()`.
+ * lost with a chance of `lossPercent`. A link with `kbits` and `queueMs` is a line, whose other end is `farAddress`. Resolves with the
+ * `address` for nodes to listen on, the command `enter` that runs another one inside, `sentBytes()` in all directions, and `close()`.
  */
 export async function openNamespace(link = null) {
-  const inside =
-    link === null ? ['sh', '-c', 'echo ready && exec cat'] : ['python3', linkProgram, lossyAddress];
-  const amounts = link === null ? [] : [`${link.delayMs}`, `${link.lossPercent}`];
+  const inside = link === null ? ['sh', '-c', 'echo ready && exec cat'] : linkCommand(link);
+  const device = link === null ? 'lo' : 'lossy';
   const [command, ...args] = [...unshare, 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
-  const holder = spawn(command, [...args, ...inside, ...amounts], { stdio: ['pipe', 'pipe', 'pipe'] });
+  const holder = spawn(command, [...args, ...inside], { stdio: ['pipe', 'pipe', 'pipe'] });
   endWithRun(holder);
   await ready(holder);
   return {
-    address: link === null ? '127.0.0.1' : lossyAddress,
+    address: link === null ? '127.0.0.1' : ends[0],
+    farAddress: ends[1],
     enter: ['nsenter', '--preserve-credentials', '--user', '--net', '--target', `${holder.pid}`],
     sentBytes: () => {
-      const counters = readFileSync(`/proc/${holder.pid}/net/dev`, 'utf8').match(/^ *lo:(.*)$/m);
+      const counters = readFileSync(`/proc/${holder.pid}/net/dev`, 'utf8').match(
+        new RegExp(`^ *${device}:(.*)$`, 'm'),
+      );
       return Number(counters[1].trim().split(/ +/)[sentBytesColumn]);
     },
     close: () => {
       holder.stdin.end();
     },
   };
+}
+
+function linkCommand({ delayMs, lossPercent, kbits, queueMs }) {
+  const words =
+    kbits === undefined ? [ends[0], delayMs, lossPercent] : [ends, delayMs, lossPercent, kbits, queueMs];
+  return ['python3', linkProgram, ...words.map(String)];
 }
 
 function ready(holder) {

@@ -3,6 +3,7 @@
  * time, each in a network namespace of its own, whose counter has every byte.
  */
 import { startCluster, stopCluster } from '../group/cluster.mjs';
+import { released } from '../lib/builds.mjs';
 import { figure, table } from '../lib/report.mjs';
 import { sleep } from '../lib/time.mjs';
 import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
@@ -57,11 +58,12 @@ export async function benchTraffic(settings, log) {
 }
 
 function trafficTable(sent, { sizes }) {
+  const others = ['gossipsub', released];
   const rows = sizes.map((size) => {
     const of = (name) => sent.find((group) => group.size === size && group.system === name)?.megabytesADay;
-    const [gossipsub, grove] = [of('gossipsub'), of('grove')];
-    const ratio = gossipsub === undefined || grove === undefined ? null : grove / gossipsub;
-    return [`${size} nodes`, figure(gossipsub), figure(grove), figure(ratio)];
+    const ratioTo = (name) =>
+      of(name) === undefined || of('grove') === undefined ? null : of('grove') / of(name);
+    return [`${size} nodes`, ...[...others.map(of), of('grove'), ...others.map(ratioTo)].map(figure)];
   });
-  return table(['MB a day and node', 'gossipsub', 'grove', 'ratio'], rows);
+  return table(['MB a day and node', ...others, 'grove', ...others.map((name) => `grove ÷ ${name}`)], rows);
 }

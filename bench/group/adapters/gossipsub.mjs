@@ -2,6 +2,7 @@
  * JavaScript libp2p gossipsub as a node under test: TCP, noise, yamux, messages signed and checked, every other
  * setting the library's own. Two limits that would punish it only because all nodes share one address are
  * lifted: the five inbound connections a second for each host, and the score for sharing an address.
+ * A late ping ends no connection: on a bad line that would end every long transfer.
  */
 import './with-resolvers.mjs';
 import { gossipsub } from '@libp2p/gossipsub';
@@ -13,7 +14,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { pickDistinct, seededRandom } from '../../lib/random.mjs';
 import { nowNs } from '../../lib/time.mjs';
-import { createDocument, markerOf } from '../node-under-test.mjs';
+import { createBulk, createDocument, markerOf } from '../node-under-test.mjs';
 
 const topic = 'document';
 
@@ -26,6 +27,7 @@ export async function createNode({ settings }) {
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     connectionManager: { inboundConnectionThreshold: Number.POSITIVE_INFINITY },
+    connectionMonitor: { abortConnectionOnPingFailure: false },
     services: {
       identify: identify(),
       pubsub: gossipsub({ scoreParams: { IPColocationFactorWeight: 0 } }),
@@ -55,11 +57,15 @@ export async function createNode({ settings }) {
     join,
     rejoin: join,
     linkCount: () => pubsub.getMeshPeers(topic).length,
-    async publish(marker) {
-      await pubsub.publish(topic, Buffer.from(createDocument(marker, settings.documentBytes)));
+    async publish(marker, bulkBytes = 0) {
+      const text = createDocument(marker, settings.documentBytes) + createBulk(bulkBytes);
+      await pubsub.publish(topic, Buffer.from(text));
     },
     onApplied(next) {
       handler = next;
+    },
+    onDropped(dropped) {
+      node.addEventListener('peer:disconnect', () => dropped('closed'));
     },
     stop: () => node.stop(),
   };

@@ -4,10 +4,11 @@
  */
 import { fileOf } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
-import { createDocument, markerOf } from '../node-under-test.mjs';
+import { createBulk, createDocument, markerOf } from '../node-under-test.mjs';
 
 const actor = { kind: 'bench', id: 'bench', display: 'bench' };
 const param = 'document';
+const bulkParamBytesMax = 50_000;
 
 /** A process runs nodes of one build. */
 let loaded;
@@ -24,6 +25,7 @@ export async function createNode({ system, index, directory, settings }) {
   const { startNode, compileAtFirstRun } = await loaded;
   const arrival = settings.withApps ? 'ParamSet' : 'grove.payload-applied';
   let handler = () => {};
+  let dropped = () => {};
   let node;
   let events;
 
@@ -41,11 +43,19 @@ export async function createNode({ system, index, directory, settings }) {
   return {
     async start() {
       const listen = [`${settings.address ?? '127.0.0.1'}:0`];
-      node = await startNode({ dataDir: directory, listen });
+      const { carrier } = settings;
+      node = await startNode({
+        dataDir: directory,
+        listen,
+        quic: carrier !== 'tcp',
+        tcp: carrier !== 'quic',
+      });
       compileAtFirstRun();
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
-        if (delivery.kind === 'event' && delivery.event.type === arrival) tell(atNs);
+        const event = delivery.kind === 'event' ? delivery.event : {};
+        if (event.type === arrival) tell(atNs);
+        if (event.type === 'grove.peer-disconnected') dropped(event.reason);
         return true;
       });
       tell(nowNs()); // what it held from before
@@ -80,21 +90,38 @@ export async function createNode({ system, index, directory, settings }) {
       const status = node.control.status();
       return status.is_member ? status.connected_peers : 0;
     },
-    async publish(marker) {
+    async publish(marker, bulkBytes = 0) {
       const value = createDocument(marker, settings.documentBytes);
       await execute({
         type: 'change',
-        change: { kind: 'params', set: [{ name: param, kind: 'text', value }], unset: [] },
+        change: {
+          kind: 'params',
+          set: [{ name: param, kind: 'text', value }, ...bulkParams(bulkBytes)],
+          unset: [],
+        },
       });
     },
     onApplied(next) {
       handler = next;
+    },
+    onDropped(next) {
+      dropped = next;
     },
     async stop() {
       events?.close();
       await node?.close();
     },
   };
+}
+
+/** Each size has params of its own, so that a short change leaves a long one in the payload. */
+function bulkParams(bytes) {
+  const count = Math.ceil(bytes / bulkParamBytesMax);
+  return Array.from({ length: count }, (_, index) => ({
+    name: `bulk-${bytes}-${index}`,
+    kind: 'text',
+    value: createBulk(Math.floor(bytes / count)),
+  }));
 }
 
 /** The app has no command: fifteen members that start one each would measure how they share this machine's processors. */
