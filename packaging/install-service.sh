@@ -29,7 +29,10 @@ umask 022
 for unit in "$here"/lib/systemd/system/*; do
 	sed -E "s#(=|file:)/usr/#\1$here/#" "$unit" >"/etc/systemd/system/${unit##*/}"
 done
-mkdir -p /usr/local/bin
+mkdir -p /etc/sysctl.d /usr/local/bin
+cp "$here"/lib/sysctl.d/* /etc/sysctl.d/
+# A container may not set it.
+/lib/systemd/systemd-sysctl --prefix=/net/ipv4/tcp_mtu_probing || true
 ln -sf "$here"/bin/* /usr/local/bin/
 systemctl daemon-reload
 systemctl enable --quiet seedlingd

@@ -87,6 +87,7 @@ async function build(processor) {
     await writePages(join(tree, 'share'));
     copyDocuments(tree, processor);
     for (const unit of units) copyInto(join(tree, 'lib/systemd/system'), `packaging/${unit}`);
+    copyInto(join(tree, 'lib/sysctl.d'), 'packaging/50-seedling.conf');
     // Root runs the helper from these files, whatever the umask of this build was.
     execFileSync('chmod', ['--recursive', 'u+w,go-w,a+rX', tree]);
     console.log(buildDebian(place, tree, processor, binaries));

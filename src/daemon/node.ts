@@ -232,6 +232,11 @@ function unusedCarriers({ quic = true, tcp = true }: NodeOptions, { missing }: E
   return { quic: why('quic', quic), tcp: why('tcp', tcp) };
 }
 
+function narrowPathsOf({ narrowPaths = [] }: Endpoint) {
+  const paths = narrowPaths.map(({ address, isCertain }) => ({ address, is_certain: isCertain }));
+  return paths.length === 0 ? {} : { narrow_paths: paths };
+}
+
 /** A port that cannot be used stays a problem until the next start, because the node does not retry. */
 function portProblems({ missing }: Endpoint): readonly Problem[] {
   return missing
@@ -362,6 +367,7 @@ function assemble(
     uptimeSeconds,
     surroundings: () => ({
       carriers: unusedCarriers(options, endpoint),
+      ...narrowPathsOf(endpoint),
       leader_clock_ahead_secs: leaderClockAhead({ system, store, clock: systemClock }),
     }),
     dialableAddresses: () => transport.addresses(),

@@ -11,6 +11,8 @@ export interface WireTarget {
   readonly source: ListenAddress;
   /** Any key may answer, so the peer is not told where this node listens. */
   readonly isUnpinned?: boolean;
+  /** The path may drop long packets. */
+  readonly isNarrow?: boolean;
   /** The system cannot reach that address, by its error code; `detail` where the code says too little. Never called synchronously. */
   unreachable(code: string, detail?: string): void;
 }

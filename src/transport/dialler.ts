@@ -10,6 +10,7 @@ import { dialFailureOf, longPacketsReason, notOfferedIn } from './close-reasons.
 import type { CarriedConnection } from './connection.ts';
 import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
+import { NarrowPaths } from './narrow-paths.ts';
 import { type HostPort, parseHostPort } from './tcp/proxy-tunnel.ts';
 import type { CarrierName, Connection, DialTarget } from './types.ts';
 import type { Wire } from './wire.ts';
@@ -49,6 +50,7 @@ type TcpStart = 'later' | 'together' | 'first';
 const tcpAddressesMax = 1_024;
 
 export class Dialler {
+  readonly narrowPaths: NarrowPaths;
   readonly #core: EndpointCore;
   /** Which one begins. Filled by the endpoint before the first dial. */
   readonly #carriers: readonly Carrier[];
@@ -62,6 +64,7 @@ export class Dialler {
     this.#core = core;
     this.#carriers = carriers;
     this.#sources = sources;
+    this.narrowPaths = new NarrowPaths(() => core.timers.monotonicMs());
   }
 
   get inProgress(): number {
@@ -91,14 +94,18 @@ export class Dialler {
         this.#pending.delete(dial);
         if (carrier.name === 'quic') this.#tcpStarts.delete(target.address);
         else this.#remember(target.address, tcpStart === 'first' ? 'first' : 'together');
+        this.narrowPaths.connected(target.address, carrier.name);
         callbacks.connected(connection);
       },
       failed: (failure) => {
         this.#pending.delete(dial);
+        this.narrowPaths.failed(target.address, failure);
         callbacks.failed(failure);
       },
       // t[impl carrier.long-datagrams]
-      ended: ({ end }) => {
+      ended: ({ end, carrier }) => {
+        // The size of segments to a proxy says nothing about the path behind it.
+        if (end !== null && this.#proxied === null) this.narrowPaths.ended(target.address, carrier, end);
         if (end?.reason === longPacketsReason) this.#remember(target.address, 'first');
       },
     });
@@ -136,9 +143,10 @@ export class Dialler {
     if (address === null) return invalidAddress(text);
     const choice = chooseSource(this.#sources, address);
     if ('detail' in choice) return { kind: 'unreachable', code: null, detail: choice.detail };
+    const isNarrow = this.narrowPaths.has(text);
     return this.#carriers.map((carrier) => ({
       name: carrier.name,
-      connect: (handshake) => carrier.connect({ ...handshake, address, source: choice.source }),
+      connect: (handshake) => carrier.connect({ ...handshake, address, source: choice.source, isNarrow }),
     }));
   }
 

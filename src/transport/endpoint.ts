@@ -19,7 +19,14 @@ import { dialNamed } from './named-dial.ts';
 import { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 import { TcpCarrier } from './tcp/tcp-carrier.ts';
 import { countTimers, systemTimers, type TransportTimers } from './timers.ts';
-import type { CarrierName, DialTarget, Endpoint, EndpointStats, MissingCarrier } from './types.ts';
+import type {
+  CarrierName,
+  DialTarget,
+  Endpoint,
+  EndpointStats,
+  MissingCarrier,
+  NarrowPath,
+} from './types.ts';
 
 export interface EndpointOptions {
   readonly identity: Identity;
@@ -96,6 +103,10 @@ class SharedEndpoint implements Endpoint {
 
   get missing(): readonly MissingCarrier[] {
     return this.#missing;
+  }
+
+  get narrowPaths(): readonly NarrowPath[] {
+    return this.#dialler.narrowPaths.list();
   }
 
   async start({ listen, quic = true, tcp = true, dialsOnly = false }: EndpointOptions): Promise<void> {

@@ -14,6 +14,7 @@ export interface LinkRenewal {
 export interface LinkSettings {
   readonly timers: TransportTimers;
   readonly closeGraceMs: number;
+  readonly stallMs: number;
   readonly renewal: LinkRenewal;
 }
 
@@ -27,6 +28,7 @@ const countedLineBytesMin = 1_024;
 /** A line of this length fits one datagram. */
 const repeatedLineBytesMax = 1_100;
 const renewReason = 'renew';
+const stalledReason = 'transfer-stalled';
 const newline = Uint8Array.of(0x0a);
 
 export class GroveLink implements Link {
@@ -44,12 +46,14 @@ export class GroveLink implements Link {
   readonly #over: () => void;
   #handler: LinkHandler | null = null;
   #bytes = 0;
+  #readBytes = 0;
   #longLineBytes = 0;
   #malformed: string | null = null;
   #end: LinkClosed | null = null;
   #closing = false;
   #closeWith: { readonly code: number; readonly reason: string } | null = null;
   #graceTimer: unknown = null;
+  #stallTimer: unknown = null;
   #peerEnded = false;
 
   constructor(connection: Connection, stream: Stream, settings: LinkSettings, over: () => void) {
@@ -144,6 +148,7 @@ export class GroveLink implements Link {
   #received(bytes: Uint8Array): void {
     // Input after our close is ignored.
     if (this.#closing) return;
+    this.#readBytes += bytes.length;
     const { lines, refusal } = this.#lines.push(bytes);
     for (const line of lines) {
       if (this.#closing) return;
@@ -152,6 +157,20 @@ export class GroveLink implements Link {
     }
     if (refusal !== null) this.#refuse(refusal.detail);
     else this.#count(bytes.length);
+    if (this.#stallTimer === null) this.#watchArrival();
+  }
+
+  // t[impl link.stalled]
+  /** The peer's keep-alives hold a connection open in which a line never ends. Over a new link the line is sent again. */
+  #watchArrival(): void {
+    this.#stallTimer = null;
+    if (this.#lines.pendingBytes === 0 || this.#closing || this.#end !== null) return;
+    const progress = () => this.#readBytes + this.#connection.heldBytes;
+    const before = progress();
+    this.#stallTimer = this.#settings.timers.setTimeout(() => {
+      if (progress() === before) this.close(closeCodes.ok, stalledReason);
+      this.#watchArrival();
+    }, this.#settings.stallMs);
   }
 
   /** The peer has closed its side of the stream and waits for us to close ours. */
@@ -211,6 +230,7 @@ export class GroveLink implements Link {
     const { timers } = this.#settings;
     timers.clearTimeout(this.#renewalTimer);
     timers.clearTimeout(this.#graceTimer);
+    timers.clearTimeout(this.#stallTimer);
     this.#end = end;
     this.#over();
     this.#handler?.closed(end);

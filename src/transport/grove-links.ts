@@ -7,6 +7,7 @@ import { closeCodes } from '../protocol/index.ts';
 import { dialableAddresses } from './dialable-addresses.ts';
 import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
 import { askIntroduction, serveIntroductions } from './introductions.ts';
+import { transportLimits } from './limits.ts';
 import { probeFingerprint } from './probe.ts';
 import { systemTimers, type TransportTimers } from './timers.ts';
 import type { Connection, Endpoint, Stream } from './types.ts';
@@ -24,6 +25,8 @@ export interface GroveLinksOptions {
   readonly firstStreamMs?: number;
   /** Time for the peer to close its side after our last line. */
   readonly closeGraceMs?: number;
+  /** A link ends when an unfinished line gets no byte for this long. Default: the idle time-out, for which a line may be down. */
+  readonly stallMs?: number;
   readonly renewal?: LinkRenewal;
   readonly timers?: TransportTimers;
 }
@@ -50,6 +53,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
   const links = new LinkSet({
     timers,
     closeGraceMs: options.closeGraceMs ?? closeGraceMsDefault,
+    stallMs: options.stallMs ?? transportLimits.idleTimeoutMs,
     renewal: options.renewal ?? linkRenewalDefault,
   });
   let judge: (fingerprint: string, address?: string) => TrustVerdict = () => ({

@@ -30,6 +30,7 @@ export { ListenError } from './listen-address.ts';
 export { silentLog, type TransportLog } from './log.ts';
 export { lookUpName } from './name-look-up.ts';
 export { dialOnlyListen, probeFingerprint } from './probe.ts';
+export { dropsLongPackets } from './tcp/probe-path.ts';
 export { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 export { systemTimers, type TransportTimers } from './timers.ts';
 export type * from './types.ts';

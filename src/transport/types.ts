@@ -133,12 +133,20 @@ export interface MissingCarrier {
   readonly detail: string;
 }
 
+/** An address whose path drops long packets, or seems to. */
+export interface NarrowPath {
+  readonly address: string;
+  readonly isCertain: boolean;
+}
+
 export interface Endpoint {
   /** Bound addresses with real ports, in the order given. */
   readonly listening: readonly string[];
   readonly fingerprint: string;
   /** Empty where both carriers are used, or one was switched off. */
   readonly missing: readonly MissingCarrier[];
+  /** What the dials of the last day have shown. */
+  readonly narrowPaths?: readonly NarrowPath[];
   /** The HTTP proxy of dials over TCP. */
   readonly proxy?: string | undefined;
   /**

@@ -344,6 +344,23 @@ onBothCarriers('trust on links', () => {
   });
 });
 
+onBothCarriers('a line that stops arriving', () => {
+  // t[verify link.stalled]
+  it('ends its link, although the peer is alive, and a link that only rests stays', async () => {
+    const resting = await linkedPair({ server: { stallMs: 500 } });
+    resting.there.link.send(text(longLine));
+    await resting.here.lines.next();
+    const { node, connection } = await handmadePeer({ stallMs: 1_100 });
+    openStream(connection).write(text('{"type":"version","payl'));
+    expect(await openLink(await node.inbound.next()).closed).toMatchObject({
+      code: 0,
+      reason: 'transfer-stalled',
+    });
+    resting.there.link.send(text('still here'));
+    expect(await resting.here.lines.next()).toBe('still here');
+  });
+});
+
 onBothCarriers('the renewal of a link', () => {
   const forever = 3_600_000;
 

@@ -10,7 +10,6 @@ interface Round {
   readonly sends: readonly number[];
   readonly loses: number;
   readonly timesOut?: boolean;
-  readonly isDelivered?: boolean;
 }
 
 function times<Item>(count: number, item: Item): Item[] {
@@ -19,25 +18,30 @@ function times<Item>(count: number, item: Item): Item[] {
 
 function givesUp(rounds: readonly Round[]): boolean {
   let lostBytes = 0;
-  const long = new LongDatagrams(transportLimits, () => lostBytes);
-  return rounds.some(({ sends, loses, timesOut = true, isDelivered = false }, second) => {
+  let nowMs = 0;
+  const long = new LongDatagrams(
+    transportLimits.idleTimeoutMs / 3,
+    () => lostBytes,
+    () => nowMs,
+  );
+  return rounds.some(({ sends, loses, timesOut = true }) => {
+    nowMs += 1_000;
     for (const bytes of sends) long.sent(bytes);
     if (timesOut) long.timedOut();
     lostBytes += loses;
-    long.heard(second * 1_000);
-    long.flushed(() => isDelivered);
+    long.heard();
     return long.areDropped;
   });
 }
 
 // t[verify carrier.long-datagrams]
 it('gives up when answers to short datagrams prevent every time-out', () => {
-  expect(givesUp(times(20, { sends: [full, full, 80], loses: 2 * full, timesOut: false }))).toBe(true);
+  expect(givesUp(times(25, { sends: [full, full, 80], loses: 2 * full, timesOut: false }))).toBe(true);
 });
 
 it('gives up a path that starts to drop full datagrams after it has carried a megabyte', () => {
   const before = times(100, { sends: times(10, full), loses: 0, timesOut: false });
-  expect(givesUp([...before, ...times(20, { sends: [full, full], loses: 2 * full })])).toBe(true);
+  expect(givesUp([...before, ...times(35, { sends: [full, full], loses: 2 * full })])).toBe(true);
 });
 
 it('keeps a lossy line whose messages never fill a datagram', () => {
@@ -48,10 +52,14 @@ it('keeps a lossy line that carries many short messages and a few long ones', ()
   expect(givesUp(times(100, { sends: [900, ...times(20, 300)], loses: 600 }))).toBe(false);
 });
 
-it('keeps a line with many outages if the peer acknowledges all data after each', () => {
-  const outage = { sends: times(8, 900), loses: 7 * 900 };
-  expect(givesUp(times(50, { ...outage, isDelivered: true }))).toBe(false);
-  expect(givesUp(times(50, outage))).toBe(true);
+it('keeps a line that loses everything for a while, again and again', () => {
+  const outage = times(15, { sends: [full, full], loses: 2 * full });
+  const between = times(15, { sends: times(5, full), loses: full });
+  expect(givesUp(times(5, [...outage, ...between]).flat())).toBe(false);
+});
+
+it('keeps a thin line whose short queue drops two of three datagrams', () => {
+  expect(givesUp(times(100, { sends: times(5, full), loses: 3.4 * full }))).toBe(false);
 });
 
 it('keeps a slow line that reports the losses of an overflowing queue one by one', () => {

@@ -21,6 +21,8 @@ export interface Relay extends PlainRelay {
   /** Whether this datagram from the client is lost. */
   dropsClientDatagram: (datagram: Buffer) => boolean;
   dropsServerDatagram: (datagram: Buffer) => boolean;
+  /** The most datagrams of the server that were delayed at one time. */
+  delayedMax: number;
 }
 
 /** A relay for the carrier of this test. */
@@ -66,18 +68,32 @@ export async function startTcpRelay(serverAddress: string, port = 0): Promise<Pl
   };
 }
 
-export async function startRelay(serverAddress: string, port = 0): Promise<Relay> {
+/** Datagrams of the server take `delayMs`. */
+export async function startRelay(serverAddress: string, port = 0, delayMs = 0): Promise<Relay> {
   const serverPort = Number(serverAddress.split(':')[1]);
   const front = await bind(port);
   let back = await bind();
   let clientPort = 0;
   let swallowing = false;
   const passed = new Inbox<'to-server' | 'to-client'>();
+  const delayed = new Set<NodeJS.Timeout>();
+  afterThisTest(() => {
+    swallowing = true;
+    for (const timer of delayed) clearTimeout(timer);
+  });
+  const passToClient = (datagram: Buffer): void => {
+    front.send(datagram, clientPort, '127.0.0.1');
+    passed.put('to-client');
+  };
   const listenBack = (socket: Socket): void => {
     socket.on('message', (datagram) => {
       if (swallowing || relay.dropsServerDatagram(datagram)) return;
-      front.send(datagram, clientPort, '127.0.0.1');
-      passed.put('to-client');
+      if (delayMs === 0) return passToClient(datagram);
+      const timer = setTimeout(() => {
+        delayed.delete(timer);
+        passToClient(datagram);
+      }, delayMs);
+      relay.delayedMax = Math.max(relay.delayedMax, delayed.add(timer).size);
     });
   };
   const relay: Relay = {
@@ -90,6 +106,7 @@ export async function startRelay(serverAddress: string, port = 0): Promise<Relay
       back = await bind();
       listenBack(back);
     },
+    delayedMax: 0,
     onClientDatagram: () => {},
     dropsClientDatagram: () => false,
     dropsServerDatagram: () => false,

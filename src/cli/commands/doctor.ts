@@ -7,6 +7,7 @@ import { directoryFindings } from '../doctor/directory-findings.ts';
 import { bad, type Finding } from '../doctor/finding.ts';
 import { nameFindings } from '../doctor/name-findings.ts';
 import { nodeFindings } from '../doctor/node-findings.ts';
+import { pathFindings } from '../doctor/path-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
@@ -51,7 +52,11 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
     const rollout = await askRolloutIfKnown(context);
     const peers = status.grove.is_member ? await context.request('/grove/peers') : [];
     const answers = { status, rollout, peers };
-    return [...nodeFindings(answers), ...(await nameFindings(status.addresses ?? []))];
+    return [
+      ...nodeFindings(answers),
+      ...(await pathFindings(answers)),
+      ...(await nameFindings(status.addresses ?? [])),
+    ];
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
     return [bad('node', error.message)];

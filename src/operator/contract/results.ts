@@ -23,6 +23,8 @@ export type Empty = Record<never, never>;
 export interface Surroundings {
   /** Why a carrier is not used; null for one that is. */
   readonly carriers: { readonly quic: string | null; readonly tcp: string | null };
+  /** Dialled addresses whose path drops long packets, or seems to. Absent without any. */
+  readonly narrow_paths?: readonly { readonly address: string; readonly is_certain: boolean }[];
   /** Whole seconds by which the leader's clock is ahead, negative when it is behind; null on the leader and when unknown. */
   readonly leader_clock_ahead_secs: number | null;
 }

@@ -41,6 +41,9 @@ function commonConfig(identity: Identity, limits: TransportLimits): NativeConfig
   config.setMaxSendUdpPayloadSize(limits.datagramBytesMax);
   config.setMaxRecvUdpPayloadSize(datagramBytesAcceptedMax);
   config.setDisableActiveMigration(true);
+  // t[impl flow.congestion]
+  // Random loss is no sign of congestion on a mobile line, and BBR goes by the measured rate.
+  config.setCcAlgorithmName('bbr');
   // Datagrams leave when they are made: there is no timer fine enough to pace them.
   config.enablePacing(false);
   return config;

@@ -38,9 +38,6 @@ const packet = Buffer.alloc(65_535);
 /** Header, connection id, tag and the head of a stream frame. */
 const datagramOverheadBytes = 50;
 
-/** Quiche reads the clock a little earlier than this wire does, and rounds to milliseconds. */
-const sameMomentMs = 5;
-
 export class QuicWire implements Wire {
   readonly carrier = 'quic';
   readonly address: string;
@@ -70,7 +67,11 @@ export class QuicWire implements Wire {
     this.#heardAt = options.timers.monotonicMs();
     this.#room = packet.subarray(0, options.limits.datagramBytesMax);
     this.#acknowledgement = new Acknowledgement(options.timers, () => this.#acknowledge());
-    this.#long = new LongDatagrams(options.limits, () => options.native.stats().lostBytes);
+    this.#long = new LongDatagrams(
+      options.limits.idleTimeoutMs / 3,
+      () => options.native.stats().lostBytes,
+      () => options.timers.monotonicMs(),
+    );
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
 
@@ -119,7 +120,7 @@ export class QuicWire implements Wire {
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
-    this.#long.heard(this.#heardAt);
+    this.#long.heard();
     // Only data fills a datagram, once the handshake is over.
     if (datagram.length * 2 > limits.datagramBytesMax) this.#heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
@@ -164,12 +165,9 @@ export class QuicWire implements Wire {
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.owesProbe ? packet.subarray(0, probeBytes) : this.#room);
-      if (made === null) {
-        this.#long.flushed(() => this.#isSurelyDelivered());
-        return false;
-      }
       // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished it.
-      if (this.#hasStreamData) this.#long.sent(made[0]);
+      if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
+      if (made === null) return false;
       const datagram = Buffer.allocUnsafe(made[0]);
       packet.copy(datagram, 0, 0, made[0]);
       if (this.#kept === 'the-next') this.#kept = datagram;
@@ -199,15 +197,6 @@ export class QuicWire implements Wire {
   isDelivered(): boolean {
     const timeout = this.#native.timeout();
     return timeout === null || timeout > this.#options.limits.idleTimeoutMs / 4;
-  }
-
-  /**
-   * After many losses the retransmission timer is seconds away too, and `isDelivered` takes it for the idle timer.
-   * This stricter test recognises the idle timer by its exact moment, and says no when in doubt.
-   */
-  #isSurelyDelivered(): boolean {
-    const timeout = this.#native.timeout();
-    return timeout === null || Math.abs(timeout - this.#silenceLeftMs()) <= sameMomentMs;
   }
 
   close(code: number, reason: Uint8Array): void {

@@ -2,7 +2,7 @@
  * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates, protocol
  * names and ports. A completed TCP connection proves the client's address, so no retry is needed.
  */
-import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext, TLSSocket as SecureSocket } from 'node:tls';
 import type { Carrier, WireTarget } from '../carrier.ts';
@@ -10,6 +10,7 @@ import type { EndpointCore } from '../endpoint-core.ts';
 import type { Gate } from '../gate.ts';
 import { hostOfSocketHost, type ListenAddress, listenAddress, listenError } from '../listen-address.ts';
 import { type HostPort, type HttpProxy, ProxyTunnel } from './proxy-tunnel.ts';
+import { socketWithShortSegments } from './short-segments.ts';
 import { TlsWire } from './tls-wire.ts';
 
 // An import would also load all root certificates, which no link needs.
@@ -54,12 +55,12 @@ export class TcpCarrier implements Carrier {
   }
 
   // t[impl dial.socket]
-  connect({ alpn, address, source, isUnpinned, unreachable }: WireTarget): TlsWire {
+  connect({ alpn, address, source, isUnpinned, isNarrow, unreachable }: WireTarget): TlsWire {
     const isAnywhere = source.address.kind === 'unspecified';
-    const raw = createConnection({
+    const raw = (isNarrow === true ? socketWithShortSegments(address.family) : null) ?? new Socket();
+    raw.setNoDelay().connect({
       host: address.ip,
       port: address.port,
-      noDelay: true,
       ...(isAnywhere ? {} : { localAddress: source.address.ip }),
     });
     const ownPort = this.#listens && isUnpinned !== true ? source.address.port : 0;

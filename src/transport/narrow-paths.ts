@@ -1,0 +1,69 @@
+/**
+ * The addresses whose path may drop long packets, and to which TCP is therefore dialled with short segments.
+ *
+ * TCP on such a path falls silent at the first long line, because keep-alives wait behind it. Nothing tells that from an outage, so
+ * every connection or dial that ends without a word is taken for a sign. A wrong guess costs some headers, for a day at most.
+ */
+import type { DialFailure, LinkClosed } from '../ports/transport.ts';
+import { longPacketsReason } from './close-reasons.ts';
+import type { CarrierName, NarrowPath } from './types.ts';
+
+/** `silent`: a connection ended without a word. `relinked`: the next dial succeeded. `unanswered`: a dial ran out of time. */
+type Sign = 'dropped-over-quic' | 'silent' | 'relinked' | 'unanswered';
+
+const addressesMax = 1_024;
+const keptMs = 24 * 60 * 60_000;
+
+// t[impl carrier.short-segments]
+export class NarrowPaths {
+  readonly #monotonicMs: () => number;
+  /** Oldest first. */
+  readonly #signs = new Map<string, { readonly sign: Sign; readonly atMs: number }>();
+
+  constructor(monotonicMs: () => number) {
+    this.#monotonicMs = monotonicMs;
+  }
+
+  has(address: string): boolean {
+    return this.#signOf(address) !== undefined;
+  }
+
+  /** Those that are worth telling an operator of: an outage alone does not explain them. */
+  list(): readonly NarrowPath[] {
+    return [...this.#signs.keys()].flatMap((address) => {
+      const sign = this.#signOf(address);
+      if (sign !== 'dropped-over-quic' && sign !== 'relinked') return [];
+      return [{ address, isCertain: sign === 'dropped-over-quic' }];
+    });
+  }
+
+  ended(address: string, carrier: CarrierName, { by, reason }: LinkClosed): void {
+    if (reason === longPacketsReason) this.#note(address, 'dropped-over-quic');
+    else if (carrier === 'tcp' && by === 'transport') this.#note(address, 'silent');
+  }
+
+  /** An error at once shows that the peer or the network was gone, which explains the silence. */
+  failed(address: string, { kind }: DialFailure): void {
+    if (kind === 'timeout') this.#note(address, 'unanswered');
+    else if (this.#signOf(address) === 'silent') this.#signs.delete(address);
+  }
+
+  connected(address: string, carrier: CarrierName): void {
+    // A handshake over QUIC consists of long datagrams.
+    if (carrier === 'quic') this.#signs.delete(address);
+    else if (this.#signOf(address) === 'silent') this.#note(address, 'relinked');
+  }
+
+  #signOf(address: string): Sign | undefined {
+    const known = this.#signs.get(address);
+    return known !== undefined && this.#monotonicMs() - known.atMs < keptMs ? known.sign : undefined;
+  }
+
+  #note(address: string, sign: Sign): void {
+    if (this.#signOf(address) === 'dropped-over-quic') return;
+    this.#signs.delete(address);
+    this.#signs.set(address, { sign, atMs: this.#monotonicMs() });
+    const [oldest = address] = this.#signs.keys();
+    if (this.#signs.size > addressesMax) this.#signs.delete(oldest);
+  }
+}

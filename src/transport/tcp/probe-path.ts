@@ -1,0 +1,54 @@
+/**
+ * Tests whether the path to a node drops long packets. A node ends a connection at once that begins with anything but TLS, so its answer
+ * shows that the first packet arrived.
+ */
+import { createConnection } from 'node:net';
+import { parseHostPort } from './proxy-tunnel.ts';
+
+const shortBytes = 16;
+/** Fills a packet on Ethernet. */
+const longBytes = 1_500;
+/** So many of each, that a line that loses packets by chance is not taken for such a path. */
+const tries = 4;
+const connectMs = 3_000;
+const shortAnswerMs = 3_000;
+/** Time for two retransmissions, and less than the system takes to try shorter packets by itself. */
+const longAnswerMs = (roundTripMs: number) => 1_000 + 7 * roundTripMs;
+
+// t[impl carrier.probe-path]
+/** True when short packets are answered and long ones are not. False also for an address where nothing answers. */
+export async function dropsLongPackets(address: string): Promise<boolean> {
+  const to = parseHostPort(address);
+  if (to === null) return false;
+  const attempt = async (bytes: number, withinMs: number) =>
+    Promise.all(Array.from({ length: tries }, () => answerTo(to, bytes, withinMs)));
+  const roundTrips = (await attempt(shortBytes, shortAnswerMs)).filter((ms) => typeof ms === 'number');
+  if (roundTrips.length === 0) return false;
+  const long = (await attempt(longBytes, longAnswerMs(Math.min(...roundTrips)))).filter(
+    (one) => one !== 'no-connection',
+  );
+  return long.length * 2 > tries && long.every((one) => one === 'no-answer');
+}
+
+/** Milliseconds from sending the bytes until the answer. */
+function answerTo(
+  to: { readonly host: string; readonly port: number },
+  bytes: number,
+  withinMs: number,
+): Promise<number | 'no-answer' | 'no-connection'> {
+  return new Promise((resolve) => {
+    const socket = createConnection({ ...to, noDelay: true, timeout: connectMs });
+    let sentAt: number | null = null;
+    const end = (isAnswer: boolean) => {
+      socket.destroy();
+      if (sentAt === null) resolve('no-connection');
+      else resolve(isAnswer ? performance.now() - sentAt : 'no-answer');
+    };
+    socket.once('connect', () => {
+      sentAt = performance.now();
+      socket.setTimeout(withinMs).write(Buffer.alloc(bytes));
+    });
+    socket.once('timeout', () => end(false));
+    for (const answer of ['data', 'end', 'error']) socket.on(answer, () => end(true));
+  });
+}
