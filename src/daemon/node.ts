@@ -387,7 +387,7 @@ function assemble(
       }) ?? Promise.resolve(noConfiguration),
     reportFault: (method, error) => log.error({ method, err: error }, 'a request failed inside the node'),
   });
-  noteEarlierKeyPlace(sources);
+  noteEarlierKeyPlace(sources, log);
   logEvents(control, log, newestEvent);
   const { repaired } = store;
   if (repaired !== null) {

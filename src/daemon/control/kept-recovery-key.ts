@@ -19,6 +19,8 @@ import {
   step,
 } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import { StoreError } from '../../store/index.ts';
+import type { NodeLog } from '../log.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 
@@ -75,7 +77,17 @@ const auditLinesRead = 1_000;
  * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has moved it out, unless it
  * came back from a backup, which lacked the file.
  */
-export function noteEarlierKeyPlace(parts: ControlSources): void {
+export function noteEarlierKeyPlace(parts: ControlSources, log: NodeLog): void {
+  try {
+    noteKeyPlaceOnce(parts);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    // A full disk must not stop the start. The next start tries again.
+    log.warn({ detail: error.message }, 'the place of the recovery key could not be stored');
+  }
+}
+
+function noteKeyPlaceOnce(parts: ControlSources): void {
   const { store, ownFingerprint } = parts;
   const payload = currentPayload(parts);
   if (payload?.recovery_key === undefined || store.notes().recoveryKeyPlace != null) return;
