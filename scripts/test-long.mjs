@@ -96,6 +96,11 @@ const steps = [
     options: ['--scenario', 'apps-second-fault', '--seeds', '2000'],
   },
   {
+    title: 'seeds of changes that are judged by a modelled machine',
+    script: simulation,
+    options: ['--scenario', 'apps-machine', '--seeds', '2000'],
+  },
+  {
     title: 'seeds of trials with flaky values, restarts and waves',
     script: simulation,
     options: ['--scenario', 'trial-evidence', '--seeds', '2000'],

@@ -9,6 +9,7 @@ import { everybodyCurrent } from './everybody-current.ts';
 import { filesAreGood } from './files-are-good.ts';
 import { healedWaits } from './healed-waits.ts';
 import { heldChangeStays } from './held-change-stays.ts';
+import { machineRunsWanted } from './machine-runs-wanted.ts';
 import { membersFindBack } from './members-find-back.ts';
 import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
@@ -57,6 +58,7 @@ export function standardChecks(): readonly Check[] {
     filesAreGood(),
     healedWaits(),
     serviceRunsWhatWorked(),
+    machineRunsWanted(),
     signersAllow(),
     triedAppStaysInTrial(),
     assignedAppsRun(),

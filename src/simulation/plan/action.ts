@@ -7,6 +7,7 @@ import type { StoreDamage } from '../world/damaged-store.ts';
 import type { CrashPoint } from '../world/simulated-disk.ts';
 import type { HubDeed } from './hub-deeds.ts';
 import type { LevelDeed } from './level-deeds.ts';
+import type { MachineDeed } from './machine-deeds.ts';
 import type { RescueDeed } from './rescue-deeds.ts';
 import type { SecretDeed } from './secret-deeds.ts';
 import type { ServiceDeed } from './service-deeds.ts';
@@ -80,6 +81,7 @@ export type Deed =
   | RescueDeed
   | HubDeed
   | ServiceDeed
+  | MachineDeed
   | SignerDeed
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */

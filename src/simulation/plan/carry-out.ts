@@ -15,6 +15,7 @@ import { carryOutOnApp } from './app-deeds.ts';
 import { carryOutOnHub } from './hub-deeds.ts';
 import { carryOutOnLevels } from './level-deeds.ts';
 import { lyingOf } from './lies.ts';
+import { carryOutOnMachine } from './machine-deeds.ts';
 import { carryOutRescue } from './rescue-deeds.ts';
 import { setSecret } from './secret-deeds.ts';
 import { carryOutOnService } from './service-deeds.ts';
@@ -178,6 +179,10 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       return;
     case 'signers':
       setSigners(node, action);
+      return;
+    case 'machine':
+    case 'machine-jam':
+      carryOutOnMachine(world, node, action);
       return;
     case 'service':
     case 'service-fault':

@@ -1,12 +1,11 @@
 /** Groups, values on their levels, and trials as actions of plans. */
 
 import * as z from 'zod';
-import { isName, wavesMax } from '../../protocol/index.ts';
+import { appOfParam, isName, wavesMax } from '../../protocol/index.ts';
 import type { Place, Wave } from '../../protocol/types.ts';
 import { newSecretValue } from '../checks/secret-only-for-readers.ts';
 import { openTrialBook, trialBookOf } from '../checks/trial-book.ts';
 import { payloadOnDisk } from '../checks/values-by-the-rules.ts';
-import { signedParam } from '../world/simulated-signers.ts';
 import type { World } from '../world/world.ts';
 
 /** A param on a level. `on`: a group's name or a node's number; absent for the grove. */
@@ -99,7 +98,7 @@ function changeSettings(world: World, deed: Extract<LevelDeed, { do: 'settings' 
       }));
     });
   const set = placed(deed.set).map(
-    (param) => ({ ...param, kind: param.name === signedParam ? 'app' : 'text' }) as const,
+    (param) => ({ ...param, kind: appOfParam(param.name) === null ? 'text' : 'app' }) as const,
   );
   const secrets = placed(deed.secrets).map((secret) => ({ ...secret, kind: 'password' as const }));
   const values = secrets.map(({ on }) => newSecretValue(world, on === undefined ? 'same' : { on }));

@@ -7,6 +7,7 @@ import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
 import { hubSchemas } from './hub-deeds.ts';
 import { levelSchemas } from './level-deeds.ts';
+import { machineSchemas } from './machine-deeds.ts';
 import { rescueSchemas } from './rescue-deeds.ts';
 import { serviceSchemas } from './service-deeds.ts';
 import { signerSchema } from './signer-deeds.ts';
@@ -70,6 +71,7 @@ const actionSchema = z.discriminatedUnion('do', [
   ...hubSchemas,
   ...levelSchemas,
   ...serviceSchemas,
+  ...machineSchemas,
   signerSchema,
   action({
     do: z.literal('crash'),

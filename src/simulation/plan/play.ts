@@ -4,6 +4,7 @@
  */
 
 import { appsBehind, membersBehind, membersStranded, standardChecks, valuesBehind } from '../checks/index.ts';
+import { shopsDown } from '../checks/machine-runs-wanted.ts';
 import { signedAppsBehind } from '../checks/signed-apps.ts';
 import type { TrafficTotals } from '../world/traffic.ts';
 import type { Check, Violation } from '../world/world.ts';
@@ -130,7 +131,7 @@ function heal(world: World, tell: () => void): void {
       tell();
       return (
         everybodyIsLevel(world) &&
-        signedAppsBehind(world).length === 0 &&
+        signedAppsBehind(world).length + shopsDown(world).length === 0 &&
         appsBehind(world).length + valuesBehind(world).length + membersStranded(world).length === 0
       );
     },

@@ -21,6 +21,7 @@ import { thousandNodes } from './large.ts';
 import { leaderChanges } from './leaders.ts';
 import { forkingLeader, liars } from './liars.ts';
 import { lostHubs } from './lost-hubs.ts';
+import { modelledMachines } from './machines.ts';
 import { heavyLoss, satellite, unrulyNetwork } from './networks.ts';
 import { sixMinutesOffline, sixMinutesOfflineStrict } from './offline.ts';
 import {
@@ -92,6 +93,7 @@ export const scenarios: readonly Scenario[] = [
   undoAtEveryStep,
   secondFaults,
   unwellServices,
+  modelledMachines,
   fullDisks,
   slowDisks,
   ...leaderChanges,

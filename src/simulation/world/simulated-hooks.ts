@@ -14,12 +14,14 @@ import type {
   FileLedger,
   FileSeals,
   FileStanding,
+  FlushRequest,
   FoundFile,
   HookEnd,
   HookHandler,
   HookRun,
   HookRunner,
   PutRequest,
+  ReloadRequest,
   RenderRequest,
   RenderResult,
   RestartRequest,
@@ -31,6 +33,7 @@ import type {
   UnitStanding,
 } from '../../ports/index.ts';
 import type { Verdict } from '../../protocol/types.ts';
+import type { ModelledMachine } from './modelled-machine.ts';
 import { type ParamValues, Programs } from './programs.ts';
 import { renderedText, SimulatedFiles } from './simulated-files.ts';
 
@@ -45,6 +48,8 @@ export interface HookManner {
   readonly exitCode?: number;
   readonly cannotStart?: string;
   readonly output?: string;
+  /** What the command does to the machine at its end, unless it is stopped before. */
+  readonly finish?: () => void;
 }
 
 export interface NotedRun {
@@ -70,6 +75,8 @@ export type ChangePoint = (typeof changePoints)[number];
 /** The process that starts commands, and the machine that they run on. */
 export interface HookHost {
   readonly programs: Programs;
+  /** The model on which restarts, reloads and flushes act. */
+  readonly machine?: () => ModelledMachine | null;
   /** The process is dead, so its calls have no effect. */
   readonly isDead: () => boolean;
   /** The process passes a moment at which it can be made to die. */
@@ -102,8 +109,11 @@ export class SimulatedHooks implements HookRunner, AppActions {
       file,
     };
   };
-  /** The state of a unit; unknown unless a test sets it. */
-  unitStanding: (request: UnitRequest) => UnitStanding = () => 'unknown';
+  /** The state of a unit; unknown unless the machine is modelled or a test sets it. */
+  unitStanding: (request: UnitRequest) => UnitStanding = ({ wasRunning }) => {
+    if (this.#machine?.isUnitActive === true) return 'runs';
+    return this.#machine !== null && wasRunning ? 'stopped' : 'unknown';
+  };
   /** Differs after each start of a unit; unknown unless a test sets it. */
   invocation: () => string | null = () => null;
   /** Has the node hear that a file was written. */
@@ -152,7 +162,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
   run(run: HookRun, handler: HookHandler): () => void {
     const { programs, isDead, reach, deliver } = this.#host;
     if (isDead()) return () => {};
-    const { ms = 1, exitCode = 0, cannotStart, output = '' } = this.manner(run);
+    const { ms = 1, exitCode = 0, cannotStart, output = '', finish } = this.manner(run);
     const input = JSON.parse(new TextDecoder().decode(run.stdin)) as NotedRun['input'];
     const { id, command, environment, timeoutMs } = run;
     const noted: NotedRun = { id, command, environment, input, state: 'running' };
@@ -166,6 +176,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     programs.begin(program, { ms: durationMs, well }, () => {
       if (noted.state !== 'running') return;
       noted.state = 'ended';
+      finish?.();
       deliver(() => {
         if (cannotStart !== undefined)
           return handler.cannotStart({ kind: 'not_found', message: cannotStart });
@@ -280,8 +291,26 @@ export class SimulatedHooks implements HookRunner, AppActions {
 
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void {
     this.restarted.push(request);
+    this.#machine?.restart();
     const end = endOf({ exitCode: 0, timedOut: false, output: '', durationMs: 1 });
     return this.#soon(() => done({ ok: true, result: end }));
+  }
+
+  reloadUnits({ unit }: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void {
+    if (unit === null || this.#machine?.needsReload === true) this.#machine?.reloadUnits();
+    return this.#soon(() => done({ ok: true, result: null }));
+  }
+
+  flushDisks(_request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void {
+    return this.#soon(() => {
+      this.#machine?.flush();
+      done({ ok: true, result: null });
+    });
+  }
+
+  /** Null for a dead process, whose calls have no effect. */
+  get #machine(): ModelledMachine | null {
+    return this.#host.isDead() ? null : (this.#host.machine?.() ?? null);
   }
 
   #soon(callback: () => void): () => void {

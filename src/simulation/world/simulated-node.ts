@@ -22,10 +22,12 @@ import type { Change, Version } from '../../protocol/types.ts';
 import { type NodeStore, openStore } from '../../store/index.ts';
 import { healedAfterDamage, type StoreDamage } from './damaged-store.ts';
 import type { Due } from './due-heap.ts';
+import { ModelledMachine } from './modelled-machine.ts';
 import { NodeClock } from './node-clock.ts';
 import { Programs } from './programs.ts';
 import { SeededRandom } from './seeded-random.ts';
 import type { SharedPayloads } from './shared-payloads.ts';
+import { shopApp } from './shop-app.ts';
 import { type CrashPoint, diskOf } from './simulated-disk.ts';
 import { SimulatedFiles } from './simulated-files.ts';
 import { SimulatedHooks, SimulatedSecrets } from './simulated-hooks.ts';
@@ -127,6 +129,8 @@ export class SimulatedNode {
   /** What runs for its apps. */
   readonly programs: Programs;
   readonly files = new SimulatedFiles();
+  /** Null unless the plan models the packages, the unit and the process of a service. */
+  machine: ModelledMachine | null = null;
   readonly signers = new SimulatedSigners();
   readonly #unflushed: UnflushedWrites | null;
   #lying: Lying | null = null;
@@ -155,7 +159,7 @@ export class SimulatedNode {
     this.store = own.store;
     this.onDisk = versionOn(own.store);
     this.mayBeOutside = this.onDisk === null;
-    this.programs = this.#machine();
+    this.programs = this.#programs();
     this.#unflushed = own.losesPower ? new UnflushedWrites(this.#timers()) : null;
   }
 
@@ -188,6 +192,7 @@ export class SimulatedNode {
   start(): void {
     if (this.process !== null) return;
     this.starts += 1;
+    this.machine?.boot();
     const world = this.#world;
     const clock = new NodeClock(world.time, this.number);
     clock.skewMs = this.skewMs;
@@ -223,6 +228,12 @@ export class SimulatedNode {
     world.noted(this, 'started', `start ${this.starts}`);
   }
 
+  modelMachine(): void {
+    const machine = this.machine ?? new ModelledMachine(this.files, this.#timers());
+    this.machine = machine;
+    this.judges.set(shopApp, (run) => machine.run(run));
+  }
+
   /** The process dies where it stands. What it committed stays. */
   crash(): void {
     const { process } = this;
@@ -246,6 +257,7 @@ export class SimulatedNode {
     // A leader flushes before it speaks: its numbers never fall.
     if (this !== this.#world.leader) this.restores += 1;
     this.programs.stopAll();
+    this.machine?.losePower();
     this.#world.noted(this, 'off', `seq=${this.onDisk?.seq ?? 0}`);
   }
 
@@ -435,7 +447,7 @@ export class SimulatedNode {
   }
 
   /** The commands on this node's machine, which outlive its process. */
-  #machine(): Programs {
+  #programs(): Programs {
     const world = this.#world;
     const { schedule, cancel } = this.#timers();
     const timers = {
@@ -451,6 +463,7 @@ export class SimulatedNode {
   #hooks(clock: NodeClock, transport: VirtualTransport): SimulatedHooks {
     const hooks = new SimulatedHooks(clock, {
       programs: this.programs,
+      machine: () => this.machine,
       isDead: () => transport.isDead,
       reach: (point) => this.#reach(transport, point),
       deliver: (action) => clock.whenFree(action),

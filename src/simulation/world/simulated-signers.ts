@@ -1,10 +1,11 @@
 /**
- * The signers of a simulated machine, and the one signed app of simulations. A signature has OpenSSH's form and names its key,
+ * The signers of a simulated machine, and the signed app `site`. A signature has OpenSSH's form and names its key,
  * but has no cryptography: the tests of the helper verify real ones.
  */
 import type { AppDefinition } from '../../apps/rules/index.ts';
 import type { Clock, DefinitionVerifier, OfferAnswer } from '../../ports/index.ts';
 import { paramOfApp, readSignedApp, signedAppNamespace } from '../../protocol/index.ts';
+import { shopDefinition, shopVariantOf } from './shop-app.ts';
 
 export const signedApp = 'site';
 export const signedParam = paramOfApp(signedApp);
@@ -76,6 +77,9 @@ export function definitionIn(value: string): OfferAnswer {
   const read = readSignedApp(value);
   if (!read.ok) return { ok: false, reason: { code: 'app-refused', message: read.reason } };
   const title = titleOf(value);
+  const signed = { value, digest: read.value.digest, signer: read.value.signer };
+  const shop = shopVariantOf(title);
+  if (shop !== null) return { ok: true, value: { ...shopDefinition(shop), signed } };
   const command = (program: string) => ({
     command: [program, title],
     timeout_ms: 5_000,
@@ -96,7 +100,7 @@ export function definitionIn(value: string): OfferAnswer {
     restart: null,
     confirm: { command: command('health'), link: false, for_ms: 0, within_ms: 500 },
     spread_ms: 500,
-    signed: { value, digest: read.value.digest, signer: read.value.signer },
+    signed,
   };
   return { ok: true, value: definition };
 }

@@ -6,7 +6,7 @@ import { flushDelayMs } from '../../store/index.ts';
 import type { Due } from './due-heap.ts';
 
 /** A system writes by itself what nobody flushed, after this time. */
-const writeBackMs = 30_000;
+export const writeBackMs = 30_000;
 
 export interface DiskTimers {
   schedule(delayMs: number, run: () => void): Due;

@@ -1,0 +1,63 @@
+/** The check that judges by a modelled machine finds each step that is left out, in a plan that passes with the step. */
+import { expect, it } from 'vitest';
+import type { GrovePorts } from '../../actors/index.ts';
+import type { Plan } from '../../src/simulation/plan/index.ts';
+import {
+  firstShop,
+  modelledMachines,
+  publishing,
+  type Shop,
+} from '../../src/simulation/scenarios/machines.ts';
+import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { at } from '../../src/simulation/scenarios/steps.ts';
+import { type MachineMistake, machineMistakes } from './planted-machine.ts';
+
+const first = firstShop(false);
+const changing = (change: Partial<Shop>) => at(5_000, publishing({ ...first, ...change }));
+
+function findings(changes: Plan, plant: (ports: GrovePorts) => void = () => {}): string {
+  const plan = [...at(0, { do: 'machine', node: 1 }, publishing(first)), ...changes];
+  const { world, violations } = playScenario(modelledMachines, {
+    seed: 1,
+    plan,
+    prepare: (made) => {
+      made.mistakes = {
+        ports: (_node, ports) => {
+          plant(ports);
+          return ports;
+        },
+      };
+    },
+  });
+  world.close();
+  return violations.map(({ check, detail }) => `${check}: ${detail}`).join('\n');
+}
+
+it.each<[MachineMistake, Plan, string]>([
+  ['systemd is not reloaded', changing({ mode: 'wrong' }), 'serves the mode "good-0" in place of "wrong"'],
+  [
+    'no restart follows on_change unless a file changed',
+    changing({ release: 'wrong' }),
+    'serves the release "good-0"',
+  ],
+  [
+    'an undo is not checked',
+    [
+      ...changing({ banner: 'wrong' }),
+      ...at(5_000, { do: 'machine-jam', node: 1, ms: 4_000 }),
+      ...at(10_000, publishing(first)),
+    ],
+    'serves nothing',
+  ],
+  ['nothing is flushed', changing({ runtime: 'good-1' }), 'after a reboot would serve'],
+  [
+    'a dropped file stays',
+    changing({ settingsFile: 1, banner: 'good-1' }),
+    'serves the banner "good-0 and good-1"',
+  ],
+])('a member is found falsely up to date when %s', (mistake, plan, finding) => {
+  expect(findings(plan)).toBe('');
+  expect(findings(plan, machineMistakes[mistake])).toContain(
+    `machine-runs-wanted: is called up to date, and ${finding}`,
+  );
+});

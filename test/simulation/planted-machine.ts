@@ -1,0 +1,55 @@
+/** Mistakes that leave out a step between an app's files and its running service. Each one changes the ports of one process. */
+import type { GrovePorts } from '../../actors/index.ts';
+
+export type MachineMistake = keyof typeof machineMistakes;
+
+export const machineMistakes = {
+  'systemd is not reloaded': ({ actions }) => void Object.assign(actions, { reloadUnits: undefined }),
+  'nothing is flushed': ({ actions }) => void Object.assign(actions, { flushDisks: undefined }),
+  'a dropped file stays': ({ actions }) => void Object.assign(actions, { readFile: undefined }),
+
+  'no restart follows on_change unless a file changed': ({ actions, clock }) => {
+    const [putFile, restartUnit] = [actions.putFile.bind(actions), actions.restartUnit.bind(actions)];
+    const end = {
+      exitCode: 0,
+      signal: null,
+      timedOut: false,
+      output: '',
+      outputTruncated: false,
+      leftBehind: false,
+      durationMs: 0,
+    };
+    let hasWritten = false;
+    actions.putFile = (request, done) => {
+      hasWritten = true;
+      return putFile(request, done);
+    };
+    actions.restartUnit = (request, done) => {
+      const isSkipped = !hasWritten;
+      hasWritten = false;
+      if (!isSkipped) return restartUnit(request, done);
+      const timer = clock.setTimeout(() => done({ ok: true, result: end }), 1);
+      return () => clock.clearTimeout(timer);
+    };
+  },
+
+  'an undo is not checked': ({ changes }) => {
+    const { change, undo, confirm } = changes;
+    let isUndone = false;
+    changes.change = (request, handler) => {
+      isUndone = false;
+      return change(request, handler);
+    };
+    changes.undo = (request, handler) => {
+      isUndone = true;
+      return undo(request, handler);
+    };
+    changes.confirm = (request, handler) => {
+      const { confirm: _probe, ...unchecked } = request.definition;
+      return confirm(
+        isUndone && request.step === 'probe' ? { ...request, definition: unchecked } : request,
+        handler,
+      );
+    };
+  },
+} satisfies { readonly [mistake: string]: (ports: GrovePorts) => void };
