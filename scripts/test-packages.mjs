@@ -27,6 +27,7 @@ import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { tryDestroyedDatabase, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
+import { tryUnits } from './package-tests/units.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [PART...]
   --packages DIR   try these packages, and build none
@@ -37,6 +38,7 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
   lists            the recipes for an exporter and for users, with broken versions on trial
+  units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
   full-disk        a full disk during the undo of a firewall
@@ -53,6 +55,7 @@ const allParts = [
   'bad-days',
   'recipes',
   'lists',
+  'units',
   'wireguard',
   'address',
   'full-disk',
@@ -165,6 +168,7 @@ async function test(out) {
     'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),
     lists: () => tryListedValues(site, image),
+    units: () => tryUnits(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
     'full-disk': () => tryFullDisk(site, image),

@@ -1,0 +1,166 @@
+/** What lies between an app's files and its running service: systemd's copy of a unit, dpkg, and the helper's socket. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { say } from './machines.mjs';
+import { bootPair, readRecipe } from './recipes.mjs';
+
+/** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
+
+const unitFile = '/etc/systemd/system/worker.service';
+const dropIn = `${unitFile}.d/queue.conf`;
+/** Asks the process, because `systemctl show` prints the loaded unit whatever the process was started with. */
+const variables =
+  "tr '\\0' '\\n' </proc/$(systemctl show -P MainPID worker)/environ | grep -E '^(MODE|QUEUE)=' | sort | xargs";
+
+/**
+ * @param {import('./machines.mjs').Site} site
+ * @param {string} image
+ */
+export async function tryUnits(site, image) {
+  const pair = await bootPair(site, image);
+  await pair.leader.run(`ssh-keygen -q -t ed25519 -N '' -f signer`);
+  await pair.member.run(`seedling-ctl apps trust '${pair.leader.read('signer.pub').trim()}'`);
+  await tryWrittenUnit(pair);
+  await tryFailingHelper(pair);
+  await tryRetiring(pair);
+  await tryPowerCutInPrepare(pair);
+}
+
+/** @param {Pair} pair */
+async function tryWrittenUnit(pair) {
+  const { leader, member, publish } = pair;
+  /** @param {string} shell @param {readonly object[]} more */
+  const worker = (shell, more = []) => ({
+    app: 'worker',
+    user: 'root',
+    params: [{ name: 'mode', required: true, pattern: '[a-z]+' }],
+    follow: { mode: 'worker-mode' },
+    prepare: ['mkdir', '-p', `${unitFile}.d`],
+    render: [
+      {
+        target: unitFile,
+        template: `[Service]\nEnvironment=MODE={{mode}}\nExecStart=${shell} -c 'exec sleep infinity'\nExecReload=/bin/true\n[Install]\nWantedBy=multi-user.target\n`,
+      },
+      ...more,
+    ],
+    on_change: ['systemctl', 'enable', '--quiet', '--no-reload', 'worker'],
+    restart: { unit: 'worker', action: 'reload-or-restart' },
+    confirm: { command: ['systemctl', 'is-active', 'worker'], for: '2s', within: '8s' },
+  });
+  await leader.run('seedling-ctl set worker-mode one');
+  await assign(pair, 'worker', JSON.stringify(worker('/bin/sh')), '--wait');
+  await publish('worker-mode two', 0);
+  assert.equal(await member.run(variables), 'MODE=two');
+  say('a changed unit file is in force');
+
+  const wrong = assign(pair, 'worker', JSON.stringify(worker('/bin/shh')), '--wait');
+  await assert.rejects(wrong, /clinic-3 undid app-worker/);
+  await member.shows(variables, /^MODE=two$/m, 10_000);
+  await member.reboot();
+  await member.shows(variables, /^MODE=two$/m, 10_000);
+  say('a unit with a mistyped program is undone, and the service starts at the next boot');
+
+  const queue = { target: dropIn, template: '[Service]\nEnvironment=QUEUE=fast\n' };
+  await assign(pair, 'worker', JSON.stringify(worker('/bin/sh', [queue])), '--wait');
+  assert.equal(await member.run(variables), 'MODE=two QUEUE=fast');
+  assert.match(
+    await assign(pair, 'worker', JSON.stringify(worker('/bin/sh')), '--wait'),
+    /dropped \S+queue\.conf/,
+  );
+  assert.equal(await member.run(`test ! -e ${dropIn}; ${variables}`), 'MODE=two');
+  say('a new drop-in is in force, and one that the definition drops is not');
+}
+
+/** @param {Pair} pair */
+async function tryFailingHelper({ leader, member }) {
+  const fault = '/run/systemd/system/seedling-helper.service.d/fault.conf';
+  await member.run(`mkdir -p $(dirname ${fault}); printf '[Service]\\nExecStartPre=/bin/test -e /run/mended\\n' >${fault}
+    systemctl daemon-reload; systemctl stop seedling-helper.service`);
+  await leader.run('seedling-ctl set worker-mode three');
+  // Several times, because systemd also limits how often it upholds a unit.
+  await member.shows(
+    "journalctl -q -u seedling-helper.socket | grep -c 'trigger-limit-hit'",
+    /^([3-9]|\d\d+)$/m,
+  );
+  await member.run('touch /run/mended');
+  await member.shows(variables, /^MODE=three$/m);
+  say("the helper's socket comes back by itself after systemd has closed it, and the waiting change runs");
+}
+
+/** @param {Pair} pair */
+async function tryRetiring(pair) {
+  const { leader, member } = pair;
+  const manual = readFileSync(new URL('../../docs/signed-apps.md', import.meta.url), 'utf8');
+  await assign(pair, 'worker', /^# retired\.yaml\n[^`]*/m.exec(manual)?.[0] ?? assert.fail(), '--wait');
+  await leader.run('seedling-ctl unset app-worker --on clinic-3');
+  await member.shows('seedling-ctl --json apps list | grep -c worker', /^0$/m);
+  assert.equal(
+    await member.run("pgrep -fx 'sleep infinity' || find /etc/systemd/system -name worker.service"),
+    '',
+  );
+  say('a service is retired from the leader as the manual says');
+}
+
+/**
+ * The recipe's own `prepare` installs a package whose scripts wait for the test.
+ *
+ * @param {Pair} pair
+ */
+async function tryPowerCutInPrepare(pair) {
+  const { leader, member } = pair;
+  const prepare = /^prepare:\n( .*\n)+/m.exec(readRecipe('nginx.yaml'))?.[0] ?? assert.fail();
+  member.write(
+    'slow/DEBIAN/control',
+    'Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: waits\n',
+  );
+  member.write('slow/usr/bin/slow', '#!/bin/sh\n');
+  const scripts = ['preinst', 'postinst'];
+  for (const name of scripts)
+    member.write(
+      `slow/DEBIAN/${name}`,
+      `#!/bin/sh\ntest -e /root/in-${name} || { touch /root/in-${name}; sleep 600; }\n`,
+    );
+  member.write('/etc/apt/sources.list', 'deb [trusted=yes] file:/srv/packages ./\n');
+  await member.run(
+    'chmod +x slow/DEBIAN/*inst slow/usr/bin/slow; mkdir /srv/packages; dpkg-deb --build slow /srv/packages',
+  );
+  const index = execFileSync('dpkg-scanpackages', ['.'], {
+    cwd: join(member.root, 'srv/packages'),
+    stdio: 'pipe',
+  });
+  member.write('/srv/packages/Packages', index.toString());
+
+  await assign(
+    pair,
+    'slow',
+    `app: slow\nuser: root\n${prepare.replaceAll('nginx curl', 'slow')}confirm: {command: [slow]}\n`,
+  );
+  for (const name of scripts) {
+    await member.shows('ls /root', new RegExp(`in-${name}`));
+    await member.cutPower();
+    await member.boot();
+  }
+  // An app in whose runs the node has ended twice may wait for the leader.
+  await leader.shows(
+    'seedling-ctl retry slow >/dev/null 2>&1 || true; seedling-ctl rollout',
+    /All 2 members are up to date/,
+  );
+  assert.equal(await member.run('dpkg --audit; dpkg -s slow | grep Status'), 'Status: install ok installed');
+  say('after power cuts while dpkg unpacks and configures, prepare finishes the installation');
+}
+
+/**
+ * Signs a definition and publishes it for the member. Returns what `apps sign` printed.
+ *
+ * @param {Pair} pair
+ * @param {string} app
+ * @param {string} text
+ */
+async function assign({ leader }, app, text, flags = '') {
+  leader.write(`${app}.yaml`, text);
+  const signed = await leader.run(`seedling-ctl apps sign ${app}.yaml --key signer`);
+  await leader.run(`seedling-ctl set app-${app} --kind app --file ${app}.yaml --on clinic-3 ${flags}`);
+  return signed;
+}
