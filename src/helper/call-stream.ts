@@ -72,7 +72,7 @@ export function serveCalls(
 export interface CallerOptions {
   readonly open: () => Duplex;
   /** The last answer of the calls that were under way when the stream closed. */
-  readonly closed: (error: Error | null) => Answer;
+  readonly closed: (error: Error | null, hasAnswered: boolean) => Answer;
   /** End the stream whenever no call is under way, so that the other side can end too. */
   readonly endsWhenIdle: boolean;
 }
@@ -97,7 +97,9 @@ export function createCaller({ open, closed, endsWhenIdle }: CallerOptions): Cal
     const connection: Connection = { stream: open(), tasks: new Map() };
     const { stream, tasks } = connection;
     let failure: Error | null = null;
+    let hasAnswered = false;
     readLines(stream, (line) => {
+      hasAnswered = true;
       const { task, answer } = parseOwnLine(line) as Reply;
       const hear = tasks.get(task);
       if (answer?.type !== 'begins') tasks.delete(task);
@@ -111,7 +113,7 @@ export function createCaller({ open, closed, endsWhenIdle }: CallerOptions): Cal
     });
     stream.on('close', () => {
       if (current === connection) current = null;
-      for (const [task, hear] of tasks) if (tasks.delete(task)) hear?.(closed(failure));
+      for (const [task, hear] of tasks) if (tasks.delete(task)) hear?.(closed(failure, hasAnswered));
     });
     return connection;
   }

@@ -2,7 +2,7 @@
 
 import { connect } from 'node:net';
 import { appDefinitionSchema } from '../apps/index.ts';
-import { fileReason } from '../files/index.ts';
+import { fileReason, isCode } from '../files/index.ts';
 import type { Offer } from '../ports/index.ts';
 import { createCaller } from './call-stream.ts';
 import { type Answer, type Perform, problemOf } from './calls.ts';
@@ -20,7 +20,7 @@ export interface HelperClient {
 export function createHelperClient(socket: string): HelperClient {
   const caller = createCaller({
     open: () => connect(socket),
-    closed: (error) => closedAnswer(socket, error),
+    closed: (error, hasAnswered) => closedAnswer(socket, error, hasAnswered),
     endsWhenIdle: true,
   });
   return {
@@ -37,7 +37,11 @@ export function createHelperClient(socket: string): HelperClient {
   };
 }
 
-function closedAnswer(socket: string, error: Error | null): Answer {
+function closedAnswer(socket: string, error: Error | null, hasAnswered: boolean): Answer {
+  // systemd takes the connection before it starts the helper, and drops it unread when that fails. The helper announces each
+  // command and restart, so none has begun: the change is tried again, and is not undone as a bad one.
+  if (!hasAnswered && (isCode(error, 'ECONNRESET') || isCode(error, 'EPIPE')))
+    return { type: 'refused', message: 'the helper did not start: see `journalctl -u seedling-helper`' };
   if (error === null || !('syscall' in error) || error.syscall !== 'connect')
     return {
       type: 'lost',

@@ -11,10 +11,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { appDefinitionSchema, definitionToJson } from '../../src/apps/index.ts';
 import { callBytesMax } from '../../src/helper/call-stream.ts';
 import { createHelperClient, portOf } from '../../src/helper/index.ts';
@@ -274,6 +274,20 @@ describe('a caller of the helper', () => {
     symlinkSync('other', path('web.conf'));
     expect(await ask(change)).toMatchObject({ outcome: { failure: { step: 'render' } } });
     expect(readFileSync(path('other'), 'utf8')).toBe('kept');
+  });
+
+  it('is told that nothing was touched when systemd drops its connection, because the helper cannot start', async () => {
+    const systemd = createServer({ pauseOnConnect: true }, (socket) => socket.destroy()).listen(
+      path('dead.sock'),
+    );
+    onTestFinished(() => void systemd.close());
+    await once(systemd, 'listening');
+    const changes = portOf(createHelperClient(path('dead.sock')).perform);
+    const definition = appDefinitionSchema.parse({ app: 'web', user: ownUser });
+    expect(await new Promise((done) => changes.recover({ id: 'op-1', definition }, { done }))).toMatchObject({
+      failure: { message: expect.stringContaining('did not start') },
+      isTouched: false,
+    });
   });
 
   it('is told what to run when there is no helper, and that nothing was touched', async () => {

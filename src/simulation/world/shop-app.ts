@@ -39,16 +39,14 @@ export function shopDefinition({ runtime, settingsFile, isWatched }: ShopVariant
   return {
     name: shopApp,
     user: 'root',
-    params: shopParams
-      .toSorted()
-      .map((name) => ({
-        name,
-        kind: 'text',
-        required: true,
-        default_value: null,
-        description: '',
-        secret: false,
-      })),
+    params: shopParams.toSorted().map((name) => ({
+      name,
+      kind: 'text',
+      required: true,
+      default_value: null,
+      description: '',
+      secret: false,
+    })),
     follow: Object.fromEntries(shopParams.map((name) => [name, name])),
     prepare: command('install-runtime', runtime),
     install: null,
