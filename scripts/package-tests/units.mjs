@@ -142,12 +142,9 @@ async function tryPowerCutInPrepare(pair) {
     await member.cutPower();
     await member.boot();
   }
-  // An app in whose runs the node has ended twice may wait for the leader.
-  await leader.shows(
-    'seedling-ctl retry slow >/dev/null 2>&1 || true; seedling-ctl rollout',
-    /All 2 members are up to date/,
-  );
-  assert.equal(await member.run('dpkg --audit; dpkg -s slow | grep Status'), 'Status: install ok installed');
+  await member.shows('dpkg -s slow', /Status: install ok installed/);
+  await leader.shows('seedling-ctl rollout', /All 2 members are up to date/);
+  assert.equal(await member.run('dpkg --audit'), '');
   say('after power cuts while dpkg unpacks and configures, prepare finishes the installation');
 }
 

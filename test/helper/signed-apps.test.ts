@@ -448,7 +448,7 @@ describe('one version', () => {
     await publish(app('web', []), app('shop', ['left', 'right']));
     expect(texts()).toEqual(['shop', 'shop']);
     expect(await run('rollout', '--json')).not.toContain('dropped');
-    await publish(app('web', []), app('shop', []));
+    await publish(app('web', []), app('shop', [], { on_change: undefined, confirm: false }));
     expect(texts()).toEqual(['', '']);
   });
 

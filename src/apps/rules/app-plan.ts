@@ -221,11 +221,9 @@ function hasGoodValuesBack(app: HeldApp): boolean {
 
 /** Something is run when a param of this app changes. */
 export function isRunFor(definition: AppDefinition): boolean {
-  const { signed, check, confirm } = definition;
   // g[impl signed.every-step]
-  // A signed app that only installs a package in `prepare` still has to pass its checks.
-  const isChecked = signed !== undefined && (check !== undefined || confirm !== undefined);
-  return isChecked || operationSteps(definition, 'on_change').length > 0;
+  // A signed app without steps still has to pass its checks, and to delete the files that it has dropped.
+  return definition.signed !== undefined || operationSteps(definition, 'on_change').length > 0;
 }
 
 /** A lost secret is no missing value: what needs it fails and says so, rather than wait in silence. */
