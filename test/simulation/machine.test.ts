@@ -10,16 +10,18 @@ import {
 } from '../../src/simulation/scenarios/machines.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { at } from '../../src/simulation/scenarios/steps.ts';
+import { isLongRun } from '../long-run.ts';
 import { type MachineMistake, machineMistakes } from './planted-machine.ts';
 
 const first = firstShop(false);
 const changing = (change: Partial<Shop>) => at(5_000, publishing({ ...first, ...change }));
 
-function findings(changes: Plan, plant: (ports: GrovePorts) => void = () => {}): string {
-  const plan = [...at(0, { do: 'machine', node: 1 }, publishing(first)), ...changes];
+function findings(
+  played: { seed: number; plan?: Plan },
+  plant: (ports: GrovePorts) => void = () => {},
+): string {
   const { world, violations } = playScenario(modelledMachines, {
-    seed: 1,
-    plan,
+    ...played,
     prepare: (made) => {
       made.mistakes = {
         ports: (_node, ports) => {
@@ -55,9 +57,20 @@ it.each<[MachineMistake, Plan, string]>([
     changing({ settingsFile: 1, banner: 'good-1' }),
     'serves the banner "good-0 and good-1"',
   ],
-])('a member is found falsely up to date when %s', (mistake, plan, finding) => {
-  expect(findings(plan)).toBe('');
-  expect(findings(plan, machineMistakes[mistake])).toContain(
+])('a member is found falsely up to date when %s', (mistake, changes, finding) => {
+  const played = { seed: 1, plan: [...at(0, { do: 'machine', node: 1 }, publishing(first)), ...changes] };
+  expect(findings(played)).toBe('');
+  expect(findings(played, machineMistakes[mistake])).toContain(
     `machine-runs-wanted: is called up to date, and ${finding}`,
   );
 });
+
+// The test above shows the same with one plan for each mistake.
+it.runIf(isLongRun).each(Object.entries(machineMistakes))(
+  'the seeds of the scenario find it when %s',
+  (_mistake, plant) => {
+    const seeds = Array.from({ length: 150 }, (_, index) => index + 1);
+    expect(seeds.some((seed) => findings({ seed }, plant).includes('is called up to date'))).toBe(true);
+  },
+  600_000,
+);
