@@ -13,6 +13,7 @@ import type { BookSave } from '../../machines/dial/dial-events.ts';
 import type { DepartDone, ReopenDue, VoicesSave, WayBackEnded } from '../../machines/events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
+import { mendFollowedValues } from '../apps/followed-values.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
@@ -135,7 +136,11 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
  * Saves rows of the address book, peers' reports that this node was removed, and the end of a healing. A failed write is not retried,
  * because peers or the next start repeat it. It also passes on what the store finds out about its disk.
  */
-export function bookkeeperActor({ ports: { store }, log }: Needs<'log', 'store'>) {
+export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' | 'secrets'>) {
+  const { store } = ports;
+  const mendValues = () => {
+    for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
+  };
   return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system }) => {
       receive((event) =>
@@ -150,6 +155,10 @@ export function bookkeeperActor({ ports: { store }, log }: Needs<'log', 'store'>
       );
       return store.care.watch((news) => {
         if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
+        else if (news === 'checked')
+          whenStoreFails(mendValues, (detail) =>
+            log.warn('followed values could not be checked', { detail }),
+          );
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
     },

@@ -1,8 +1,17 @@
 /** Looks for damage in the files that a backup would be made of. Changes nothing. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { UnsafeLinkError } from '../files/index.ts';
-import { findDamage, isHealable, readRecord, readRecords, recordFiles, StoreError } from '../store/index.ts';
+import { inDataDirectory, UnsafeLinkError } from '../files/index.ts';
+import {
+  findDamage,
+  isHealable,
+  readRecord,
+  readRecords,
+  recordFiles,
+  type StoredRecord,
+  StoreError,
+} from '../store/index.ts';
+import { DamagedKeyError, IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
 import { databaseFileName } from './node-files.ts';
 
 export interface Examined {
@@ -10,23 +19,48 @@ export interface Examined {
   readonly damage: string | null;
   /** The node heals a damaged database at its next start. */
   readonly heals: boolean;
-  /** Paths of the copies of the record that are not whole. */
+  /** Paths of the copies of the record, and of the key in it, that are not whole. */
   readonly damagedCopies: readonly string[];
 }
 
 /** Null where no node has run, and where the database cannot be opened for another reason than damage. */
 export function examineNode(directory: string): Examined | null {
-  const record = readRecord(directory);
-  if (record === null && !existsSync(join(directory, databaseFileName))) return null;
-  // A release without records has no copies to miss.
-  const copies = record === null ? [] : readRecords(directory);
-  const damagedCopies = recordFiles.flatMap((name, index) =>
-    copies[index] === null ? [join(directory, name)] : [],
-  );
   try {
+    const { record, damagedCopies } = inDataDirectory(directory, [...recordFiles, keyFileName], () =>
+      readCopies(directory),
+    );
+    if (record === null && !existsSync(join(directory, databaseFileName))) return null;
     return { damage: findDamage(directory), heals: isHealable(record?.node), damagedCopies };
   } catch (error) {
     if (error instanceof StoreError || error instanceof UnsafeLinkError) return null;
     throw error;
+  }
+}
+
+function readCopies(directory: string) {
+  const record = readRecord(directory);
+  // A release without records has no copies to miss.
+  if (record === null) return { record, damagedCopies: [] };
+  const copies = readRecords(directory);
+  const names = [
+    ...recordFiles.filter((_, index) => copies[index] === null),
+    ...(isKeyWhole(directory, record) ? [] : [keyFileName]),
+  ];
+  return { record, damagedCopies: names.map((name) => join(directory, name)) };
+}
+
+function isKeyWhole(directory: string, { machine }: StoredRecord): boolean {
+  const path = join(directory, keyFileName);
+  try {
+    // Loading would create a missing key.
+    if (!existsSync(path)) return false;
+    return (
+      loadIdentityFile(path).privateKey.export({ format: 'der', type: 'pkcs8' }).toString('base64') ===
+      machine.key
+    );
+  } catch (error) {
+    if (!(error instanceof IdentityError)) throw error;
+    // A wrong mode or owner is a finding of its own.
+    return !(error instanceof DamagedKeyError);
   }
 }

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
-import { listenEverywhereFileName } from '../operator/index.ts';
+import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
+import type { StoreCare } from '../ports/index.ts';
 import { isHealable, type MachineRecord, readRecord, type StoredRecord } from '../store/index.ts';
 import {
   DamagedKeyError,
@@ -26,11 +27,7 @@ export function ownRecord(dataDir: string): StoredRecord | null {
   // Somebody is at hand on a new node and on a leader, and may have taken the key away on purpose.
   if (!existsSync(path)) return isHealable(record.node) ? record : null;
   const found = keyIn(path);
-  if (found === null) return record;
-  // A flipped bit leaves a valid key, which is nearly the recorded one.
-  const recorded = Buffer.from(record.machine.key, 'base64').subarray(-32);
-  const shared = found.subarray(-32).filter((byte, index) => byte === recorded[index]);
-  return shared.length > sharedBytesMax ? record : null;
+  return found === null || isNear(found, Buffer.from(record.machine.key, 'base64')) ? record : null;
 }
 
 /** Call it with the directory locked. Throws `IdentityError`. */
@@ -41,21 +38,56 @@ export function loadNodeIdentity(dataDir: string, record: StoredRecord | null, l
   return identity;
 }
 
-/** The node has its key in memory, so it goes on when the disk takes no write. */
 export function mendKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
-  const path = join(dataDir, keyFileName);
+  // Loading writes `oi.fingerprint` when that is wrong.
+  mendKey(join(dataDir, keyFileName), identity, log, () => loadIdentity(dataDir));
+}
+
+/**
+ * Makes the key of this machine's command line if need be, and mends its file at each check. Returns the fingerprint. Null when the
+ * disk takes no file: the leader must hear of that disk all the same.
+ */
+export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): string | null {
+  const path = join(dataDir, localKeyFileName);
   try {
-    if (!existsSync(path) || keyIn(path)?.equals(bytesOf(identity)) !== true) {
-      log.warn({ path }, 'the key of this node was damaged or gone: its second copy is used');
-      replaceFileDurably(path, bytesOf(identity), 0o600);
+    ensureLocalOperatorKey(dataDir);
+  } catch (error) {
+    if (care.condition().disk === null) throw error;
+    log.warn(
+      { err: error },
+      'commands on this machine have no key until the node starts on a disk that takes writes',
+    );
+    return null;
+  }
+  const identity = loadIdentityFile(path);
+  care.watch((news) => {
+    if (news === 'checked') mendKey(path, identity, log);
+  });
+  return identity.fingerprint;
+}
+
+/** The node has the key in memory, so it goes on when the disk takes no write. A key that an operator has put there stays. */
+function mendKey(path: string, identity: Identity, log: NodeLog, then = () => {}): void {
+  const bytes = bytesOf(identity);
+  try {
+    const found = existsSync(path) ? keyIn(path) : null;
+    if (found === null || (!found.equals(bytes) && isNear(found, bytes))) {
+      log.warn({ path }, 'a key was damaged or gone, and is written again');
+      replaceFileDurably(path, bytes, 0o600);
     }
-    loadIdentity(dataDir);
+    then();
   } catch (error) {
     log.warn(
       { path, detail: error instanceof Error ? error.message : String(error) },
-      'the files of the key could not be mended',
+      'a key could not be mended',
     );
   }
+}
+
+/** A flipped bit leaves a valid key, which is nearly the right one. */
+function isNear(found: Buffer, right: Buffer): boolean {
+  const seed = right.subarray(-32);
+  return found.subarray(-32).filter((byte, index) => byte === seed[index]).length > sharedBytesMax;
 }
 
 /** Without the file `listen-everywhere`, a member would come back on loopback and be cut off. */

@@ -16,7 +16,6 @@ import { refuseUnsafeLinks } from '../files/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
   type AuthorisedKeys,
-  ensureLocalOperatorKey,
   type GroveSettings,
   type MethodOutcome,
   type NodeControl,
@@ -60,6 +59,7 @@ import {
   offerFeeds,
 } from './node-inspector.ts';
 import {
+  keepLocalKey,
   listensEverywhere,
   loadNodeIdentity,
   machineRecordOf,
@@ -163,9 +163,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   });
   try {
     const identity = loadNodeIdentity(dataDir, record, log);
-    await keeping.keepRecord(machineRecordOf(dataDir, identity, record), () =>
-      mendKeyFiles(dataDir, identity, log),
-    );
+    await keeping.keepRecord(machineRecordOf(dataDir, identity, record));
+    keeping.watch((news) => {
+      if (news === 'checked') mendKeyFiles(dataDir, identity, log);
+    });
     const limits = options.limits === undefined ? {} : { limits: options.limits };
     const endpoint = await createEndpoint({
       identity,
@@ -500,23 +501,9 @@ function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKe
   return openAuthorisedKeys({
     dataDirectory: dataDir,
     store: store.operatorKeys,
-    localFingerprint: localFingerprintOf(dataDir, store, log),
+    localFingerprint: keepLocalKey(dataDir, store.care, log),
     report: (problem) => log.warn({ problem }, 'authorized_keys'),
   });
-}
-
-/** Null when the key has to be made and the disk takes no file: the leader must hear of that disk all the same. */
-function localFingerprintOf(dataDir: string, store: NodeStore, log: NodeLog): string | null {
-  try {
-    return ensureLocalOperatorKey(dataDir);
-  } catch (error) {
-    if (store.care.condition().disk === null) throw error;
-    log.warn(
-      { err: error },
-      'commands on this machine have no key until the node starts on a disk that takes writes',
-    );
-    return null;
-  }
 }
 
 // i[impl daemon.repaired]

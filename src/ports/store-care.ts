@@ -57,14 +57,19 @@ export interface StoreCondition {
   readonly healed: string | null;
 }
 
+export type StoreNews =
+  /** The condition has changed. */
+  | 'changed'
+  /** A regular check has found every page whole. It is time for the checks that the store cannot make itself. */
+  | 'checked'
+  /** The database is damaged, or its disk takes writes again. Repeated until `reopen` is called. */
+  | 'reopen-due';
+
 export interface StoreCare {
   /** Reads no file. */
   condition(): StoreCondition;
-  /**
-   * Tells `changed` when the condition has changed, and `reopen-due` when the database is damaged or its disk takes writes again.
-   * That is repeated until `reopen` is called, and never happens inside a call of the store. Returns a function that ends the watch.
-   */
-  watch(tell: (news: 'changed' | 'reopen-due') => void): () => void;
+  /** Never tells inside a call of the store. Returns a function that ends the watch. */
+  watch(tell: (news: StoreNews) => void): () => void;
   /** Opens the database as at a start, which heals it. Whatever was read from the store before is outdated. */
   reopen(): void;
 }

@@ -180,8 +180,8 @@ describe('seedling-ctl doctor', () => {
   });
 });
 
-/** Files with their text. The database and its journal change while the node runs. */
+/** Files with their text. The database, its record and the reserve change while the node runs. */
 function contentsOf(directory: string): Json {
-  const names = readdirSync(directory).filter((name) => !name.startsWith('grove.db'));
+  const names = readdirSync(directory).filter((name) => !/^(grove\.db|record\.|reserve)/.test(name));
   return names.map((name) => [name, readFileSync(join(directory, name), 'latin1')]);
 }

@@ -19,10 +19,7 @@ async function runningMember() {
   onTestFinished(() => keeping.close());
   const { store } = keeping;
   store.commitPayloadUnflushed(payloadCommit(1));
-  await keeping.keepRecord(
-    () => ({ key: 'a key', listensEverywhere: false }),
-    () => {},
-  );
+  await keeping.keepRecord(() => ({ key: 'a key', listensEverywhere: false }));
   const serial = () => store.notes().recordSerial ?? 0;
   /** Lets the time pass, and each write of the record end. */
   async function pass(ms: number): Promise<void> {
@@ -66,7 +63,7 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   writeFileSync(join(directory, 'record.2'), 'garbage');
   time.advance(dayMs);
   await vi.waitFor(() => expect(readRecords(directory)).not.toContain(null));
-  expect(news).toEqual([]);
+  expect(new Set(news)).toEqual(new Set(['checked']));
 
   truncateSync(join(directory, 'grove.db'));
   time.advance(dayMs / 2 + 600_000);

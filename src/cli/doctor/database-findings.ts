@@ -1,9 +1,9 @@
 /** Whether the database and the record beside it are whole. Every page is read, with and without a running node. */
 import { accessSync, constants } from 'node:fs';
-import { advice, bad, type Finding, good } from './finding.ts';
+import { bad, type Finding } from './finding.ts';
 
 // g[impl healing.daily]
-/** Empty where no node has run, and for a user who cannot open the database: other findings name that. */
+/** Empty when all is whole, and for a user who cannot open the database: other findings name that. */
 export async function databaseFindings(directory: string): Promise<readonly Finding[]> {
   if (!isWritable(directory)) return [];
   const { examineNode } = await import('../../backup/index.ts');
@@ -17,12 +17,13 @@ export async function databaseFindings(directory: string): Promise<readonly Find
       'bring a backup back with `seedling-ctl restore FILE --replace`, or, for a leader, run `seedling-ctl take-over` on a standby';
     return [bad('database', damage, next)];
   }
-  if (damagedCopies.length === 0) return [good('database', 'every page of the database is whole')];
+  if (damagedCopies.length === 0) return [];
+  const message = `damaged or gone: ${damagedCopies.join(', ')}`;
   return [
-    advice(
-      'database',
-      `${damagedCopies.join(' and ')} is damaged or gone: the node writes it again within a day`,
-    ),
+    {
+      ...bad('database', message, 'restart the node, or wait half a day: it has a second copy'),
+      node: 'restart',
+    },
   ];
 }
 

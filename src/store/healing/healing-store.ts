@@ -7,7 +7,7 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../ports/clock.ts';
-import type { StoreCare, StoreCondition } from '../../ports/store-care.ts';
+import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import { databaseName, findDamage } from '../copy-database.ts';
 import type { StoreLog } from '../log.ts';
@@ -45,7 +45,7 @@ export class HealingStore implements StoreCare {
   readonly #options: HealingStoreOptions;
   readonly #reserve: Reserve;
   readonly #keeper: RecordKeeper;
-  readonly #watchers = new Set<Parameters<StoreCare['watch']>[0]>();
+  readonly #watchers = new Set<(news: StoreNews) => void>();
   #opened: Opened;
   #damage: string | null = null;
   #isDiskFull = false;
@@ -56,7 +56,6 @@ export class HealingStore implements StoreCare {
   #timer: unknown = null;
   #filling: Promise<void> = Promise.resolve();
   #isClosed = false;
-  #mendMachine = () => {};
 
   /** Throws a `StoreError`. */
   constructor(options: HealingStoreOptions) {
@@ -81,9 +80,8 @@ export class HealingStore implements StoreCare {
     this.#look();
   }
 
-  /** Begins to keep the record. Resolves when it is on the disk, or could not be written. `mend` is called at each check. */
-  keepRecord(machine: () => MachineRecord, mend: () => void): Promise<void> {
-    this.#mendMachine = mend;
+  /** Begins to keep the record. Resolves when it is on the disk, or could not be written. */
+  keepRecord(machine: () => MachineRecord): Promise<void> {
     return this.#keeper.begin(machine);
   }
 
@@ -162,7 +160,7 @@ export class HealingStore implements StoreCare {
       if (dispensable.includes(name)) return call();
       const result = withRoom(this.#reserve, call);
       // The log may have had room for the version, and the disk none for the files of its apps.
-      if (name.startsWith('commitPayload') && (this.#makeRoom() || this.#isDiskFull)) this.#lookSoon();
+      if (name === 'commitPayloadUnflushed') this.#makeRoom();
       return result;
     } catch (error) {
       if (error instanceof StoreError) this.#noteFailure(error);
@@ -170,14 +168,10 @@ export class HealingStore implements StoreCare {
     }
   }
 
-  /** Returns whether the disk is full, or was until the reserve gave room. */
-  #makeRoom(): boolean {
-    const reserve = this.#reserve;
-    const isFull = this.#guarded(() => {
-      if (this.#opened.unwritable === null && !reserve.hasRoom()) reserve.giveUp();
-      return reserve.isDiskFull();
-    });
-    return isFull === true;
+  #makeRoom(): void {
+    if (this.#opened.unwritable !== null || this.#guarded(() => this.#reserve.hasRoom()) !== false) return;
+    this.#guarded(() => this.#reserve.giveUp());
+    this.#lookSoon();
   }
 
   // g[impl healing.found]
@@ -213,8 +207,12 @@ export class HealingStore implements StoreCare {
     this.#timer = clock.setTimeout(() => this.#look(), isInTrouble ? troubleLookEveryMs : diskLookEveryMs);
     const isWorthIt = unwritable === null ? isDamaged : takesWrites(directory, this.#reserve);
     const isDue = isWorthIt && nowMs >= this.#reopenedMs + this.#reopenPauseMs;
-    if (isDue || wasDiskFull !== this.#isDiskFull)
-      for (const tell of [...this.#watchers]) tell(isDue ? 'reopen-due' : 'changed');
+    if (isDue) this.#tell('reopen-due');
+    else if (wasDiskFull !== this.#isDiskFull) this.#tell('changed');
+  }
+
+  #tell(news: StoreNews): void {
+    for (const tell of [...this.#watchers]) tell(news);
   }
 
   // g[impl healing.daily]
@@ -223,7 +221,7 @@ export class HealingStore implements StoreCare {
     this.#checkDueMs = nowMs + checkEveryMs;
     const found = this.#guarded(() => findDamage(this.#options.directory));
     if (found !== undefined) this.#damage = found;
-    this.#mendMachine();
+    if (this.#damage === null) this.#tell('checked');
     void this.#keeper.mend();
   }
 

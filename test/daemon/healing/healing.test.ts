@@ -13,7 +13,16 @@ import {
   operatedNode,
   payloadOf,
 } from '../secret-nodes.ts';
-import { destroyDatabase, leaderAndSite, overwrite, pageBytes, recorded, snapshotOf, soon } from './site.ts';
+import {
+  destroyDatabase,
+  leaderAndSite,
+  overwrite,
+  pageBytes,
+  recorded,
+  snapshotOf,
+  soon,
+  zeroPageUnderNode,
+} from './site.ts';
 
 const again = ({ dataDir, listening }: OperatedNode) => operatedNode({ dataDir, listen: listening });
 const pair = async () => (await groveOf('site')) as [OperatedNode, OperatedNode];
@@ -141,11 +150,8 @@ it('damage that appears while a member runs is found by doctor, and healed witho
   const path = join(dataDir, 'grove.db');
   const database = new SqliteDatabase(path);
   const page = database.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'app_params'").pluck().get();
-  database.exec(
-    "INSERT INTO grove_notes VALUES ('outdates the cache', '0'); PRAGMA wal_checkpoint(TRUNCATE)",
-  );
   database.close();
-  overwrite(path, Buffer.alloc(pageBytes), (Number(page) - 1) * pageBytes);
+  zeroPageUnderNode(path, Number(page) - 1);
   await leader.run('set', 'release', '3');
   await expectBack(site, '3');
   expect(read('route.conf')).toBe('3');
@@ -153,7 +159,9 @@ it('damage that appears while a member runs is found by doctor, and healed witho
 
   const finding = async () =>
     (await site.json('doctor')).checks.find(({ check }: { check: string }) => check === 'database');
-  expect(await finding()).toMatchObject({ state: 'good' });
+  await soon(async () => expect(await finding()).toBeUndefined());
+  truncateSync(join(dataDir, 'oi.key'));
+  expect(await finding()).toMatchObject({ state: 'bad', message: expect.stringContaining('oi.key') });
   await site.close();
   truncateSync(path, statSync(path).size / 2);
   expect(await finding()).toMatchObject({ state: 'bad', next: expect.stringContaining('heals itself') });

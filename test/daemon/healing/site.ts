@@ -10,6 +10,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
 import { readRecord } from '../../../src/store/index.ts';
@@ -139,4 +140,12 @@ export function overwrite(path: string, bytes: Uint8Array, position = 0): void {
 
 export function destroyDatabase(dataDir: string): void {
   for (const ending of ['', '-wal', '-shm']) rmSync(join(dataDir, `grove.db${ending}`), { force: true });
+}
+
+/** A write of another connection makes the running node read its pages from the file again. `page` counts from 0. */
+export function zeroPageUnderNode(path: string, page: number): void {
+  const database = new SqliteDatabase(path);
+  database.exec("REPLACE INTO grove_former_labels (label) VALUES ('other'); PRAGMA wal_checkpoint(TRUNCATE)");
+  database.close();
+  overwrite(path, Buffer.alloc(pageBytes), page * pageBytes);
 }
