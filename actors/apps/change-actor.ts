@@ -192,6 +192,7 @@ function consider(
         plan: planned.value,
         installAgain,
         bringsDefinition: assigned !== null,
+        isSameAgain: ask?.what === 'apply' && redefinition === null,
         isUnhealthy: isUnhealthy(parts, app),
         triedParams: isWithheld
           ? row.triedParams

@@ -116,7 +116,12 @@ export class AppHealth {
       if (event.pace === 'probation') this.#lapse();
     }
     // g[impl retry.unhealthy]
-    if (event.type === 'retry.asked' && this.#pace === 'routine' && this.#record?.verdict !== 'healthy') {
+    if (
+      event.type === 'retry.asked' &&
+      this.#pace === 'routine' &&
+      this.#record?.isWatched &&
+      this.#record.verdict !== 'healthy'
+    ) {
       this.#halt();
       this.#isRetried = true;
       this.#checkedMs = null;

@@ -141,7 +141,7 @@ describe('inside a node', () => {
     async (page) => {
       await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
       await publish();
-      await page.locator('.event.of-app', { hasText: 'idle' }).last().waitFor();
+      await page.locator('.event.of-app', { hasText: 'settled' }).last().waitFor();
     },
     () => clinics[0],
   );

@@ -75,6 +75,8 @@ export interface Occasion {
   readonly isTakenBack: boolean;
   /** The grove brings another signed definition, which is stored with the plan. */
   readonly bringsDefinition?: boolean;
+  /** The request applies the definition that the app has, as `apps_dir` does at every start. */
+  readonly isSameAgain?: boolean;
   /** The checks of `confirm.every` keep failing. */
   readonly isUnhealthy?: boolean;
 }
@@ -94,11 +96,9 @@ export function decide(app: AppFacts, occasion: Occasion): Decision {
   const { endings } = app;
   if (endings === undefined || decision.run === null) return decision;
   // g[impl actuation.held]
-  const isAsked =
-    occasion.ask !== null ||
-    decision.isRetryDue === false ||
-    (decision.plan !== null && bringsNews(occasion));
-  const isRepeated = endings.includesNewest && endings.run === decision.run && !isAsked;
+  const beginsAnew =
+    isAsked(occasion) || decision.isRetryDue === false || (decision.plan !== null && bringsNews(occasion));
+  const isRepeated = endings.includesNewest && endings.run === decision.run && !beginsAnew;
   return { ...decision, endings: isRepeated ? { ...endings, includesNewest: false } : null };
 }
 
@@ -147,7 +147,7 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
   if (ask === null && isPromoted(app, occasion))
     return { phase: { is: 'promoted' }, triedParams: [], plan: null, run: null };
 
-  const staysStopped = app.phase.is === 'stopped' && ask === null && !bringsNews(occasion);
+  const staysStopped = app.phase.is === 'stopped' && !isAsked(occasion) && !bringsNews(occasion);
   const mayRun = app.hold === null && !staysStopped;
   const wanted = mayRun ? nextWantedRun(app, occasion) : null;
   if (wanted === 'prepare' && ask === null && !bringsDefinition && !hasLastGoodInPlace(phase)) {
@@ -177,7 +177,7 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
   if (wanted === 'prepare') return { ...taken, phase: beforePrepare(app) };
   const isPrepareDropped = app.failedStep === 'prepare' && !needsPrepare(app);
   if (isPrepareDropped) return { ...taken, phase, failure: causeIn(phase) };
-  return { ...taken, phase: mayRun ? phase : app.phase };
+  return { ...taken, phase: run === null ? app.phase : phase };
 }
 
 /** The next run that puts the wanted state in force; null when it is in force, or is known to be bad. */
@@ -223,6 +223,7 @@ function beforePrepare(app: AppFacts): AppPhase {
   const phase = resumed(app.phase);
   if (phase.is === 'probation' && phase.isRepair) return { is: 'repairing', change: phase.change };
   if (phase.is !== 'probation' && !isGoingBack(phase)) return phase;
+  if (isGoingBack(phase) && phase.steps === 'unprepared') return settledPhase;
   return {
     is: 'changing',
     change: { ...('change' in phase ? phase.change : changeOf(app)), starts: 0 },
@@ -272,6 +273,10 @@ function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
   const works = app.hasGoodValues && !isNewMachine && !needsRun && !occasion.isUnhealthy;
   const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
+}
+
+function isAsked({ ask, isSameAgain = false }: Occasion): boolean {
+  return ask !== null && !isSameAgain;
 }
 
 function bringsNews({ plan, bringsDefinition = false }: Occasion): boolean {

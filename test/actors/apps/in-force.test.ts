@@ -168,6 +168,13 @@ describe('the last good prepare', () => {
     expect([machine.runs, phase()]).toEqual(['one good', 'undone']);
   });
 
+  it('does not restart the service at each try when the grove has gone back and it still fails', async () => {
+    machine.manners['apt one'] = { exitCode: 100 };
+    await apply({ prepare: commandOf('apt', 'bad') }, minuteMs);
+    await apply({}, 10 * minuteMs);
+    expect([new Set(machine.ran.slice(3)), phase()]).toEqual([new Set(['apt one']), 'failing']);
+  });
+
   it('runs when the definition goes back after a prepare that failed halfway', async () => {
     machine.manners['apt half'] = { exitCode: 1 };
     await apply({ prepare: commandOf('apt', 'half') });
@@ -295,6 +302,15 @@ describe('a command that reboots the machine', () => {
     expect([machine.runs, stateOfMember()]).toEqual(['one reboots', 'up-to-date']);
   });
 
+  it('stays stopped when its definition is applied again, as at every start of a node with `apps_dir`', async () => {
+    await begin();
+    machine.manners.restart = { ms: 10 * minuteMs };
+    await ask({ what: 'run' }, 0);
+    await boots();
+    await apply({}, minuteMs);
+    expect([machine.ran, phase()]).toEqual([[], 'held']);
+  });
+
   it('stops a repair too', async () => {
     await begin();
     machine.manners.restart = { ms: 10 * minuteMs };
@@ -304,13 +320,13 @@ describe('a command that reboots the machine', () => {
 
   it('does not stop an undo whose tries are only met by a reboot now and then', async () => {
     await begin();
-    machine.isUp = () => false;
+    machine.manners.health = { ms: minuteMs, exitCode: 1 };
     await publish('other');
     for (let night = 0; night < 4; night += 1) {
-      grove.advance(60 * minuteMs);
+      grove.advance(45 * minuteMs);
       await reboot();
     }
-    machine.isUp = () => true;
+    machine.manners = {};
     grove.advance(6 * minuteMs);
     expect(phase()).toBe('undone');
   });
