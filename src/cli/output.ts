@@ -54,7 +54,7 @@ const messageCharactersMax = 2_000;
 /** For a sentence of the node. */
 export const sentenceCharactersMax = messageCharactersMax;
 
-// i[impl ctl.json]
+// i[impl ctl.json] i[impl ctl.released]
 export function createOutput(options: {
   readonly stdout: TextSink;
   readonly stderr: TextSink;

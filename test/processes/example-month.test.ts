@@ -3,10 +3,12 @@
  * throughout. The example's own apps need root, so the commits sign and assign a shop, which writes down what it was started with. The
  * tests are the days of one grove, and run in their order.
  */
+
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { isLongRun } from '../long-run.ts';
 import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs, type Place } from './support.ts';
@@ -14,6 +16,7 @@ import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs, type Pla
 const patiently = { timeout: deadlineMs, interval: 500 };
 const shop = {
   app: 'shop',
+  user: userInfo().username,
   params: [{ name: 'release', required: true }, { name: 'printer' }, { name: 'key', kind: 'password' }],
   follow: { release: 'release', printer: 'printer', key: 'shop-key' },
   on_change: [
@@ -66,7 +69,8 @@ function shell(script: string): Promise<CtlRun> {
 
 async function ends(exitCode: number, script: string): Promise<string> {
   const run = await shell(script);
-  expect(run.exitCode, run.stdout + run.stderr).toBe(exitCode);
+  const rollout = run.exitCode === exitCode ? '' : (await leader.ctl('rollout')).stdout;
+  expect(run.exitCode, run.stdout + run.stderr + rollout).toBe(exitCode);
   return run.stdout + run.stderr;
 }
 
@@ -94,10 +98,12 @@ async function enrol(label: string, ...groups: string[]): Promise<void> {
     groups.join(),
   )) as { token: string };
   await start(label, '--join', token);
-  const well = expect.objectContaining({ label, state: 'up-to-date' });
-  await expect
-    .poll(() => leader.ask('rollout'), patiently)
-    .toMatchObject({ members: expect.arrayContaining([well]) });
+  await until(label, 'up-to-date');
+}
+
+function until(label: string, state: string): Promise<void> {
+  const members = expect.arrayContaining([expect.objectContaining({ label, state })]);
+  return vi.waitFor(async () => expect(await leader.ask('rollout')).toMatchObject({ members }), patiently);
 }
 
 describe.runIf(isLongRun)(
@@ -123,15 +129,13 @@ describe.runIf(isLongRun)(
       await enrol('site-1', 'web');
       await enrol('site-2', 'web');
       await enrol('island-1', 'web', 'island');
-      await expect
-        .poll(() => running('site-1', 'site-2', 'island-1'), patiently)
-        .toEqual(Array(3).fill('1.0 plain first'));
+      await vi.waitFor(
+        () => expect(running('site-1', 'site-2', 'island-1')).toEqual(Array(3).fill('1.0 plain first')),
+        patiently,
+      );
       await leader.ask('rollout', '--wait');
       await sites.get('island-1')?.stop();
-      const off = expect.objectContaining({ label: 'island-1', state: 'off' });
-      await expect
-        .poll(() => leader.ask('rollout'), patiently)
-        .toMatchObject({ members: expect.arrayContaining([off]) });
+      await until('island-1', 'off');
     }, 4 * deadlineMs);
     afterAll(() => place.clear());
 

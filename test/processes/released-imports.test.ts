@@ -54,6 +54,15 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
+  // 0.3.0 promises only the package's own entry, and the types that its changelog names.
+  it('export what 0.3.0 promises', () => {
+    const { modules, types = {} } = recorded('57524ec9');
+    expect([
+      ...lacking(modules, (path) => today[path] ?? []),
+      ...lacking(types, (path) => declaredNames(join(dist, path))),
+    ]).toEqual([]);
+  });
+
   it('export every value of 0.1.0, but for those that scripts/moved-modules.mjs calls gone', () => {
     const excused = (path: string) =>
       path in gone ? (gone[path]?.exports ?? first.modules[path]?.split(' ') ?? []) : [];

@@ -187,8 +187,8 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.line(`this node leads grove ${safe(answer.grove_id)}`);
   showAdvice(output, 'next: seedling-ctl grove invite FINGERPRINT LABEL');
   output.line('keep these away from this machine, so that the grove outlives it:');
-  output.line('  a backup, made again after changes:\n    seedling-ctl backup FILE --passphrase-file FILE');
-  showAdvice(output, '  the recovery key, made once:\n    seedling-ctl grove recovery-key create FILE');
+  output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
+  showAdvice(output, '  the recovery key, made once          seedling-ctl grove recovery-key create FILE');
   await warnIfUnreachable(context);
 }
 

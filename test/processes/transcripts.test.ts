@@ -1,0 +1,150 @@
+/**
+ * Scripts that were written for a release work with today's programs. `RECORD=57524ec9 npx vitest run test/processes/transcripts` records
+ * the transcript of that release with its own programs, and reads its guide from git.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { PassThrough } from 'node:stream';
+import type { Command } from 'commander';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { pathOf } from '../../src/cli/command-line.ts';
+import { describeCtl, runCtl } from '../../src/cli/index.ts';
+import { type Release, releasedCommandLine, unpackReleased } from '../released/program.ts';
+import { corrections } from '../released/transcripts/corrections.ts';
+import { holds } from '../released/transcripts/facts.ts';
+import { type Programs, play, type Transcript } from '../released/transcripts/play.ts';
+import { chapters, files, notReplayed } from '../released/transcripts/session.ts';
+import { readRecorded, writeRecorded } from '../released/transcripts/transcript-file.ts';
+import { createPlace } from './support.ts';
+
+const releases = chapters.map(([release]) => release);
+const recorded = releases.filter((release) => process.env.RECORD?.split(',').includes(release));
+const stepsUpTo = (release: Release) =>
+  chapters.slice(0, releases.indexOf(release) + 1).flatMap(([, steps]) => steps);
+const withoutGrove = (words: string) => words.replace(/^(?:grove )?(?:param )?/, '');
+
+function temporaryPlace() {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  return place;
+}
+
+/** The commands that the guide of the release shows, or names in backticks. */
+async function commandsOfGuide(release: Release): Promise<readonly string[]> {
+  const git = (...words: string[]) => execFileSync('git', words, { encoding: 'utf8' });
+  const pages = git('ls-tree', '-r', '--name-only', release, 'README.md', 'docs')
+    .split('\n')
+    .filter(
+      (path) =>
+        /\.(md|sh)$/.test(path) &&
+        !/\/(spec|decisions|reference)|architecture|machines|simulation/.test(path),
+    );
+  const text = git('show', ...pages.map((path) => `${release}:${path}`));
+  const silent = new PassThrough();
+  const below = (command: Command): Command[] =>
+    command.commands.flatMap((inner) => [inner, ...below(inner)]);
+  const all = below(await describeCtl({ stdout: silent, stderr: silent, stdin: silent, env: {} }));
+  const isShown = (name: string) =>
+    new RegExp(
+      `(?:seedling-ctl (?:--\\S+ (?:\\S+ )?)*|\`(?=[a-z-]+ ))(?:grove (?:param )?)?${name}(?![\\w-])`,
+    ).test(text);
+  const names = all
+    .filter(({ commands }) => commands.length === 0)
+    .map((command) => withoutGrove(pathOf(command)));
+  return [...new Set(names)].filter(isShown).sort();
+}
+
+it.each(recorded)('records the transcript of %s', { timeout: 900_000 }, async (release) => {
+  const directory = temporaryPlace().directory('released');
+  const daemon = unpackReleased(directory, release);
+  const programs: Programs = {
+    ...createRequire(import.meta.url)(`${directory}/dist/src/cli/index.js`),
+    daemon,
+  };
+  writeRecorded(release, {
+    guide: await commandsOfGuide(release),
+    steps: await play(programs, stepsUpTo(release)),
+  });
+});
+
+// i[verify ctl.released]
+describe.runIf(recorded.length === 0)("today's programs", () => {
+  let today: Transcript;
+  beforeAll(async () => {
+    today = await play(
+      { runCtl },
+      chapters.flatMap(([, steps]) => steps),
+    );
+  }, 900_000);
+
+  const differencesFrom = (release: Release) =>
+    readRecorded(release).steps.flatMap(({ step, facts }, index) =>
+      facts.filter((fact) => !holds(fact, today[index]?.facts ?? [])).map((fact) => `${step} | ${fact}`),
+    );
+
+  it.each(releases)('agree with the transcript of %s, but for the listed corrections', (release) => {
+    const steps = readRecorded(release).steps.map(({ step }) => step);
+    expect(steps).toEqual(stepsUpTo(release).filter((step) => !step.startsWith('wait')));
+    const own = corrections.filter((correction) => correction.releases.includes(release));
+    const found = differencesFrom(release);
+    expect(found.filter((text) => !own.some(({ differences }) => differences.test(text)))).toEqual([]);
+    expect(own.filter(({ differences }) => !found.some((text) => differences.test(text)))).toEqual([]);
+  });
+});
+
+describe.runIf(recorded.length === 0)('the transcripts', () => {
+  it.each(releases)('of %s have every command of its guide', (release) => {
+    const { guide, steps } = readRecorded(release);
+    const lines = steps.map(({ step }) => `${withoutGrove(step.replace(/^\S+ /, ''))} `);
+    const lacking = guide.filter(
+      (name) => !(name in notReplayed) && !lines.some((line) => line.startsWith(`${name} `)),
+    );
+    expect(lacking).toEqual([]);
+  });
+
+  it('have the same corrections as the changelog', () => {
+    const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8');
+    const sections = changelog
+      .split(/^#+ /m)
+      .filter((text) => text.startsWith('Corrections that scripts may notice\n'));
+    const entries = sections.flatMap((text) => text.split(/^- /m).slice(1));
+    expect(entries.map((entry) => entry.trim().replace(/\s+/g, ' '))).toEqual(
+      corrections.map(({ reason }) => reason),
+    );
+  });
+});
+
+// i[verify apps.round-trip]
+it.runIf(recorded.length === 0)(
+  "0.3.0's `apps show --json | apps create --from -` copies the apps of today's node",
+  async () => {
+    const place = temporaryPlace();
+    unpackReleased(place.directory('released'), '57524ec9');
+    const node = await place.start('node');
+    const released = (input: string, ...words: string[]) =>
+      spawnSync(
+        process.execPath,
+        [releasedCommandLine(place.directory('released')), '--data-dir', node.dataDir, ...words],
+        { input, encoding: 'utf8' },
+      );
+    await node.ask('init');
+    // Together the apps have every part of a definition and of a state: a file, a secret, checks, a followed value, and a hold.
+    const { 'sign.yaml': sign = '', 'shop.yaml': shop = '' } = files;
+    for (const [app, text] of [
+      ['sign', sign],
+      ['shop', shop.replace('within: 60s', 'within: 60s, every: 1h')],
+    ] as const) {
+      writeFileSync(place.directory(app), text.replaceAll('~/', `${place.path}/`));
+      await node.ask('apps', 'apply', place.directory(app));
+    }
+    await node.ask('set', 'release', '1.0', '--wait');
+    await node.ctl('set', 'release', 'broken', '--wait');
+    await node.ask('apps', 'hold', 'shop');
+    for (const app of ['sign', 'shop']) {
+      const { stdout } = released('', 'apps', 'show', app, '--json');
+      await node.ask('apps', 'remove', app);
+      expect(released(stdout, 'apps', 'create', '--from', '-')).toMatchObject({ status: 0, stderr: '' });
+    }
+  },
+);

@@ -1,0 +1,133 @@
+/** Plays the session on real nodes, with the programs of a release or with today's, and keeps what a script could rely on. */
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { expect, vi } from 'vitest';
+import type { CtlIo } from '../../../src/cli/index.ts';
+import { commandWords } from '../../../src/cli/words.ts';
+import { makeSigningKey } from '../../apps/signing-key.ts';
+import { type CtlRun, createPlace, type Daemon, deadlineMs } from '../../processes/support.ts';
+import { jsonFacts, textFacts } from './facts.ts';
+import { files, nodes } from './session.ts';
+
+export interface Programs {
+  /** A release's `seedlingd.js`. Default: today's. */
+  readonly daemon?: string;
+  runCtl(argv: readonly string[], io: CtlIo): Promise<number>;
+}
+
+/** The facts of each step but `wait`, in their order: first those of its piped text, then those of its JSON. */
+export type Transcript = readonly { readonly step: string; readonly facts: readonly string[] }[];
+
+/** Most steps change something, so each form of the output needs a grove of its own. */
+export async function play(programs: Programs, steps: readonly string[]): Promise<Transcript> {
+  const [text, json] = await Promise.all([playOnce(programs, steps, false), playOnce(programs, steps, true)]);
+  return text.map(({ step, facts }, index) => ({ step, facts: [...facts, ...(json[index]?.facts ?? [])] }));
+}
+
+async function playOnce(programs: Programs, steps: readonly string[], isJson: boolean): Promise<Transcript> {
+  const place = createPlace();
+  try {
+    const home = place.directory('home');
+    mkdirSync(home);
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(
+        `${home}/${name}`,
+        text.replaceAll('~/', `${home}/`).replace('{user}', userInfo().username),
+      );
+    makeSigningKey(home, 'daily');
+    const env = { PATH: process.env.PATH ?? '', HOME: home, SEEDLING_APP_SIGNERS: `${home}/app-signers` };
+    const start = (name: string) =>
+      place.start(name, {
+        env: { SEEDLING_APP_SIGNERS: env.SEEDLING_APP_SIGNERS },
+        ...(programs.daemon && { program: programs.daemon }),
+      });
+    const daemons = new Map(
+      await Promise.all(nodes.map(async (name) => [name as string, await start(name)] as const)),
+    );
+    const known = new Map<string, string>();
+    for (const [name, { fingerprint, listening }] of daemons)
+      known.set(name, fingerprint).set(`${name} address`, listening[0]);
+
+    const transcript: Transcript[number][] = [];
+    for (const step of steps) {
+      if (step.startsWith('wait')) {
+        await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
+        continue;
+      }
+      const [, node = '', line = '', target] = /^(\S+): (.*?)(?: > ~\/(\S+))?$/.exec(step) ?? [];
+      if (line.includes('{previous version}'))
+        known.set('previous version', String((await statusOf(daemons.get(node))).current_seq - 1));
+      const filled = line
+        .replaceAll('~/', `${home}/`)
+        .replace(/\{([\w -]+)\}/g, (_, name) => known.get(name) ?? name);
+      const argv = [
+        '--data-dir',
+        place.directory(node),
+        ...(isJson ? ['--json'] : []),
+        ...commandWords(filled, step),
+      ];
+      const run = await piped(programs, argv, env);
+      if (target !== undefined) writeFileSync(`${home}/${target}`, run.stdout);
+      for (const [name, pattern] of printed)
+        known.set(name, pattern.exec(run.stdout)?.[0] ?? known.get(name) ?? name);
+      transcript.push({ step, facts: isJson ? jsonFacts(step, run) : textFacts(step, run, place.path) });
+    }
+    return transcript;
+  } finally {
+    await place.clear();
+  }
+}
+
+const printed = [
+  ['invite', /grove1:[^\s"]+/],
+  ['token', /grovetoken1:[^\s"]+/],
+] as const;
+
+/** With the width that the program passes when it has no terminal. */
+async function piped({ runCtl }: Programs, argv: readonly string[], env: CtlIo['env']): Promise<CtlRun> {
+  const [stdout, stderr]: [string[], string[]] = [[], []];
+  const exitCode = await runCtl(argv, {
+    stdout: { write: (text) => stdout.push(text) },
+    stderr: { write: (text) => stderr.push(text) },
+    stdin: (async function* () {})(),
+    env,
+    columns: 80,
+  });
+  return { exitCode, stdout: stdout.join(''), stderr: stderr.join('') };
+}
+
+interface Status {
+  readonly is_member: boolean;
+  readonly current_seq: number;
+  readonly leader_fp: string;
+}
+
+async function statusOf(daemon: Daemon | undefined): Promise<Status> {
+  return (await daemon?.ask('grove', 'status')) as unknown as Status;
+}
+
+/** Until the members have one version, and no app has anything left to do. The first release has no `rollout` to ask. */
+async function untilAtRest(daemons: ReadonlyMap<string, Daemon>, leader = 'office'): Promise<void> {
+  const busy = async () => {
+    const members = (await Promise.all([...daemons.values()].map(statusOf))).filter(
+      ({ is_member }) => is_member,
+    );
+    const site = daemons.get('clinic-7');
+    const states = [await site?.ask('apps', 'list'), await site?.ask('grove', 'mappings')].flat() as {
+      state: string;
+      last_error: string | null;
+    }[];
+    return [
+      ...members.filter(
+        ({ current_seq, leader_fp }) =>
+          current_seq !== members[0]?.current_seq || leader_fp !== daemons.get(leader)?.fingerprint,
+      ),
+      ...states.filter(
+        ({ state, last_error }) =>
+          !['idle', 'in-sync'].includes(state) && !(state === 'pending' && last_error !== null),
+      ),
+    ];
+  };
+  await vi.waitFor(async () => expect(await busy()).toEqual([]), { timeout: deadlineMs, interval: 100 });
+}
