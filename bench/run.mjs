@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- transport node apps convergence lossy lines traffic start field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
- * `--part NAME` runs only that part of `field`, or that line of `lines`. `--released DIR` takes a built checkout of the release.
+ * `--part NAME` runs only that part of `field` or `lines`. `--released DIR` takes a built checkout of the release.
  */
 import { parseArgs } from 'node:util';
 import { buildReleased } from './lib/builds.mjs';

@@ -20,7 +20,7 @@ const clearLine = { kbits: 10_000, delayMs: 20, lossPercent: 0, queueMs: 1_000 }
 const catchUpKilobytesMax = 10;
 const callLimitMs = 60 * 60_000;
 
-/** Takes the settings of the group and of this bench, and the names of the lines if not all. Returns a section of the report. */
+/** Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section of the report. */
 export async function benchLines(settings, log, names) {
   const title = 'Bad lines';
   const reason = whyNoNamespace();
@@ -29,12 +29,14 @@ export async function benchLines(settings, log, names) {
   const lines = Object.entries(settings.lines).filter(
     ([name, line]) => names?.includes(name) ?? !line.isExtra,
   );
-  if (lines.length === 0) throw new Error(`the lines are: ${Object.keys(settings.lines).join(', ')}`);
-  log('lines: a site catches up');
+  const parts = [...Object.keys(settings.lines), 'catch-up'];
+  if (names?.some((name) => !parts.includes(name))) throw new Error(`the parts are: ${parts.join(', ')}`);
   const catchUps = await Promise.all(
-    subjects.filter(isGrove).map((subject) => withPair(subject, clearLine, settings, measureCatchUp)),
+    subjects
+      .filter((subject) => isGrove(subject) && (names?.includes('catch-up') ?? true))
+      .map((subject) => withPair(subject, clearLine, settings, measureCatchUp)),
   );
-  log(`lines: ${lines.map(([name]) => name).join(', ')} for ${settings.windowMs / 60_000} minutes`);
+  log(`lines: ${lines.length} lines for ${settings.windowMs / 60_000} minutes`);
   const measured = await Promise.all(
     lines.map(async ([name, line]) => ({
       name,
@@ -53,7 +55,7 @@ export async function benchLines(settings, log, names) {
     notes: [
       `Medians, with the slowest in brackets. What did not arrive within ${settings.arrivalLimitMs / 1_000} s counts as that time, and is marked with >. The loss is random, and is that of each way. TCP uses cubic.`,
       `Dropped links are those of ${settings.windowMs / 60_000} minutes: a third with the timed changes, a third with a change of ${settings.steadyBytes} bytes every second, and a third with one every ${settings.seldomMs / 1_000} s. A small change of grove is one short value beside the large ones.`,
-      'Joining lasts from the first dial until the hub would send the site a document, with failed attempts. Catching up counts all packets of both ways from the start of the site, over a line without loss.',
+      'Joining lasts from the first dial until the hub would send the site a document, with failed attempts. Catching up counts all packets from the start of the site, with handshakes and headers, over a line without loss.',
       ...all.filter(({ failure }) => failure).map((pair) => `Failed: ${nameOf(pair)}: ${pair.failure}`),
     ],
     data: { lines: measured, catchUps },
@@ -89,9 +91,11 @@ async function measureLine(call, _, settings) {
 async function measureCatchUp(call, namespace) {
   await call('joinAnew');
   await call('missChanges');
-  const before = namespace.sentBytes();
+  const count = async () => [await namespace.bytesToFarEnd(), namespace.sentBytes()];
+  const before = await count();
   await call('comeBack');
-  return { kilobytes: (namespace.sentBytes() - before) / 1_000 };
+  const [kilobytes, bothWays] = (await count()).map((bytes, index) => (bytes - before[index]) / 1_000);
+  return { kilobytes, bothWays };
 }
 
 function lineTable({ name, line, pairs }, settings) {
@@ -138,10 +142,14 @@ function catchUpTable(catchUps, { missedChanges, largeBytes }) {
   const rows = catchUps.map((pair) => {
     const target =
       pair.system === 'grove' ? ` ${verdict(pair.kilobytes, { atMost: catchUpKilobytesMax })}` : '';
-    return [nameOf(pair), figure(pair.kilobytes) + target];
+    return [nameOf(pair), figure(pair.kilobytes) + target, figure(pair.bothWays)];
   });
   return table(
-    [`catching up after ${missedChanges} small changes, beside ${largeBytes / 1_000} KB`, 'KB'],
+    [
+      `catching up after ${missedChanges} small changes, beside ${largeBytes / 1_000} KB`,
+      'fetched, KB',
+      'both ways, KB',
+    ],
     rows,
   );
 }

@@ -6,7 +6,7 @@ The link of a lossy network: a TUN device that gives every packet back after a d
 Runs in a network namespace of its own, as root there. All traffic to an ADDRESS, also from that address itself, goes through the
 device, so that nodes that differ only in their ports meet the delay and the loss in both directions. With KBITS, packets to each
 address leave at that rate, and one that would wait longer than QUEUE_MS is dropped. Two addresses are thus the ends of a line.
-Prints `ready`, and ends when its input closes.
+Prints `ready`, answers each byte of its input with the bytes that were sent to the last address, and ends when its input closes.
 """
 
 import fcntl
@@ -14,10 +14,12 @@ import heapq
 import os
 import random
 import select
+import socket
 import struct
 import subprocess
 import sys
 import time
+from collections import Counter
 
 TUNSETIFF = 0x400454CA
 IFF_TUN = 0x0001
@@ -55,9 +57,11 @@ class Link:
         self.bytes_a_second, self.queue = kbits * 125, queue_ms / 1_000
         self.chance = random.Random(1)
         self.busy_until = {}  # by destination
+        self.sent_bytes = Counter()  # by destination
         self.waiting = []  # a heap of (when it is due, packet)
 
     def take(self, packet):
+        self.sent_bytes[packet[DESTINATION]] += len(packet)
         now = time.monotonic()
         starts = max(now, self.busy_until.get(packet[DESTINATION], 0))
         if starts - now > self.queue:
@@ -68,15 +72,18 @@ class Link:
 
 
 def main():
-    device = open_device(sys.argv[1].split(","))
+    addresses = sys.argv[1].split(",")
+    device = open_device(addresses)
     link = Link(*map(float, sys.argv[2:]))
     waiting = link.waiting
     print("ready", flush=True)
     while True:
         timeout = max(0, waiting[0][0] - time.monotonic()) if waiting else None
         readable, _, _ = select.select([device, 0], [], [], timeout)
-        if 0 in readable and os.read(0, 1) == b"":
-            return
+        if 0 in readable:
+            if os.read(0, 1) == b"":
+                return
+            print(link.sent_bytes[socket.inet_aton(addresses[-1])], flush=True)
         if device in readable:
             read(device, link)
         now = time.monotonic()

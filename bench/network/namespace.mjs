@@ -3,6 +3,7 @@
  * holder process keeps the namespace open; the kernel removes the namespace when the holder ends.
  */
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { endWithRun } from '../lib/ending.mjs';
@@ -24,7 +25,8 @@ export function whyNoNamespace() {
 /**
  * Opens a namespace with nothing but loopback or, with a `link`, with an address whose every packet takes `delayMs` and is
  * lost with a chance of `lossPercent`. A link with `kbits` and `queueMs` is a line, whose other end is `farAddress`. Resolves with the
- * `address` for nodes to listen on, the command `enter` that runs another one inside, `sentBytes()` in all directions, and `close()`.
+ * `address` for nodes to listen on, the command `enter` that runs another one inside, `sentBytes()` in all directions,
+ * on a line `bytesToFarEnd()`, and `close()`.
  */
 export async function openNamespace(link = null) {
   const inside = link === null ? ['sh', '-c', 'echo ready && exec cat'] : linkCommand(link);
@@ -42,6 +44,10 @@ export async function openNamespace(link = null) {
         new RegExp(`^ *${device}:(.*)$`, 'm'),
       );
       return Number(counters[1].trim().split(/ +/)[sentBytesColumn]);
+    },
+    bytesToFarEnd: async () => {
+      holder.stdin.write('?');
+      return Number(await once(holder.stdout, 'data'));
     },
     close: () => {
       holder.stdin.end();
