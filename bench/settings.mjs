@@ -150,8 +150,8 @@ export const quick = {
     rounds: 1,
     smallGroups: { sizeMax: 3, rounds: 1 },
     warmUps: 2,
-    publishes: 7,
-    lossy: { ...long.convergence.lossy, publishes: 7 },
+    publishes: 25,
+    lossy: { ...long.convergence.lossy, publishes: 25 },
     restarts: 1,
   },
   field: {
@@ -167,7 +167,7 @@ export const quick = {
     catchUp: { ...long.field.catchUp, offMs: 20_000, afterMs: 5_000 },
   },
   lines: { ...long.lines, windowMs: 90_000, seldomMs: 20_000, joins: 1, arrivalLimitMs: 120_000 },
-  traffic: { ...long.traffic, sizes: [16], calmMs: 5_000, idleMs: 15_000 },
+  traffic: { ...long.traffic, sizes: [16], calmMs: 30_000, idleMs: 60_000 },
   start: { rounds: 7 },
   scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },
   inspector: {
