@@ -39,7 +39,8 @@ export class Definitions {
       const parsed = assignedDefinition(value);
       const problem = parsed.ok ? nameProblem(param, parsed.definition) : null;
       if (problem !== null) throw new Error(`${source} ${problem}`);
-      this.values.add(value);
+      // As the planner spells it: a definition of one line loses its line end there.
+      this.values.add(plainValue('app', value));
       return value;
     } catch (error) {
       this.mistakes.add((error as Error).message);

@@ -19,9 +19,13 @@ export interface Programs {
 /** The facts of each step but `wait`, in their order: first those of its piped text, then those of its JSON. */
 export type Transcript = readonly { readonly step: string; readonly facts: readonly string[] }[];
 
-/** Most steps change something, so each form of the output needs a grove of its own. */
+/**
+ * Most steps change something, so each form of the output needs a grove of its own. They take turns, because `backup` and `restore` block
+ * this process while they derive their key, and on a busy machine a connection of the other grove would time out meanwhile.
+ */
 export async function play(programs: Programs, steps: readonly string[]): Promise<Transcript> {
-  const [text, json] = await Promise.all([playOnce(programs, steps, false), playOnce(programs, steps, true)]);
+  const text = await playOnce(programs, steps, false);
+  const json = await playOnce(programs, steps, true);
   return text.map(({ step, facts }, index) => ({ step, facts: [...facts, ...(json[index]?.facts ?? [])] }));
 }
 

@@ -6,7 +6,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Accepting, type Action, guardsOf, guardTable } from '../../../protocol/index.ts';
+import type { Accepting, Action, ShownGuard } from '../../../protocol/index.ts';
 import type { MethodName, OperatorRefusal, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { ask, type Basis, canWithdraw, type Waiting } from '../data/changes.ts';
@@ -209,7 +209,7 @@ function Patience({ method, hurry }: PatienceProps) {
       The leader was started a moment ago, or a member has a newer version: it waits for its members, for half
       a minute at most, so that no version is signed twice.{' '}
       <button type="button" class="link" onClick={hurry}>
-        {guardTable.holding.button}
+        Publish without waiting
       </button>
     </p>
   );
@@ -224,7 +224,8 @@ interface RefusalProps {
 // w[impl view.guards]
 export function Refusal({ refusal, accept }: RefusalProps) {
   const { message, details } = refusal;
-  const guards = guardsOf(refusal);
+  // The node sends the words of its guards, so the page needs no table of them.
+  const guards = (details?.guards ?? []) as readonly ShownGuard[];
   const button = (code: string, text: string) =>
     accept !== undefined && (
       <button type="button" class="quiet-danger" onClick={(event) => accept(event, code)}>
