@@ -16,6 +16,7 @@ import type {
 } from '../../machines/peer/peer-events.ts';
 import type { Link } from '../../src/ports/index.ts';
 import {
+  announceFirstBytesMax,
   closeCodes,
   type EnrolmentMessage,
   encodeProbe,
@@ -73,7 +74,9 @@ export function wireActor(needs: WireNeeds) {
       const { base, baseSeq = 0 } = wanted;
       const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
       const line = patch ?? payload.line;
-      const size = { bytes: line.length, isWhole: patch === null };
+      // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
+      const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
+      const size = { bytes: line.length, isWhole: patch === null || isLongCatchUp };
       if (mayWait && !slots.ask(link.id, size, sendHeld)) {
         held = wanted;
         return;

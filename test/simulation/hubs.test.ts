@@ -107,7 +107,7 @@ describe('behind one hub', () => {
   it('at most 32 whole payloads wait in its send buffers, and all members get theirs', () => {
     const world = new World({ seed: 1, nodes: 45, sites: { hubs: [0] }, conditions: { bytesPerMs: 2_000 } });
     onTestFinished(() => world.close());
-    // Two changes before the members start, so that no patch will do.
+    // Two changes before the members start, so that each has to catch up with a long line.
     world.leader.start();
     for (const name of ['one', 'two']) {
       const set = [{ name, kind: 'text' as const, value: name.repeat(20_000) }];
