@@ -21,7 +21,7 @@ const timeoutsBeforeProbe = 3;
 /** Pieces of a payload slip through in short datagrams, so not everything is lost. */
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
-/** A period without news of a loss ends after this many times its length. A keep-alive brings such news sooner. */
+/** A period without news of a loss ends after this many times its length, unless retransmissions still wait for an answer. */
 const overdueFactor = 3;
 
 interface Period {
@@ -38,7 +38,7 @@ export class LongDatagrams {
   readonly #lostBytes: () => number;
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
-  /** Since the peer was last heard. */
+  /** Since the last news of a loss. A keep-alive of the peer is no answer to a retransmission. */
   #timeouts = 0;
   /** Null while only short datagrams are sent, so that an idle link costs no counting. */
   #period: Period | null = null;
@@ -70,15 +70,19 @@ export class LongDatagrams {
 
   /** A datagram of the peer was read. */
   heard(): void {
-    this.#timeouts = 0;
     const period = this.#period;
     if (period === null) return;
     const lostBytes = this.#lostBytes() - this.#countedLostBytes;
     const nowMs = this.#nowMs();
     if (lostBytes === 0) {
-      if (nowMs - period.sinceMs > overdueFactor * this.#periodMs) this.#period = null;
+      const isOverdue = nowMs - period.sinceMs > overdueFactor * this.#periodMs;
+      if (isOverdue && this.#timeouts < timeoutsBeforeProbe) {
+        this.#period = null;
+        this.#timeouts = 0;
+      }
       return;
     }
+    this.#timeouts = 0;
     this.#countedLostBytes += lostBytes;
     // The bound keeps losses of datagrams from before the period from hiding later progress.
     period.lostBytes = Math.min(period.sentBytes, period.lostBytes + lostBytes);
