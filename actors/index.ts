@@ -1,7 +1,7 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
-export type { RefusedFile } from './apps/app-list.ts';
 export { reportedApps } from './apps/app-summary.ts';
+export type { RefusedFile } from './apps/live-apps.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';
 export { completeStore } from './complete-ports.ts';
 export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';

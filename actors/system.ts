@@ -38,11 +38,11 @@ import type {
   Verdict,
   Version,
 } from '../src/protocol/types.ts';
-import type { RefusedFile } from './apps/app-list.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
 import type { HealthReader } from './apps/health-records.ts';
+import type { RefusedFile } from './apps/live-apps.ts';
 import { reasonSeals } from './apps/reason-seals.ts';
 import { completePorts } from './complete-ports.ts';
 import { Reporter } from './gossip/reporter.ts';

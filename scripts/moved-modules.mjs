@@ -174,6 +174,8 @@ export const movedModules = {
  */
 export const movedExports = {
   'src/settings/read-flat': { 'src/protocol/payload/names': ['paramNameOf'] },
+  'src/daemon/control/apps-control': { 'src/daemon/control/mapping-views': ['mappingState'] },
+  'actors/apps/app-summary': { 'actors/apps/app-signs': ['failedApps', 'lacksOwnValue'] },
   'machines/supervisor/supervisor-context': { 'machines/links/links-context': ['toLinks'] },
   'machines/supervisor/supervisor-links': {
     'machines/links/links-context': ['membersToDial', 'isCatchingUp', 'doubtOf'],

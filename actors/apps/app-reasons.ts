@@ -1,7 +1,7 @@
 /** Why an app of this node is in trouble, for the leader: always in Grove's own words, and with `tell_leader` also in a command's. */
 import type { AppRow, Assignment, CompleteAppStore } from '../../src/ports/index.ts';
 import type { AppReason, AppTrouble } from '../../src/protocol/index.ts';
-import type { LiveApps } from './app-list.ts';
+import type { LiveApps } from './live-apps.ts';
 
 // g[impl report.reason]
 /** Null when the trouble itself says all that Grove knows. */

@@ -1,13 +1,7 @@
 /** What the report of a member says about the signed apps that the grove assigns to it. */
 import { needsPrepare, restMs } from '../../src/apps/rules/index.ts';
 import type { Assignment, CompleteAppStore } from '../../src/ports/index.ts';
-import { type AppTrouble, paramOfApp } from '../../src/protocol/index.ts';
-
-export function refusedApps(assigned: readonly Assignment[]): readonly AppTrouble[] {
-  return assigned.flatMap((one) =>
-    one.is === 'refused' ? [{ app: one.app, code: one.refusal.code, params: [paramOfApp(one.app)] }] : [],
-  );
-}
+import { paramOfApp } from '../../src/protocol/index.ts';
 
 /** The params of the signed apps that have a health check. */
 export function checkedAssignments(

@@ -21,9 +21,9 @@ import {
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts, Version } from '../../src/protocol/types.ts';
-import type { RefusedFile } from '../apps/app-list.ts';
 import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary.ts';
 import type { HealthReader } from '../apps/health-records.ts';
+import type { RefusedFile } from '../apps/live-apps.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { openHealing } from '../payloads/healing-notes.ts';
@@ -35,7 +35,7 @@ export interface ReporterSources {
   readonly ports: Pick<NodePorts, 'clock' | 'store' | 'signer' | 'verifier' | 'host'>;
   readonly healthRecords: HealthReader;
   readonly sealReason: SealReason;
-  readonly leftFiles?: () => readonly LeftFile[];
+  readonly leftFiles: () => readonly LeftFile[];
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -194,6 +194,16 @@ export class Reporter {
     return this.#opened.has(listed);
   }
 
+  #takenBetween(seq: number, untilMs: number): readonly string[] {
+    const names = new Set<string>();
+    for (const { changed, publishedMs } of this.versions.filter((version) => version.seq > seq))
+      for (const name of changed) {
+        if (publishedMs <= untilMs) names.add(name);
+        else names.delete(name);
+      }
+    return [...names];
+  }
+
   #summary({ seq }: Version, trial: OwnTrial | null): AppsSummary {
     const { ports, healthRecords, sealReason } = this.#sources;
     const leaderKey = this.#standing?.leaderKey ?? null;
@@ -203,6 +213,7 @@ export class Reporter {
       refusedFiles: this.refusedFiles ?? [],
       checks: healthRecords,
       nowMs: ports.clock.now(),
+      takenBetween: (after, untilMs) => this.#takenBetween(after, untilMs - this.wallOffsetMs),
       seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),
     });
     if (this.refusedFiles !== null) return summary;
@@ -232,7 +243,7 @@ export class Reporter {
     const { apps, problems, list, ...ofApps } = whenStoreFails(
       () => ({
         ...this.#summary(version, trial),
-        leftFiles: this.#sources.leftFiles?.() ?? [],
+        leftFiles: this.#sources.leftFiles(),
         ...(trial === null ? {} : { trial: triedApps(trial) }),
       }),
       () => ({ ...withoutApps, problems: ['store-unreadable'], leftFiles: [] }),

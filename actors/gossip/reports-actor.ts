@@ -29,6 +29,7 @@ import {
   type RelayOutput,
   type RelayState,
   unhealthyApps,
+  unhealthyIn,
 } from '../../src/protocol/index.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
@@ -120,7 +121,7 @@ export const reportsActor = reducerActor<
 function healthNews(fp: string, before: RelayState, after: RelayState): readonly GroveEvent[] {
   const report = after.known.get(fp)?.report;
   if (report === undefined) return [];
-  const earlier = unhealthyApps(before.known.get(fp)?.report);
+  const earlier = unhealthyIn(before.known.get(fp));
   const isHealthy = (app: string) =>
     listedAppsOf(report)?.apps.some((one) => one.app === app && one.health === 'healthy');
   return [

@@ -1,14 +1,14 @@
 /**
- * On a member of a trial: tells the apps and their health actors when the trial begins, asks or ends, and reads from the records
- * of health how the tried apps stand. It runs no check itself.
+ * On a member of a trial: tells the apps and their health actors when the trial begins, asks or ends, and notes how
+ * the records of health stood when it arrived. It runs no check itself.
  */
 
-import { definitionParam, recentFailures } from '../../src/apps/rules/index.ts';
-import type { AppRow } from '../../src/ports/index.ts';
+import { definitionParam } from '../../src/apps/rules/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
+import { Bystanders } from './bystanders.ts';
+import { type OwnTrial, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock'>;
@@ -33,8 +33,9 @@ const lookAgainMs = 500;
 
 // g[impl trial.health]
 export class HealthWatch {
+  readonly records: HealthReader;
+  readonly bystanders: Bystanders;
   readonly #parts: HealthParts;
-  readonly #records: HealthReader;
   /** Null while the registry of apps does not run. */
   #listener: HealthListener | null = null;
   #timer: unknown = null;
@@ -45,7 +46,8 @@ export class HealthWatch {
 
   constructor(parts: HealthParts) {
     this.#parts = parts;
-    this.#records = parts.healthRecords ?? new HealthRecords();
+    this.records = parts.healthRecords ?? new HealthRecords();
+    this.bystanders = new Bystanders(parts, this.records);
   }
 
   begin(listener: HealthListener): void {
@@ -65,27 +67,12 @@ export class HealthWatch {
     if (trial?.id !== this.#known?.id || trial?.asked !== this.#known?.asked) this.#lookAfter(0);
   }
 
-  /** The health of an app at rest. Once the leader has asked after the bake time, only a check that began later confirms the app. */
-  standingOf({ definition }: AppRow, { asked }: OwnTrial): TriedStanding {
-    if (!definition.confirm?.command) return { is: 'followed' };
-    const app = definition.name;
-    const record = this.#records.recordOf(app);
-    if (record !== null && (record.verdict === 'unhealthy' || record.checks.at(-1) === false)) {
-      const exit = record.failure?.exitCode ?? null;
-      const count = Math.max(1, recentFailures(record));
-      const trouble = { app, code: 'health-failing', count, ...(exit === null ? {} : { exit }) };
-      return { is: record.verdict === 'unhealthy' ? 'failing' : 'waiting', trouble };
-    }
-    const isAnswered = record?.verdict === 'healthy' && record.passedSeq >= (asked ?? 0);
-    return isAnswered ? { is: 'followed' } : { is: 'waiting', trouble: { app, code: 'health-awaited' } };
-  }
-
   /** The number of failed checks of the tried apps. A count lets the leader restart the bake time also for a failure that it hears of late. */
   failuresIn(trial: number): number {
     if (this.#known?.id !== trial) return 0;
     const tried = [...triedMappings(this.#parts.ports.store.apps, this.#known).keys()];
     const since = (app: string) =>
-      (this.#records.recordOf(app)?.failedCount ?? 0) - (this.#failedBefore.get(app) ?? 0);
+      (this.records.recordOf(app)?.failedCount ?? 0) - (this.#failedBefore.get(app) ?? 0);
     return tried.reduce((sum, app) => sum + Math.max(0, since(app)), 0);
   }
 
@@ -105,8 +92,9 @@ export class HealthWatch {
 
   #look(): void {
     const trial = this.#listener?.ownTrial() ?? null;
-    const records = [...this.#records.all()];
+    const records = [...this.records.all()];
     if (trial?.id !== this.#known?.id) {
+      if (trial !== null) this.bystanders.of(trial.id);
       this.#announce(trial);
       this.#failedBefore = new Map(records.map(([app, { failedCount }]) => [app, failedCount]));
     }

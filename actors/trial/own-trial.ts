@@ -49,7 +49,7 @@ export function triedMappings(
   return byApp;
 }
 
-/** An app's progress with the tried values. */
+/** @deprecated A type of version 0.2.0: see the column `tried` of `appStatus`. */
 export type TriedStanding =
   | { readonly is: 'followed' }
   | { readonly is: 'waiting' | 'failing'; readonly trouble: AppTrouble };

@@ -1,39 +1,45 @@
-/** On a member of a trial: summarises the state of only those apps whose values the trial changes. */
+/**
+ * On a member of a trial: how the apps stand that the trial concerns. An app with tried values is judged only by the signs that
+ * speak of these values: an earlier failure does not count against the trial. A bystander is judged only by its health.
+ */
 
-import type { AppRow, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
-import { type AppTrouble, type TriedApps, troubleParamsMax } from '../../src/protocol/index.ts';
-import { failedApps, lacksOwnValue } from '../apps/app-summary.ts';
+import { type AppSigns, appStatus, recentFailures, storedSigns } from '../../src/apps/rules/index.ts';
+import type { CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
+import type { TriedApps } from '../../src/protocol/index.ts';
+import { failedApps, lacksOwnValue, paramsByApp, refusalOf } from '../apps/app-signs.ts';
 import { isAwaited } from '../apps/assigned-change.ts';
-import { refusedApps } from '../apps/assigned-summary.ts';
 import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs } from '../node-resources.ts';
-import { isAtRest, type OwnTrial, type TriedStanding, triedMappings } from './own-trial.ts';
+import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
 
 type TriedNeeds = Needs<'health', 'store' | 'signer'>;
 
-/** Codes of waiting apps that need an operator of the member come first, so that the leader hears of them. */
-const isPassing = ({ code }: AppTrouble) =>
-  code === 'changing' || code === 'on-probation' || code === 'health-awaited';
+/** Other codes of waiting apps need an operator of the member, and come first so that the leader hears of them. */
+const passingCodes: readonly string[] = ['changing', 'on-probation', 'health-awaited'];
 
 // g[impl trial.report]
 export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const { apps } = needs.ports.store;
-  const failures = new Map(failedApps(apps, apps.safety()).map((trouble) => [trouble.app, trouble]));
-  const standings = [...triedMappings(apps, trial)].flatMap(([app, mappings]) => {
-    const ofDefinition = trial.apps?.includes(app)
-      ? progressOfDefinition(apps, app, failures.get(app))
-      : null;
-    if (ofDefinition !== null) return [ofDefinition];
-    const row = apps.app(app);
-    return row === null ? [] : [standingOf(needs, trial, { row, mappings, failure: failures.get(app) })];
+  const failures = new Map(failedApps(apps, apps.safety()).map(({ app, ...failure }) => [app, failure]));
+  const mappings = triedMappings(apps, trial);
+  const tried = [...mappings].flatMap(([app, ofApp]) => {
+    const seen = { app, mappings: ofApp, failure: failures.get(app) };
+    const signs =
+      (trial.apps?.includes(app) ? definitionSigns(apps, seen) : null) ?? valueSigns(needs, trial, seen);
+    return signs === null ? [] : [standingOf(app, signs)];
   });
-  const failing = standings.flatMap((standing) => (standing.is === 'failing' ? [standing.trouble] : []));
-  const waiting = standings.flatMap((standing) => (standing.is === 'waiting' ? [standing.trouble] : []));
-  const trouble = failing[0] ?? waiting.find((one) => !isPassing(one)) ?? waiting[0];
+  // g[impl trial.bystanders]
+  const bystanders = (tried.length === 0 ? [] : needs.health.bystanders.of(trial.id))
+    .filter((app) => !mappings.has(app))
+    .map((app) => standingOf(app, bystanderSigns(needs, trial, app)));
+  const troublesOf = (word: string) =>
+    [...tried, ...bystanders].flatMap(({ is, trouble }) => (is === word && trouble ? [trouble] : []));
+  const [failing, waiting] = [troublesOf('failing'), troublesOf('waiting')];
+  const trouble = failing[0] ?? waiting.find(({ code }) => !passingCodes.includes(code)) ?? waiting[0];
   const failedChecks = needs.health.failuresIn(trial.id);
   return {
     id: trial.id,
-    followed: standings.length - failing.length - waiting.length,
+    followed: tried.filter(({ is }) => is === 'followed').length,
     waiting: waiting.length,
     failing: failing.length,
     ...(failedChecks === 0 ? {} : { failures: failedChecks }),
@@ -41,66 +47,82 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   };
 }
 
-// g[impl signed.tried]
-/** Null when the app has taken the tried definition and has not failed, so that it is judged like any other. */
-function progressOfDefinition(
-  apps: CompleteAppStore,
-  app: string,
-  failure: AppTrouble | undefined,
-): TriedStanding | null {
-  const assignment = apps.assignments.of(app);
-  // The trial removes the app, and it has ended.
-  if (assignment === null) return { is: 'followed' };
-  if (isAwaited(assignment))
-    return { is: 'waiting', trouble: { app, code: apps.app(app)?.hold ? 'on-hold' : 'changing' } };
-  const missing = apps.missingFollows().find((mapping) => mapping.app === app);
-  const trouble =
-    refusedApps([assignment])[0] ??
-    failure ??
-    (missing && { app, code: 'param-missing', params: [missing.groveParam] });
-  return trouble === undefined ? null : { is: 'failing', trouble };
+function standingOf(app: string, signs: AppSigns) {
+  const { tried: is, troubles } = appStatus(signs);
+  const first = troubles.find(({ tried }) => tried === is);
+  return { is, trouble: first && { app, ...first.trouble } };
 }
 
 interface TriedApp {
-  readonly row: AppRow;
+  readonly app: string;
   readonly mappings: readonly MappingRow[];
   /** The app's last failure, which may be older than the tried values. */
-  readonly failure: AppTrouble | undefined;
+  readonly failure: AppSigns['failure'];
 }
 
-function standingOf(needs: TriedNeeds, trial: OwnTrial, { row, mappings, failure }: TriedApp): TriedStanding {
+// g[impl signed.tried]
+/** Null when the app has taken the tried definition and has not failed, so that it is judged like any other. */
+function definitionSigns(apps: CompleteAppStore, { app, failure }: TriedApp): AppSigns | null {
+  const assignment = apps.assignments.of(app);
+  // The trial removes the app, and it has ended.
+  if (assignment === null) return {};
+  if (isAwaited(assignment)) return { isUntold: true, isHeld: apps.app(app)?.hold != null };
+  if (assignment.is === 'refused') return { refusal: refusalOf(assignment) };
+  if (failure !== undefined) return { failure };
+  const missing = paramsByApp(apps.missingFollows()).get(app);
+  return missing === undefined ? null : { missing };
+}
+
+function valueSigns(
+  needs: TriedNeeds,
+  trial: OwnTrial,
+  { app, mappings, failure }: TriedApp,
+): AppSigns | null {
   const { apps } = needs.ports.store;
-  const app = row.definition.name;
-  const waits = (code: string): TriedStanding => ({ is: 'waiting', trouble: { app, code } });
-  const isTaken = mappings.every(({ pendingSeq }) => pendingSeq === null);
-  const misfit = isTaken ? misfitOf(needs, mappings) : null;
-  if (misfit !== null) return misfit;
-  if (isTaken && failure !== undefined && hasRunWith(apps, app, mappings))
-    return { is: 'failing', trouble: failure };
-  if (row.hold !== null) return waits('on-hold');
-  if (!row.installed) return waits('not-installed');
-  if (!isTaken) return waits('changing');
-  if (row.phase.is === 'probation') return waits('on-probation');
-  if (!isAtRest(row)) return waits(lacksOwnValue(apps, app) ? 'value-missing' : 'changing');
-  return needs.health.standingOf(row, trial);
+  const row = apps.app(app);
+  if (row === null) return null;
+  const { isHeld = false, isOnProbation = false } = storedSigns(row, undefined);
+  const ofMachine = { isHeld, lacksInstall: !row.installed };
+  if (mappings.some(({ pendingSeq }) => pendingSeq !== null)) return { ...ofMachine, isUntold: true };
+  const misfits = mappings.filter(({ misfit }) => misfit !== null);
+  if (misfits.length > 0) return misfitSigns(needs, app, misfits);
+  if (isAtRest(row)) return row.definition.confirm?.command ? healthSigns(needs, trial, app) : {};
+  return {
+    ...ofMachine,
+    failure: failure !== undefined && hasRunWith(apps, app, mappings) ? failure : undefined,
+    isOnProbation,
+    lacksValue: !isOnProbation && lacksOwnValue(apps, app),
+    isUntold: true,
+  };
 }
 
 /** A secret that does not open yet is no failure: the leader publishes its key by itself. */
-function misfitOf(needs: TriedNeeds, mappings: readonly MappingRow[]): TriedStanding | null {
-  const misfits = mappings.filter(({ misfit }) => misfit !== null);
-  const [first] = misfits;
-  if (first === undefined) return null;
+function misfitSigns(needs: TriedNeeds, app: string, misfits: readonly MappingRow[]): AppSigns {
   const unfit = misfits.filter(({ groveParam }) => {
     const row = needs.ports.store.apps.groveParam(groveParam);
     return row === null || groveValueOf(needs, row).isKeyAwaited !== true;
   });
-  const about = (some: readonly MappingRow[]) => ({
-    app: first.app,
-    params: [...new Set(some.map(({ groveParam }) => groveParam))].slice(0, troubleParamsMax),
-  });
   return unfit.length > 0
-    ? { is: 'failing', trouble: { ...about(unfit), code: 'mapping-incompatible' } }
-    : { is: 'waiting', trouble: { ...about(misfits), code: 'key-awaited' } };
+    ? { misfit: paramsByApp(unfit).get(app) }
+    : { keyless: paramsByApp(misfits).get(app) };
+}
+
+// g[impl trial.health]
+/** Once the leader has asked after the bake time, only a check that began later confirms the app. */
+function healthSigns({ health }: TriedNeeds, { asked }: OwnTrial, app: string): AppSigns {
+  const record = health.records.recordOf(app);
+  if (record === null) return { health: 'unchecked' };
+  if (record.verdict === 'unhealthy') return { health: 'unhealthy' };
+  if (record.checks.at(-1) === false) return { failedCheck: { count: recentFailures(record) } };
+  return { health: record.passedSeq >= (asked ?? 0) ? record.verdict : 'unchecked' };
+}
+
+/** An app that nobody checks any more, because it was removed or is held, says nothing about the trial. */
+function bystanderSigns(needs: TriedNeeds, trial: OwnTrial, app: string): AppSigns {
+  if (needs.health.records.healthOf(app) === 'unwatched') return {};
+  // The leader takes the count of a failed check for setbacks, which only tried apps may cause.
+  const { health = 'unchecked' } = healthSigns(needs, trial, app);
+  return health === 'healthy' || needs.ports.store.apps.app(app)?.hold === null ? { health } : {};
 }
 
 /** One operation may run, and a few before it may have been cut short by restarts. */

@@ -1,7 +1,7 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import type { GrovePorts } from '../../actors/index.ts';
+import type { GrovePorts, NodePorts } from '../../actors/index.ts';
 import {
   createAppActions,
   createHookRunner,
@@ -19,7 +19,8 @@ import { systemClock } from './system-ports.ts';
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
-  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'changes' | 'secrets' | 'verifier'>;
+  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'secrets' | 'verifier'> &
+    Pick<NodePorts, 'changes'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   readonly system: SystemApps;

@@ -30,7 +30,7 @@ import { inSandbox, isSandboxed, sandboxDoubts } from './sandbox.ts';
 
 export interface SystemAppsOptions {
   /** The port inside the node. */
-  readonly local: AppChanges;
+  readonly local: Required<AppChanges>;
   /** The helper's socket. Absent: the node has no helper. */
   readonly helper?: string | undefined;
   readonly fingerprint: string;
@@ -41,7 +41,7 @@ export interface SystemAppsOptions {
 
 export class SystemApps {
   /** The port for all apps of the node. */
-  readonly changes: AppChanges;
+  readonly changes: Required<AppChanges>;
   readonly verifier: DefinitionVerifier;
   /** The node's `apps_dir`, in which a node without a helper sets aside the file of an app that follows the grove. */
   appsDir: string | null = null;

@@ -55,7 +55,7 @@ export function refuseCall(hear: Hear, message: string): RunningTask {
   return { stop: () => {}, cancel: () => {} };
 }
 
-export function performOn(changes: AppChanges): Perform {
+export function performOn(changes: Required<AppChanges>): Perform {
   return (call, hear) => {
     const handler: ChangeHandler = {
       begins: (step) => hear({ type: 'begins', step }),
@@ -70,15 +70,13 @@ export function performOn(changes: AppChanges): Perform {
         return changes.confirm(call.request, handler);
       case 'compare':
         return changes.compare(call.request, (comparison) => void hear({ type: 'compared', comparison }));
-      case 'prepare':
-        return changes.prepare?.(call.request, handler) ?? refuseCall(hear, 'this node cannot run prepare');
       default:
         return changes[call.method](call.request, handler);
     }
   };
 }
 
-export function portOf(perform: Perform): AppChanges {
+export function portOf(perform: Perform): Required<AppChanges> {
   const task = (call: Call, handler: ChangeHandler, step: AppStepName) =>
     perform(call, (answer) => {
       if (answer.type === 'begins') return handler.begins?.(answer.step) ?? null;

@@ -23,6 +23,8 @@ export interface GroveNotes extends HealingNotes {
   /** The ids of the leader's last requests to retry that this node has taken. */
   readonly retriesTaken?: readonly string[];
   readonly trials?: TrialNotes;
+  /** On a member of a trial: the apps that were healthy when that trial reached it. */
+  readonly healthyBeforeTrial?: { readonly trial: number; readonly apps: readonly string[] };
   readonly removedLeader?: RemovedLeader | null;
   readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;
   readonly recoveryKeyPlace?: RecoveryKeyPlace | null;

@@ -31,7 +31,7 @@ export * from './gossip/member-losses.ts';
 export * from './gossip/member-standing.ts';
 export * from './gossip/report.ts';
 export * from './gossip/report-apps.ts';
-export { appSinceMs } from './gossip/report-course.ts';
+export { appSinceMs, unhealthyIn } from './gossip/report-course.ts';
 export * from './gossip/report-details.ts';
 export * from './gossip/report-healing.ts';
 export * from './gossip/report-left-files.ts';

@@ -1,6 +1,7 @@
 /** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
 import { change, compare, confirm, prepare, recover, undo, writeJournal } from './change-steps.ts';
+import { completeActions } from './complete-actions.ts';
 import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-run.ts';
 
 export type { AppChangesParts };
@@ -15,7 +16,8 @@ interface Queued {
   readonly begin: () => void;
 }
 
-export function createAppChanges(parts: AppChangesParts): ClosableChanges {
+export function createAppChanges(given: AppChangesParts): ClosableChanges {
+  const parts = { ...given, actions: completeActions(given.actions) };
   /** By app. The first task of a queue runs. */
   const queues = new Map<string, Queued[]>();
   /** Comparisons that no task of their app has overtaken. */

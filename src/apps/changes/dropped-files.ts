@@ -116,10 +116,7 @@ function isAmong(run: TaskRun, target: string, others: readonly string[]): boole
 }
 
 function read({ parts: { actions } }: TaskRun, target: string): Steps<ActionOutcome<FoundFile | null>> {
-  return wait((resume) => {
-    if (actions.readFile !== undefined) actions.readFile(target, resume);
-    else resume({ ok: false, failure: { kind: 'file', message: 'this node cannot read files' } });
-  });
+  return wait((resume) => actions.readFile(target, resume));
 }
 
 function entryOf(run: TaskRun, target: string): LedgerFile | null {

@@ -35,6 +35,8 @@ import {
   type StepProgress,
 } from '../rules/index.ts';
 
+type CompleteParts = AppChangesParts & { readonly actions: Required<AppActions> };
+
 export interface AppChangesParts {
   readonly runner: HookRunner;
   readonly actions: AppActions;
@@ -75,7 +77,7 @@ const flushTimeoutMs = 600_000;
 const stoppedMessage = 'it was stopped';
 
 export class TaskRun {
-  readonly parts: AppChangesParts;
+  readonly parts: CompleteParts;
   readonly definition: AppDefinition;
   readonly filesOfOthers: readonly string[];
   readonly remarks: string[] = [];
@@ -97,7 +99,7 @@ export class TaskRun {
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
 
-  constructor(parts: AppChangesParts, task: AppTask, begins?: ChangeHandler['begins']) {
+  constructor(parts: CompleteParts, task: AppTask, begins?: ChangeHandler['begins']) {
     const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
@@ -213,14 +215,12 @@ export class TaskRun {
     what: string = step,
   ): Steps<ChangeFailure | null> {
     const failure = yield* this.command(step, command, news, what);
-    const flush = this.parts.actions.flushDisks?.bind(this.parts.actions);
     const runsOnce = step === 'prepare' || step === 'install';
-    if (failure !== null || flush === undefined || (!runsOnce && this.definition.user === undefined))
-      return failure;
+    if (failure !== null || (!runsOnce && this.definition.user === undefined)) return failure;
     const timeoutMs = runsOnce ? flushTimeoutMs : command.timeout_ms;
     // Also after a stop: a command that has succeeded all the same must not run again.
     const flushed = yield* this.#cancellable<ActionOutcome<null>>((resume) =>
-      flush({ id: this.#id, timeoutMs }, resume),
+      this.parts.actions.flushDisks({ id: this.#id, timeoutMs }, resume),
     );
     if (flushed === null) return { step, message: stoppedMessage };
     if (flushed.ok) return null;
@@ -304,10 +304,9 @@ export class TaskRun {
   /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
   *noteInvocation(): Steps<void> {
     const { restart, confirm } = this.definition;
-    const ask = this.parts.actions.unitInvocation?.bind(this.parts.actions);
-    if (restart === null || ask === undefined || (confirm?.for_ms ?? 0) === 0) return;
+    if (restart === null || (confirm?.for_ms ?? 0) === 0) return;
     const outcome = yield* this.#program<ActionOutcome<string | null>>((resume) =>
-      ask({ id: `${this.#id}-unit`, unit: restart.unit }, resume),
+      this.parts.actions.unitInvocation({ id: `${this.#id}-unit`, unit: restart.unit }, resume),
     );
     if (outcome?.ok === true && outcome.result !== null) this.#probed = { invocation: outcome.result };
   }
@@ -342,10 +341,8 @@ export class TaskRun {
   // i[impl app.daemon-reload]
   /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
   *#reloadUnits(unit: string | null): Steps<ChangeFailure | null> {
-    const reload = this.parts.actions.reloadUnits?.bind(this.parts.actions);
-    if (reload === undefined) return null;
     const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>
-      reload({ id: `${this.#id}-restart`, unit }, resume),
+      this.parts.actions.reloadUnits({ id: `${this.#id}-restart`, unit }, resume),
     );
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)

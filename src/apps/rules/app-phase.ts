@@ -200,6 +200,8 @@ export function isFirstWayBack(
 
 /** The change that is out of force, also while the first probation of its undo lasts: the leader need not wait for that. */
 export function putBackIn(phase: AppPhase): Extract<AppPhase, { is: 'undone' | 'undoing' }> | null {
+  // An app whose last good state fails too is failing, whatever it has undone before.
+  if (phase.is === 'mending' && phase.failures > 0) return null;
   const isPutBack = phase.is === 'undoing' && phase.isBad && phase.steps === 'done' && phase.failures === 0;
   return isPutBack ? phase : undoneIn(phase);
 }

@@ -4,26 +4,12 @@ import { nanoid } from 'nanoid';
 import type { NodeSystem, SettledRequest } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
-import { type AppValues, isUnderWay, undoneIn } from '../../apps/rules/index.ts';
-import type {
-  AppParamView,
-  AppState,
-  AppSummary,
-  AppsControl,
-  AppView,
-  MappingState,
-  MappingView,
-} from '../../operator/index.ts';
-import type {
-  AppRow,
-  Clock,
-  CompleteStore,
-  FilesState,
-  MappingRow,
-  OperationKind,
-} from '../../ports/index.ts';
+import { type AppValues, appStatus, storedSigns } from '../../apps/rules/index.ts';
+import type { AppParamView, AppSummary, AppsControl, AppView } from '../../operator/index.ts';
+import type { AppRow, Clock, CompleteStore, OperationKind } from '../../ports/index.ts';
 import { formatTimestamp, refusalOf } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import { mappingViews } from './mapping-views.ts';
 import { operationViews } from './operation-view.ts';
 import { ownSources, type Sources } from './own-values.ts';
 
@@ -127,7 +113,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
     },
     mappings: () => {
       if (apps.groveId() === null) return refusalOf('no-grove');
-      return { ok: true, value: mappingsOf(store, ownSources(parts)) };
+      return { ok: true, value: mappingViews(apps, ownSources(parts)) };
     },
     ask: async (app, ask, actor) => {
       // g[impl signed.own-values]
@@ -163,25 +149,12 @@ function summaryOf(row: AppRow, running: OperationKind | undefined, bound_count:
   const { definition, generation, lastError } = row;
   return {
     app: definition.name,
-    state: stateOf(row, running),
+    state: appStatus(storedSigns(row, running)).show,
     generation,
     params_count: definition.params.length,
     bound_count,
     last_error: lastError,
   };
-}
-
-function stateOf(
-  { installed, lastError, failedStep, phase, hold }: AppRow,
-  running: OperationKind | undefined,
-): AppState {
-  if (phase.is === 'undoing' && (hold === null || phase.failures === 0)) return 'undoing';
-  if (running !== undefined) return running === 'install' ? 'installing' : 'operating';
-  if (phase.is === 'stopped' || hold !== null) return 'held';
-  if (phase.is === 'probation') return 'probation';
-  if (undoneIn(phase) !== null) return 'rolled-back';
-  if (!installed && failedStep !== 'prepare') return 'not-installed';
-  return lastError === null ? 'idle' : 'retrying';
 }
 
 function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith: AppValues): AppView {
@@ -204,7 +177,8 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
         ...sources.get(bound.get(param.name) ?? ''),
       };
     }),
-    state: stateOf(row, operations[0]?.state === 'running' ? operations[0].kind : undefined),
+    state: appStatus(storedSigns(row, operations[0]?.state === 'running' ? operations[0].kind : undefined))
+      .show,
     generation,
     created_at: createdAt,
     failures: attempts,
@@ -213,84 +187,4 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
     ...(row.hold === null ? {} : { hold: row.hold }),
     operations: operationViews(operations),
   };
-}
-
-function mappingsOf({ apps }: CompleteStore, sources: Sources): readonly MappingView[] {
-  const known = new Map<string, AppStanding | null>();
-  const running = apps.running();
-  return apps.mappings().map((mapping) => {
-    let standing = known.get(mapping.app);
-    if (standing === undefined) {
-      standing = standingOf(apps, mapping.app, running.has(mapping.app));
-      known.set(mapping.app, standing);
-    }
-    return { ...namesOf(mapping), ...mappingState(mapping, standing), ...sources.get(mapping.groveParam) };
-  });
-}
-
-interface AppStanding {
-  readonly toldGeneration: number;
-  /** An operation runs, or a change is on probation. */
-  readonly runs: boolean;
-  readonly isUndone?: boolean;
-  readonly isHeld?: boolean;
-  readonly isInstalled: boolean;
-  readonly lastError: string | null;
-  /** Result of the last comparison of the app's files; `same` for an app without files. */
-  readonly filesState: FilesState;
-  readonly difference: string | null;
-  readonly isOwed: boolean;
-  /** The generation at which each param last changed. */
-  readonly generations: ReadonlyMap<string, number>;
-}
-
-function standingOf(apps: CompleteStore['apps'], app: string, runs: boolean): AppStanding | null {
-  const row = apps.app(app);
-  if (row === null) return null;
-  return {
-    toldGeneration: row.toldGeneration,
-    runs: runs || (isUnderWay(row.phase) && row.lastError === null && row.hold === null),
-    isUndone: undoneIn(row.phase) !== null,
-    isHeld: row.hold !== null,
-    isInstalled: row.installed,
-    lastError: row.lastError,
-    filesState: row.definition.render.length === 0 && row.filesState === 'unseen' ? 'same' : row.filesState,
-    difference: row.difference,
-    isOwed: row.owed !== null,
-    generations: new Map(apps.values(app).map(({ name, generation }) => [name, generation])),
-  };
-}
-
-function namesOf({ app, appParam, groveParam, appliedSeq }: MappingRow) {
-  return { app, app_param: appParam, grove_param: groveParam, applied_seq: appliedSeq };
-}
-
-// g[impl mapping.states]
-/** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
-export function mappingState(
-  { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
-  standing: AppStanding | null,
-): { readonly state: MappingState; readonly last_error: string | null } {
-  if (standing === null) return { state: 'pending', last_error: `there is no app ${app} on this node` };
-  const { lastError } = standing;
-  if (pendingSeq !== null) return { state: 'pending', last_error: lastError };
-  if (misfit !== null) return { state: 'incompatible', last_error: misfit };
-  if (appliedSeq === null)
-    return { state: 'pending', last_error: `the grove has no param ${groveParam}: the app keeps its value` };
-  const isTold = (standing.generations.get(appParam) ?? 0) <= standing.toldGeneration;
-  // An app that is not installed receives every value with its installation.
-  if (!standing.isInstalled) return { state: 'in-sync', last_error: null };
-  if (isTold && !standing.isOwed) return filesOf(standing);
-  if (standing.isUndone === true) return { state: 'rolled-back', last_error: lastError };
-  if (standing.runs) return { state: 'applying', last_error: lastError };
-  if (standing.isHeld === true)
-    return { state: 'pending', last_error: `${app} is held: \`apps resume ${app}\` ends that` };
-  return { state: lastError === null ? 'pending' : 'failed', last_error: lastError };
-}
-
-/** A mapping is in sync only when the app's files were compared with its definition and values, and match. */
-function filesOf({ filesState, difference }: AppStanding): ReturnType<typeof mappingState> {
-  if (filesState === 'same') return { state: 'in-sync', last_error: null };
-  const unseen = 'the files of the app were not looked at yet';
-  return { state: 'pending', last_error: filesState === 'unseen' ? unseen : difference };
 }

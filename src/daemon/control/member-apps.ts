@@ -1,4 +1,5 @@
 /** The apps of one member as the leader counts them: the list in its report, the verdict on the member, and the apps assigned to it. */
+import { fleetStateOf } from '../../apps/rules/index.ts';
 import type { FleetGap, MemberApp, SignedDefinition } from '../../operator/fleet-control.ts';
 import {
   type AppTrouble,
@@ -16,7 +17,7 @@ import {
   withOwnReason,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
-import type { FleetState } from '../../text/index.ts';
+import { type FleetState, fleetStates } from '../../text/index.ts';
 import { withLeftFiles } from './left-file-words.ts';
 import type { RunningApp } from './running-values.ts';
 
@@ -97,11 +98,9 @@ const unlisted = {
 
 /** A failure stays on the list when its member falls silent. Good news counts only while the member is heard. */
 function stateOf({ state, health }: ListedApp, { verdict }: JudgedMember): FleetState {
-  if (state === 'refused' || state === 'failing' || state === 'undone') return state;
-  if (health === 'unhealthy') return 'unhealthy';
-  if (state === 'held') return state;
-  if (verdict.state === 'off' || verdict.state === 'silent') return 'not-heard';
-  return state === 'waiting' || health === 'unchecked' ? 'waiting' : health;
+  const word = fleetStateOf(state, health);
+  const isAway = verdict.state === 'off' || verdict.state === 'silent';
+  return isAway && fleetStates.indexOf(word) > fleetStates.indexOf('not-heard') ? 'not-heard' : word;
 }
 
 /** The default reason for each state, used when the report lists no trouble for the app. */

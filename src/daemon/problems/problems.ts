@@ -1,6 +1,7 @@
 /** Lists the current problems of a node with advice, for `grove status` and the page. */
 
 import { noticesOf } from '../../../actors/index.ts';
+import { failureCode } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
 import {
@@ -79,16 +80,15 @@ const appProblemsMax = 10;
 // g[impl actuation.problems]
 function appProblems(parts: ControlSources): readonly Problem[] {
   const { apps } = parts.store;
-  const failing = apps
-    .failingApps()
-    .map(({ app, installed, held, attempts, lastError, step, isUndone }): Problem => {
-      const failure = { app, error: lastError ?? '' };
-      if (isUndone) return problemOf('app-rolled-back', failure);
-      if (held) return problemOf('app-held', failure);
-      return installed || step === 'prepare'
-        ? problemOf('app-failing', failure, attempts)
-        : problemOf('install-failed', failure);
-    });
+  const failed = apps.failingApps();
+  const undone = new Set(
+    (failed.length === 0 ? [] : apps.safety()).flatMap((one) => (one.undone ? [one.app] : [])),
+  );
+  const failing = failed.map(({ app, installed, held, attempts, lastError, step }): Problem => {
+    const failure = { app, error: lastError ?? '' };
+    const code = failureCode({ isStopped: held, isUndone: undone.has(app), installed, step });
+    return code === 'app-failing' ? problemOf(code, failure, attempts) : problemOf(code, failure);
+  });
   const misfits = apps
     .misfits()
     .slice(0, appProblemsMax)

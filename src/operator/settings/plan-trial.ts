@@ -98,14 +98,19 @@ export function planTrial(
     return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
   }
   const wave = call.control.firstWave(held, after, first);
-  const { untestedApps = [] } = wave;
+  const { untestedApps = [], awayApps = [] } = wave;
   const own = wave.untested.filter((place) => isOutsidersOwn(place, wave.members));
   const untested = wave.untested.filter((place) => !own.includes(place));
   // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
   const changed = changedPlaces(held, after);
   const isIdle = wave.untested.length > 0 && wave.members.every((fp) => changed.of(fp).length === 0);
   const members = isIdle ? [] : wave.members;
-  const notes = untriedNotes(after, wave.unfollowed, own);
+  const notes = [
+    ...untriedNotes(after, wave.unfollowed, own),
+    ...(awayApps.length === 0
+      ? []
+      : [`Only members that are away run ${describeApps(awayApps)}, so the change is not tried there.`]),
+  ];
   const failed = refuseFailed(failuresOfUntried(call, previewed, own, members));
   const needsNobody = members.length === 0 && untested.length === 0;
   if (held.trial !== undefined && change.aborts === undefined)

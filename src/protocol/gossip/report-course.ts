@@ -4,7 +4,7 @@
  */
 import { problemEntry } from '../problems/problem.ts';
 import type { Report, ReportFacts } from '../types.ts';
-import { listedAppsOf } from './report-apps.ts';
+import { listedApp, listedAppsOf, unhealthyApps } from './report-apps.ts';
 import { detailsOf } from './report-details.ts';
 
 /** Times are by the monotonic clock of the node that keeps the report. */
@@ -16,6 +16,8 @@ export interface ReportCourse {
   /** On the leader: when it first saw the member's apps, and when single apps have changed their state since. */
   readonly listedMs?: number;
   readonly appsSince?: readonly { readonly app: string; readonly sinceMs: number }[];
+  /** On the leader: the apps whose last verdict was unhealthy. A restart of the member leaves them without one for a while. */
+  readonly unhealthy?: readonly string[];
 }
 
 type Earlier = ReportCourse & { readonly report: Report };
@@ -36,12 +38,20 @@ export function courseOf(
     passedSeq: hasPassed(report) ? report.seq : earlierSeq,
     listedMs: before?.listedMs ?? before?.sinceMs ?? heardMs,
     appsSince: before === undefined ? [] : changedApps(before, report, heardMs),
+    unhealthy: [
+      ...unhealthyApps(report),
+      ...unhealthyIn(before).filter((app) => listedApp(report, app)?.health === 'unchecked'),
+    ],
   };
 }
 
 /** Since when an app of the member is in the state that its newest report gives. */
 export function appSinceMs({ appsSince = [], listedMs, sinceMs }: ReportCourse, app: string): number {
   return appsSince.find((one) => one.app === app)?.sinceMs ?? listedMs ?? sinceMs;
+}
+
+export function unhealthyIn(known: Earlier | undefined): readonly string[] {
+  return known?.unhealthy ?? unhealthyApps(known?.report);
 }
 
 export function isFailing({ apps, problems }: Pick<ReportFacts, 'apps' | 'problems'>): boolean {

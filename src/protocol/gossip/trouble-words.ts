@@ -21,7 +21,7 @@ const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
     form: 'state',
   }),
   'health-failing': ({ app, count }, member) => ({
-    reason: `the health check of ${app} has failed ${count} times in a row`,
+    reason: `the health check of ${app} has failed ${count === 1 ? 'once' : `${count} times`} lately`,
     next: runOn(member, 'apps show', app),
     form: 'state',
   }),

@@ -145,7 +145,11 @@ export function coverageOf(
   const tested = followedBy(testers);
   const others = changed.all.filter((place) => !tested.has(place));
   const followed = followedBy(others.length === 0 ? [] : members);
-  const untestedApps = appsWithoutTester(changed, members, testers).filter(({ place }) => tested.has(place));
+  const untestedApps = appsWithoutTester(
+    changed,
+    members.filter((member) => !isAway(member)),
+    testers,
+  ).filter(({ place }) => tested.has(place));
   return {
     ...(untestedApps.length > 0 && { untestedApps }),
     unfollowed: others.filter((place) => !followed.has(place)),
@@ -153,14 +157,13 @@ export function coverageOf(
   };
 }
 
-function appsWithoutTester(
+export function appsWithoutTester(
   changed: ChangedPlaces,
   members: readonly JudgedMember[],
   testers: readonly JudgedMember[],
 ): readonly FollowingApp[] {
   const lacking = new Map(changed.all.map((place) => [place, new Set<string>()]));
-  // A site that is off for a month must not hold up every change of a param that it shares with the others.
-  for (const member of members.filter(({ verdict }) => !awayStates.includes(verdict.state)))
+  for (const member of members)
     for (const place of followedPlaces(member, changed))
       for (const app of appsFollowing(member, place)) lacking.get(place)?.add(app);
   for (const tester of testers)
@@ -170,7 +173,10 @@ function appsWithoutTester(
   return [...lacking].flatMap(([place, apps]) => [...apps].sort().map((app) => ({ app, place })));
 }
 
-const awayStates: readonly string[] = ['off', 'silent', 'behind'];
+/** A site that is off for a month must not hold up every change of a param that it shares with the others. */
+export function isAway({ verdict }: JudgedMember): boolean {
+  return ['off', 'silent', 'behind'].includes(verdict.state);
+}
 
 /** Such an app runs no value until an operator of its machine acts. */
 const idleCodes: readonly string[] = ['not-installed', 'value-missing'];

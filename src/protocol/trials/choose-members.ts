@@ -5,10 +5,13 @@ import { detailsOf, knowsLevels, listsName } from '../gossip/report-details.ts';
 import type { Payload, Place, Wave, Widening } from '../types.ts';
 import {
   appsFollowing,
+  appsWithoutTester,
   type ChangedPlaces,
   type Coverage,
   coverageOf,
+  type FollowingApp,
   followedPlaces,
+  isAway,
 } from './changed-places.ts';
 
 /** A change, and the grove that is to try it. */
@@ -21,6 +24,8 @@ export interface Choosing {
 export interface FirstWave extends Coverage {
   /** Fingerprints. */
   readonly members: readonly string[];
+  /** Apps that get the change of a tested place only on members that are away. The trial goes on without them. */
+  readonly awayApps?: readonly FollowingApp[];
 }
 
 /** Codes with which an app waits for the operator of its machine. */
@@ -31,7 +36,13 @@ export const needsOperator: readonly string[] = ['on-hold', 'not-installed', 'va
 export function firstWave(choosing: Choosing, wanted: readonly string[] | number): FirstWave {
   const chosen = typeof wanted === 'number' ? forEachPlace(choosing, wanted) : new Set(wanted);
   const testers = choosing.members.filter((member) => chosen.has(member.fp) && isReachable(member));
-  return { members: [...chosen], ...coverageOf(choosing.changed, choosing.members, testers) };
+  const { changed, members } = choosing;
+  const coverage = coverageOf(changed, members, testers);
+  const present = members.filter((member) => !isAway(member));
+  const awayApps = appsWithoutTester(changed, members.filter(isAway), present).filter(
+    ({ place }) => !coverage.untested.includes(place),
+  );
+  return { members: [...chosen], ...coverage, ...(awayApps.length > 0 && { awayApps }) };
 }
 
 /** The places with the fewest followers choose first, and others prefer their members, which keeps the trial small. */

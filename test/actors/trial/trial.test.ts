@@ -1053,3 +1053,74 @@ describe('two apps that follow one param', () => {
     expect(await status()).toMatchObject({ state: 'paused', reason: expect.stringContaining('till') });
   });
 });
+
+describe('a member with a second app', () => {
+  const watched = { ...confirm, every_ms: 10 * bakeMs };
+  /** The check of `till` fails whenever `fails` says so. */
+  const failTill = ({ hooks }: TestNode, fails: () => boolean) => {
+    hooks.manner = ({ command }) => ({ exitCode: Number(command[0] === 'till' && fails()) });
+  };
+  const tries = () => one.param('release') === '1.6';
+
+  beforeEach(async () => {
+    await install();
+    await install(
+      appOf('till', { params: [], confirm: { ...watched, command: { ...health, command: ['till'] } } }),
+      [one],
+    );
+  });
+
+  // g[verify trial.bystanders]
+  it.each([false, true])(
+    'aborts a trial that makes that app unhealthy (after a restart: %s)',
+    async (restarts) => {
+      if (!restarts) failTill(one, tries);
+      await tryRelease('1.6');
+      if (restarts) {
+        grove.advance(10_000);
+        await one.crash();
+        one = started(one);
+        failTill(one, tries);
+      }
+      grove.advance(2 * bakeMs);
+      expect(await status()).toMatchObject({
+        state: 'aborted',
+        reason: expect.stringMatching(/^node-2: till is unhealthy/),
+      });
+    },
+  );
+
+  // g[verify trial.bystanders] g[verify report.likely-cause]
+  it('passes a trial when that app was unhealthy before, and blames no version that a check had passed', async () => {
+    failTill(one, () => true);
+    grove.advance(40 * bakeMs);
+    await tryRelease('1.6');
+    grove.advance(2 * bakeMs);
+    expect((await status()).state).toBe('promoted');
+    expect(rollout(leader).members.filter(({ state }) => state === 'failing')).toMatchObject([
+      { cause_seq: null },
+    ]);
+  });
+
+  // g[verify report.likely-cause]
+  it('blames the version after which no check of that app has passed', async () => {
+    failTill(one, tries);
+    await leader.set('release', '1.6');
+    const { seq } = leader;
+    await leader.set('zone', 'north');
+    grove.advance(40 * bakeMs);
+    expect(rollout(leader).members.filter(({ state }) => state === 'failing')).toMatchObject([
+      { cause_seq: seq },
+    ]);
+  });
+
+  // g[verify trial.choice]
+  it('is not chosen while one of its last checks has failed', async () => {
+    let checks = 0;
+    failTill(one, () => checks++ === 0);
+    grove.advance(30 * bakeMs);
+    const { set } = settingsOf(createNodeControl({ ...partsOf(leader), startedMs: 0, loopbackOnly: true }));
+    await set({ name: 'release', value: '1.6', try_on: 2 }, actor);
+    expect((await status()).members.map(({ label }) => label).sort()).toEqual(['node-3', 'node-4']);
+  });
+});

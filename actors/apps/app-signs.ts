@@ -1,0 +1,150 @@
+/**
+ * Gathers the signs of all apps for a report. It runs after every payload, so it asks the store for lists of names and reads the
+ * definitions of few apps. `appStatus` says what the signs mean.
+ */
+import { type AppSigns, type FailureCode, failureCode, missingValues } from '../../src/apps/rules/index.ts';
+import type { Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
+import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
+import { isAwaited, isMoveDue } from './assigned-change.ts';
+import type { LiveApps } from './live-apps.ts';
+
+export interface SeenApps {
+  /** An app without a sign is absent. */
+  readonly signs: ReadonlyMap<string, AppSigns>;
+  /** The apps that follow a param, or that the grove assigns. */
+  readonly following: ReadonlySet<string>;
+  readonly assigned: readonly Assignment[];
+  readonly safety: ReturnType<CompleteAppStore['safety']>;
+}
+
+// g[impl actuation.touched-only]
+export function seeApps(apps: CompleteAppStore, live?: LiveApps): SeenApps {
+  const signs = new Map<string, AppSigns>();
+  const mark = (app: string, more: AppSigns) => signs.set(app, { ...signs.get(app), ...more });
+  const [followers, assigned, safety] = [apps.followingApps(), apps.assignments.all(), apps.safety()];
+  const following = new Set([...followers, ...assigned].map(({ app }) => app));
+  // g[impl signed.waiting]
+  const awaited = new Set(
+    assigned.flatMap((one) => (isAwaited(one) || isMoveDue(one, live?.tried) ? [one.app] : [])),
+  );
+  // What does not suit the present definition may suit the one that is about to replace it.
+  const ofPresent = (mappings: readonly MappingRow[]) =>
+    paramsByApp(mappings.filter(({ app }) => !awaited.has(app)));
+
+  for (const { app, isHeldByOperator: isHeld, isOnProbation } of safety)
+    if (isHeld || isOnProbation) mark(app, { isHeld, isOnProbation });
+  for (const one of assigned) if (one.is === 'refused') mark(one.app, { refusal: refusalOf(one) });
+  for (const { app } of live?.refusedFiles ?? []) mark(app, { isFileRefused: true });
+  for (const [app, missing] of ofPresent(apps.missingFollows()))
+    if (following.has(app)) mark(app, { missing });
+  for (const { app, ...failure } of failedApps(apps, safety)) mark(app, { failure });
+  for (const [app, misfit] of ofPresent(apps.misfits())) mark(app, { misfit });
+  for (const app of apps.differingApps()) mark(app, { filesDiffer: true });
+  for (const { app, installed } of followers) if (!installed) mark(app, { lacksInstall: true });
+  const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
+  const mayLackValue = apps.listing.needingOwnValues([...untold]);
+  for (const app of untold)
+    mark(app, {
+      isUntold: true,
+      lacksValue: mayLackValue.has(app) && !awaited.has(app) && lacksOwnValue(apps, app),
+    });
+  if (live !== undefined) for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
+  return { signs, following, assigned, safety };
+}
+
+export function refusalOf({ app, refusal }: Extract<Assignment, { is: 'refused' }>): AppSigns['refusal'] {
+  return { code: refusal.code, params: [paramOfApp(app)] };
+}
+
+// g[impl report.health]
+function* healthSigns(
+  apps: CompleteAppStore,
+  { checks, takenBetween }: LiveApps,
+  others: SeenApps['signs'],
+): Generator<[string, AppSigns]> {
+  for (const [app, { isWatched, verdict: health, passedSeq, sinceMs }] of checks.all()) {
+    if (!isWatched || health === 'healthy') continue;
+    // An app that is not installed is never checked, and must not keep its member waiting.
+    if (health === 'unchecked' && (others.has(app) || apps.app(app)?.installed === true))
+      yield [app, { health }];
+    if (health !== 'unhealthy') continue;
+    // g[impl report.likely-cause]
+    const isExplained = passedSeq === 0 || others.get(app)?.failure !== undefined;
+    const used = [...apps.followedParams(), ...apps.assignments.all().map((one) => paramOfApp(one.app))];
+    const params = isExplained ? [] : takenBetween(passedSeq, sinceMs).filter((name) => used.includes(name));
+    yield [
+      app,
+      { health, ...(params.length > 0 && { suspects: { params: params.slice(0, troubleParamsMax) } }) },
+    ];
+  }
+}
+
+export function paramsByApp(
+  mappings: readonly MappingRow[],
+): ReadonlyMap<string, Pick<AppTrouble, 'params'>> {
+  const names = new Map<string, Set<string>>();
+  for (const { app, groveParam } of mappings) names.set(app, (names.get(app) ?? new Set()).add(groveParam));
+  return new Map(
+    [...names].map(([app, params]) => [app, { params: [...params].slice(0, troubleParamsMax) }]),
+  );
+}
+
+export function failedApps(
+  apps: CompleteAppStore,
+  safety: SeenApps['safety'],
+): readonly (AppTrouble & { readonly code: FailureCode })[] {
+  // A failure says nothing about the signed definition that is about to replace the failed one.
+  const failed = apps
+    .failingApps()
+    .filter(({ app, step }) => step === 'undo' || !isAwaited(apps.assignments.of(app)));
+  if (failed.length === 0) return [];
+  const undoneOf = new Map(safety.map(({ app, undone }) => [app, undone]));
+  const running = apps.running();
+  return failed.map(({ app, held, installed, attempts, step, exitCode }) => {
+    const undone = undoneOf.get(app) ?? null;
+    const code = failureCode({ isStopped: held, isUndone: undone !== null, installed, step });
+    const how = {
+      app,
+      code,
+      ...(step === null ? {} : { step }),
+      ...(exitCode === null ? {} : { exit: exitCode }),
+    };
+    if (code === 'app-held') return how;
+    if (code === 'app-rolled-back' && undone !== null)
+      return { ...how, step: undone.step, params: withDefinition(apps, app, undone.params) };
+    // An attempt that runs now has not failed yet.
+    return { ...how, count: Math.max(1, attempts - Number(running.has(app))), ...untoldParams(apps, app) };
+  });
+}
+
+/** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
+function untoldParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'params'> {
+  const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
+  const params = apps
+    .values(app)
+    .filter(({ value, toldValue }) => value !== toldValue)
+    .sort((left, right) => left.generation - right.generation)
+    .flatMap(({ name }) => followed.get(name) ?? []);
+  const named = withDefinition(apps, app, params);
+  return named.length === 0 ? {} : { params: named };
+}
+
+/** The params for a trouble. A signed definition that has not worked yet comes first. */
+function withDefinition(apps: CompleteAppStore, app: string, params: readonly string[]): readonly string[] {
+  const row = apps.assignments.of(app)?.is === 'taken' ? apps.app(app) : null;
+  const isUntold =
+    row !== null &&
+    (row.owed === 'definition' || !row.hasGoodValues || (row.lastGood ?? row).revision < row.revision);
+  return [...(isUntold ? [paramOfApp(app)] : []), ...params].slice(0, troubleParamsMax);
+}
+
+/** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */
+export function lacksOwnValue(apps: CompleteAppStore, app: string): boolean {
+  const definition = apps.app(app)?.definition;
+  if (definition === undefined) return false;
+  const { params } = definition;
+  if (!params.some(({ name, required }) => required && definition.follow?.[name] === undefined)) return false;
+  const values = Object.fromEntries(apps.values(app).map((row) => [row.name, row]));
+  const mapped = apps.mappingsOf(app).map(({ appParam }) => appParam);
+  return missingValues(definition, values).some((name) => !mapped.includes(name));
+}

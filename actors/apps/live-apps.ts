@@ -1,0 +1,29 @@
+/** What a report needs to know about apps beyond the store. */
+import type { AppReason } from '../../src/protocol/index.ts';
+import type { HealthReader } from './health-records.ts';
+
+/** A definition file that was not applied. */
+export interface RefusedFile {
+  readonly app: string;
+  /** The words of the file that could name a param. Null when the file cannot be read. */
+  readonly words: readonly string[] | null;
+  /** Why it was refused. */
+  readonly reason: string | null;
+  /** False unless the file says `tell_leader: true`. */
+  readonly tellsLeader?: boolean;
+}
+
+/** The facts about apps that come from the running node, not from the store. */
+export interface LiveApps {
+  /** The `seq` of the current payload. */
+  readonly seq: number;
+  /** The signed apps that this member tries. */
+  readonly tried?: readonly string[] | undefined;
+  readonly refusedFiles: readonly RefusedFile[];
+  readonly checks: HealthReader;
+  /** By the wall clock. */
+  readonly nowMs: number;
+  /** The params that this member took after the version `seq` and before a time of the wall clock, and that it has kept since. */
+  takenBetween(seq: number, untilMs: number): readonly string[];
+  seal(app: string, reason: AppReason): string | null;
+}

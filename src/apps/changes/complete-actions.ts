@@ -1,0 +1,23 @@
+/** Actions that were written for an earlier release lack the later ones. They are completed here, and the steps need every action. */
+import type { ActionOutcome, AppActions } from '../../ports/index.ts';
+import { completed } from '../../protocol/index.ts';
+
+export function completeActions(actions: AppActions): Required<AppActions> {
+  return completed(actions, {
+    readFile: answering<never>({
+      ok: false,
+      failure: { kind: 'file', message: 'this node cannot read files' },
+    }),
+    unitInvocation: answering({ ok: true, result: null }),
+    // The release that such a port was written for did without these two steps.
+    reloadUnits: answering({ ok: true, result: null }),
+    flushDisks: answering({ ok: true, result: null }),
+  });
+}
+
+function answering<Result>(outcome: ActionOutcome<Result>) {
+  return (_request: unknown, done: (outcome: ActionOutcome<Result>) => void) => {
+    done(outcome);
+    return () => {};
+  };
+}

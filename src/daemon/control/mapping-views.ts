@@ -1,0 +1,105 @@
+/** Answers `grove mappings`: whether the value of each followed param has reached its app. */
+import { type AppStatus, appStatus, storedSigns } from '../../apps/rules/index.ts';
+import type { MappingState, MappingView } from '../../operator/index.ts';
+import type { CompleteStore, FilesState, MappingRow, OperationKind } from '../../ports/index.ts';
+import type { Sources } from './own-values.ts';
+
+export function mappingViews(apps: CompleteStore['apps'], sources: Sources): readonly MappingView[] {
+  const known = new Map<string, AppStanding | null>();
+  const running = apps.running();
+  return apps.mappings().map((mapping) => {
+    let standing = known.get(mapping.app);
+    if (standing === undefined) {
+      standing = standingOf(apps, mapping.app, running.get(mapping.app));
+      known.set(mapping.app, standing);
+    }
+    return { ...namesOf(mapping), ...stateOfMapping(mapping, standing), ...sources.get(mapping.groveParam) };
+  });
+}
+
+interface AppStanding {
+  readonly toldGeneration: number;
+  /** The app's word for a value that it has not run with. */
+  readonly untold: AppStatus['mapping'];
+  readonly isInstalled: boolean;
+  readonly lastError: string | null;
+  /** Result of the last comparison of the app's files; `same` for an app without files. */
+  readonly filesState: FilesState;
+  readonly difference: string | null;
+  readonly isOwed: boolean;
+  /** The generation at which each param last changed. */
+  readonly generations: ReadonlyMap<string, number>;
+}
+
+function standingOf(
+  apps: CompleteStore['apps'],
+  app: string,
+  running: OperationKind | undefined,
+): AppStanding | null {
+  const row = apps.app(app);
+  if (row === null) return null;
+  return {
+    toldGeneration: row.toldGeneration,
+    untold: appStatus(storedSigns(row, running)).mapping,
+    isInstalled: row.installed,
+    lastError: row.lastError,
+    filesState: row.definition.render.length === 0 && row.filesState === 'unseen' ? 'same' : row.filesState,
+    difference: row.difference,
+    isOwed: row.owed !== null,
+    generations: new Map(apps.values(app).map(({ name, generation }) => [name, generation])),
+  };
+}
+
+function namesOf({ app, appParam, groveParam, appliedSeq }: MappingRow) {
+  return { app, app_param: appParam, grove_param: groveParam, applied_seq: appliedSeq };
+}
+
+// g[impl mapping.states]
+/** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
+function stateOfMapping(
+  { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
+  standing: AppStanding | null,
+): { readonly state: MappingState; readonly last_error: string | null } {
+  if (standing === null) return { state: 'pending', last_error: `there is no app ${app} on this node` };
+  const { lastError } = standing;
+  if (pendingSeq !== null) return { state: 'pending', last_error: lastError };
+  if (misfit !== null) return { state: 'incompatible', last_error: misfit };
+  if (appliedSeq === null)
+    return { state: 'pending', last_error: `the grove has no param ${groveParam}: the app keeps its value` };
+  const isTold = (standing.generations.get(appParam) ?? 0) <= standing.toldGeneration;
+  // An app that is not installed receives every value with its installation.
+  if (!standing.isInstalled) return { state: 'in-sync', last_error: null };
+  if (isTold && !standing.isOwed) return filesOf(standing);
+  return standing.untold === 'held'
+    ? { state: 'pending', last_error: `${app} is held: \`apps resume ${app}\` ends that` }
+    : { state: standing.untold, last_error: lastError };
+}
+
+/** A mapping is in sync only when the app's files were compared with its definition and values, and match. */
+function filesOf({ filesState, difference }: AppStanding): ReturnType<typeof stateOfMapping> {
+  if (filesState === 'same') return { state: 'in-sync', last_error: null };
+  const unseen = 'the files of the app were not looked at yet';
+  return { state: 'pending', last_error: filesState === 'unseen' ? unseen : difference };
+}
+
+type ReleasedStanding = Omit<AppStanding, 'untold'> & {
+  readonly runs: boolean;
+  readonly isUndone?: boolean;
+  readonly isHeld?: boolean;
+};
+
+/** @deprecated An export of version 0.2.0, whose callers pass the signs of the app. */
+export function mappingState(
+  mapping: MappingRow,
+  standing: ReleasedStanding | null,
+): ReturnType<typeof stateOfMapping> {
+  if (standing === null) return stateOfMapping(mapping, null);
+  const { runs: isUnderWay, isUndone, isHeld = false, lastError } = standing;
+  const code = isUndone ? 'app-rolled-back' : 'app-failing';
+  const status = appStatus({
+    isUnderWay,
+    isHeld,
+    failure: isUndone || lastError !== null ? { code } : undefined,
+  });
+  return stateOfMapping(mapping, { ...standing, untold: status.mapping });
+}
