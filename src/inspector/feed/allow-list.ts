@@ -102,8 +102,8 @@ const row = fields({
 const patch = fields(plain('base', 'lineBytes'));
 const offer = fields({ ...plain('lineBytes'), version, patch });
 const appRequest = fields(plain('requestId', 'app', 'what'));
-const operation = fields(plain('id', 'kind', 'isUndo', 'isPrepare', 'isGuarded'));
-const appCourse = fields(plain('kind', 'withinMs', 'isInDoubt', 'forMs'));
+const operation = fields(plain('id', 'kind', 'isUndo', 'isPrepare', 'isGuarded', 'phase'));
+const appCourse = fields(plain('kind', 'withinMs', 'isInDoubt', 'forMs', 'isOfUndo', 'hasFailed'));
 const waitingParam = fields(plain('appParam', 'seq'));
 const appSeed = fields({
   ...plain('app', 'installed', 'attempts', 'work', 'installAgain'),
@@ -289,6 +289,11 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     asked: each(fields(plain('app', 'requestId'))),
   },
   app: {
+    ...plain('phase', 'withinMs'),
+    seed: appSeed,
+    checks: fields(plain('health', 'recentFailures')),
+  },
+  worker: {
     ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed', 'waitMs', 'verdict'),
     course: appCourse,
     heard: each('plain'),
@@ -300,6 +305,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
 
 /** One list for all events: a name means the same wherever it is used. */
 export const eventShape: Fields = {
+  ...plain('phase', 'withinMs', 'pace', 'health', 'recentFailures'),
   ...plain(
     'linkId',
     'fingerprint',
