@@ -18,7 +18,7 @@ const rooms: { readonly [room: string]: Room } = {
   'src/settings': { rooms: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml'] },
   'src/files': { rooms: ['src/text'], packages: ['node:*'] },
   'src/apps/rules': { rooms: ['src/protocol'], packages: [] },
-  'src/apps/changes': { rooms: ['src/apps/rules', 'src/ports'], packages: [] },
+  'src/apps/changes': { rooms: ['src/protocol', 'src/apps/rules', 'src/ports'], packages: [] },
   'src/ports': { rooms: ['src/protocol', 'src/apps/rules'], packages: [] },
   machines: { rooms: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
   actors: {
