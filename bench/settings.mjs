@@ -167,7 +167,7 @@ export const quick = {
     catchUp: { ...long.field.catchUp, offMs: 20_000, afterMs: 5_000 },
   },
   lines: { ...long.lines, windowMs: 90_000, seldomMs: 20_000, joins: 1, arrivalLimitMs: 120_000 },
-  traffic: { ...long.traffic, sizes: [16], calmMs: 30_000, idleMs: 60_000 },
+  traffic: { ...long.traffic, sizes: [16], idleMs: 60_000 },
   start: { rounds: 7 },
   scale: { members: [20, 200], apps: [10, 100], repeats: 2, scrapes: 10 },
   inspector: {

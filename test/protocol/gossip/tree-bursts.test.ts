@@ -80,7 +80,7 @@ it('a node whose payloads stop after a round over every link repeats its hello t
 
 // g[verify gossip.announce-first]
 it('a peer that asks for an announced long payload gets the newest one, although that was not announced to it', () => {
-  expect(lines(afterBurst(long, 'l4', 'l5'), says('d', 'l3'))).toEqual(['d: l5']);
+  expect(lines(afterBurst(long, 'l4', 'l5'), says('d', 'l3'))).toEqual(['d: l5 as patch of l3']);
 });
 
 describe('with long payloads, the link to a peer that depends on this node', () => {
