@@ -104,8 +104,6 @@ async function leaderAndSite(site, image, number) {
  */
 async function assign(leader, member, app, definition, flags) {
   leader.write(`${app}.yaml`, definition);
-  await leader.run(
-    `ssh-keygen -Y sign -q -n grove-app -f signing <${app}.yaml >signature; cat signature >>${app}.yaml`,
-  );
+  await leader.run(`seedling-ctl apps sign ${app}.yaml --key signing </dev/null`);
   await leader.run(`seedling-ctl set app-${app} --kind app --file ${app}.yaml --on ${member.name} ${flags}`);
 }
