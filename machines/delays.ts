@@ -52,7 +52,7 @@ export const supervisorDelays = {
   /** Delay before a member that was handed the grove retries a failed takeover. */
   takeOverRetry: 10_000,
   /** The back-off of a healed member that has not found its grove yet. */
-  rejoinRetryMin: 250,
+  rejoinRetry: 250,
   rejoinRetryMax: 2 * 60_000,
   /** A revoked node only asks whether it was invited again. */
   rejoinRetryRevoked: 10 * 60_000,

@@ -74,8 +74,8 @@ export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
 }
 
 export function rejoinDelay({ wayBack, rejoins = 0 }: SupervisorContext): number {
-  const { rejoinRetryMin, rejoinRetryMax, rejoinRetryRevoked } = supervisorDelays;
-  return wayBack?.isRevoked ? rejoinRetryRevoked : Math.min(rejoinRetryMax, rejoinRetryMin * 2 ** rejoins);
+  const { rejoinRetry, rejoinRetryMax, rejoinRetryRevoked } = supervisorDelays;
+  return wayBack?.isRevoked ? rejoinRetryRevoked : Math.min(rejoinRetryMax, rejoinRetry * 2 ** rejoins);
 }
 
 // g[impl healing.floor]

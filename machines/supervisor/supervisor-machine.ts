@@ -49,9 +49,6 @@ const inGrove = {
   leave: { target: 'leaving', actions: 'noteLeaving' },
 } as const;
 
-/** For the states without a request under way, in which the node does not lead. The store repeats the event for the others. */
-const heals = { 'store.reopen-due': '#supervisor.healing' } as const;
-
 const joinInvite = {
   src: 'join',
   id: 'join',
@@ -226,6 +223,7 @@ export const supervisorMachine = base
         { guard: 'mayRestart', actions: 'replaceChild' },
         { target: '.failed', actions: ['noteFailure', 'dismissPublisher', 'abandonJoin'] },
       ],
+      'store.reopen-due': { guard: 'mayHeal', target: '.healing' },
       shutdown: '.stopping',
     },
     states: {
@@ -244,7 +242,6 @@ export const supervisorMachine = base
       },
       outside: {
         on: {
-          ...heals,
           found: { target: 'founding', actions: 'foundGrove' },
           join: { target: 'joining', actions: 'beginJoin' },
           'grove.resume': { target: decide, actions: 'resumeGrove' },
@@ -273,8 +270,6 @@ export const supervisorMachine = base
         invoke: { src: 'reopenStore', id: 'reopenStore', input: {} },
         on: {
           'store.reopened': { target: decide, actions: 'resumeReopened' },
-          // The store is closed. A new process begins from the disk.
-          'xstate.error.actor.reopenStore': { target: 'failed', actions: ['noteFailure', 'abandonJoin'] },
         },
       },
       // g[impl healing.rejoin]
@@ -284,7 +279,6 @@ export const supervisorMachine = base
         initial: 'asking',
         on: {
           ...awaitsPayload,
-          ...heals,
           join: { target: 'joining', actions: ['abandonJoin', 'beginJoin'] },
           leave: { target: 'leaving', actions: ['abandonJoin', 'noteLeaving'] },
         },
@@ -323,7 +317,6 @@ export const supervisorMachine = base
           following: {
             initial: 'trusted',
             on: {
-              ...heals,
               publish: [
                 { guard: 'takesOverRemoved', actions: 'refuseTakeOver' },
                 { guard: 'takesOver', target: 'takingOver', actions: 'takeOver' },
@@ -371,7 +364,7 @@ export const supervisorMachine = base
         },
       },
       // g[impl membership.revoked]
-      revoked: { entry: ['dialLeader', 'restApplier'], on: { ...inGrove, ...heals } },
+      revoked: { entry: ['dialLeader', 'restApplier'], on: inGrove },
       // g[impl terms.removed]
       // Revoked in a grove with standbys, where a thief of the leader's key may have published the removal.
       removed: {
@@ -379,7 +372,6 @@ export const supervisorMachine = base
         exit: 'clearSuspicion',
         on: {
           ...inGrove,
-          ...heals,
           'payload.applied': [inGrove['payload.applied'][0], { actions: 'takeApplied' }],
           'payload.rejected': { actions: 'reportRejected' },
           publish: [

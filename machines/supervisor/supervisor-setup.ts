@@ -1,5 +1,5 @@
 /** The setup of the supervisor's chart: its children, its guards, and the handlers of its steps' effects. */
-import { type InputFrom, setup } from 'xstate';
+import { type InputFrom, or, setup, stateIn } from 'xstate';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import { linksName, orphansOf, peerName, replacedName, reportsName } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
@@ -106,7 +106,13 @@ export const base = setup({
     hasWayBack: ({ context }) => context.wayBack != null,
     hasCaller: ({ context }) => context.join?.linkId != null,
     appsWait: ({ context }) => context.appsWait === true,
-    mayRestart: ({ context }) => !services.failsTooOften(context),
+    /** The node does not lead, and no request is under way. The store repeats its event for the other states. */
+    mayHeal: or(
+      ['outside', 'rejoining', 'revoked', 'removed', { member: 'following' }].map((state) => stateIn(state)),
+    ),
+    /** After a failed opening the store is closed, and only a new process can begin from the disk. */
+    mayRestart: ({ context, event }) =>
+      !services.failsTooOften(context) && event.type !== 'xstate.error.actor.reopenStore',
     hasNoLinks: ({ context }) => Object.keys(context.links).length === 0,
   },
   actions: {
