@@ -34,7 +34,7 @@ export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts'
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { comparedTexts } from './render-file.ts';
-export type { ResolvedApp } from './resolve-app.ts';
+export { type ResolvedApp, resolveApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';
 export {

@@ -19,7 +19,7 @@ const variables = [
 const readers = /^(?:(?:ba|da|a|z|k|mk|fi|c|tc)?sh|busybox|envsubst|perl|awk|gawk|mawk)$/;
 const shownCharactersMax = 200;
 
-/** A sentence for each command that names one of our variables or a home directory in vain, with what works. */
+/** A sentence for each command that names one of our variables or a home directory in vain, with what works. For embedding programs. */
 export function unreadVariables(definition: AppDefinition): readonly string[] {
   const { prepare = null, install, on_change, on_first_undo = null } = definition;
   return Object.entries({ prepare, install, on_change, on_first_undo }).flatMap(([field, command]) => {

@@ -199,6 +199,21 @@ describe('with a leader', () => {
     expect((await run('group', 'add', 'sites', 'office')).stderr).toContain('on office: port will refuse');
   });
 
+  it('a local app is told that a section takes false for a value, and check reads a definition alone', async () => {
+    await run('set', 'debug', 'false');
+    const render = [{ target: at('out'), template: '{{#debug}}on{{/debug}}{% if debug %}' }];
+    write(
+      'local.json',
+      JSON.stringify({ app: 'local', params: [{ name: 'debug' }], follow: { debug: 'debug' }, render }),
+    );
+    const { stderr } = await run('apps', 'apply', at('local.json'), '--dry-run');
+    expect(stderr).toMatch(/line 1: .*is Jinja.*debug says false/s);
+    expect(await ctl(['check', at('local.json')])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/local.json:1: .*is Jinja/),
+    });
+  });
+
   it('a new group that a token fills is no finding', async () => {
     await run('token', 'create', '--group', 'sites');
     write('settings.yaml', 'groups: {site: {set: {title: a}}, sites: {set: {title: b}}}');

@@ -1,10 +1,10 @@
 /** `check`: the leader's check of apps against values, for a settings file. It needs no node, no key and no signature. */
 import type { Command } from 'commander';
-import type { Finding } from '../../apps/rules/index.ts';
+import { definitionFileBytesMax, type Finding } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { appOfParam, appValues } from '../../protocol/index.ts';
 import { changeWarnings, parseSettingsFile } from '../../settings/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+import { describeProblems, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import { findingsOfFile } from '../check/file-findings.ts';
 import { groveOfFile } from '../check/file-grove.ts';
 import { Definitions } from '../check/read-definitions.ts';
@@ -70,8 +70,9 @@ async function check(context: CommandContext, given: string, options: CheckOptio
 
 /** A flat map may have a param called `app`, but has no field of a definition beside it. */
 function isDefinition(text: string): boolean {
-  const has = (names: string) => new RegExp(`(?:^|^[ \\t]*"|[{,] *")(?:${names})"? *:`, 'm').test(text);
-  return has('app') && has('params|render|follow|on_change|prepare|confirm') && !has('set|groups');
+  const fields = Object.keys(new YamlValues(new YamlFile(text, definitionFileBytesMax)).value ?? {});
+  const has = (...names: readonly string[]) => names.some((name) => fields.includes(name));
+  return has('app') && has('params', 'render', 'follow', 'on_change', 'prepare', 'confirm') && !has('set');
 }
 
 function checkDefinition({ io }: CommandContext, path: string, text: string, { on }: CheckOptions): Checked {

@@ -1,6 +1,6 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
-import { definitionDoubts, definitionToJson, parseDefinitionFile } from '../../apps/index.ts';
+import { definitionDoubts, definitionToJson, parseDefinitionFile, resolveApp } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import { boundValueProblem, withKnownFields } from '../../apps/rules/index.ts';
 import { memberLabelName, problemOf } from '../../protocol/index.ts';
@@ -130,6 +130,7 @@ function withWarnings<Value extends object>(
     ...call.control.apps.doubts(definition),
     ...doubts,
     ...followDoubts(call, definition),
+    ...falseSections(call, definition),
   ];
   if (!outcome.ok || warnings.length === 0) return outcome;
   return { ok: true, value: { ...outcome.value, warnings } };
@@ -154,6 +155,16 @@ function followDoubts({ control }: MethodCall, { params, follow = {} }: AppDefin
       param === undefined || followed.readers !== undefined ? null : boundValueProblem(param, followed);
     return problem === null ? [] : `${appParam} follows ${groveParam}, whose value ${problem}`;
   });
+}
+
+// i[impl app.doubts]
+/** The sections that take this node's `false` for a value. */
+function falseSections({ control }: MethodCall, definition: AppDefinition): readonly string[] {
+  const listed = control.params();
+  const plain = listed.ok ? listed.value.filter(({ readers }) => readers === undefined) : [];
+  const values = new Map(plain.map(({ name, kind, value }) => [name, { name, kind, value }]));
+  const { problems } = resolveApp(definition, { values, label: null, openSecret: () => null });
+  return problems.flatMap(({ code, text }) => (code === 'false-section' ? [text] : []));
 }
 
 // g[impl apps.left-file]
