@@ -76,7 +76,7 @@ export function defaultProblem(param: AppParam): string | null {
   if (param.default_value === null) return null;
   return param.secret
     ? 'cannot be there: whoever reads the definition could read the secret'
-    : appValueProblem(param, param.default_value);
+    : appValueProblem({ ...param, default_value: null }, param.default_value);
 }
 
 const filledSchema = z

@@ -1,6 +1,7 @@
 /** Definitions as people write them after other tools: scalars, names, and parts that stay unfilled. */
 import { expect, it } from 'vitest';
 import { parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
+import { appValueProblem } from '../../src/apps/rules/index.ts';
 import { describeProblems } from '../../src/text/yaml/index.ts';
 
 const head = 'app: web\nparams:\n  - {name: version}\n  - {name: debug, default_value: "false"}\n';
@@ -52,6 +53,8 @@ it('every param may have the empty default', () => {
     'app: web\nparams: [{name: key, kind: password, default_value: ""}, {name: port, pattern: "[0-9]+", default_value: ""}]',
   );
   expect(definition.params.map(({ default_value }) => default_value)).toEqual(['', '']);
+  // The helper judges every value that an app runs with, its defaults included.
+  expect(definition.params.map((param) => appValueProblem(param, ''))).toEqual([null, null]);
 });
 
 // i[verify app.doubts]

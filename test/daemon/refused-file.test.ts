@@ -15,5 +15,10 @@ it.each([
   onTestFinished(directory.remove);
   const path = join(directory.path, 'My_shop.yaml');
   writeFileSync(path, text);
-  expect(refusedFile(path, 'why')).toEqual({ app, reason: 'why', tellsLeader, words: expect.arrayContaining(['Release']) });
+  expect(refusedFile(path, 'why')).toEqual({
+    app,
+    reason: 'why',
+    tellsLeader,
+    words: expect.arrayContaining(['Release']),
+  });
 });

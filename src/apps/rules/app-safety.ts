@@ -9,9 +9,15 @@ export const candidateMark = '{{file}}';
 // i[impl app.pattern]
 /** Why a param cannot have this value, to end a sentence; null when it can. The text never shows the value. */
 export function appValueProblem(
-  { kind, pattern }: Pick<AppParam, 'kind' | 'pattern'>,
+  {
+    kind,
+    pattern,
+    default_value,
+  }: Pick<AppParam, 'kind' | 'pattern'> & Partial<Pick<AppParam, 'default_value'>>,
   value: string,
 ): string | null {
+  // i[impl app.empty-default]
+  if (value === '' && default_value === '') return null;
   const problem = paramValueProblem(kind, value);
   if (problem !== null || pattern === undefined) return problem;
   return new RegExp(`^(?:${pattern})$`).test(value) ? null : `does not match the pattern ${pattern}`;
