@@ -9,6 +9,9 @@ import type { CtlRun } from '../../processes/support.ts';
 /** `doctor` judges the machine that the test runs on. */
 const dependsOnMachine = (step: string) => step.endsWith(': doctor');
 
+/** A peer has this field only after this node has dialled it, which no step waits for. */
+const dependsOnMoment = /\.reached_at\b/;
+
 export function textFacts(step: string, { exitCode, stdout }: CtlRun, directory: string): readonly string[] {
   if (dependsOnMachine(step)) return [];
   const lines = masked(stdout.replaceAll(directory, 'DIRECTORY'))
@@ -28,7 +31,9 @@ export function jsonFacts(step: string, { exitCode, stdout, stderr }: CtlRun): r
     .split('\n')
     .flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Json]));
   const code = /^\{"error":\{"code":"(\w+)"/m.exec(stderr)?.[1];
-  const fields = new Set(values.flatMap((value) => fieldsOf(value, '')));
+  const fields = new Set(
+    values.flatMap((value) => fieldsOf(value, '')).filter((field) => !dependsOnMoment.test(field)),
+  );
   return [
     `json exit ${exitCode}`,
     ...(code === undefined ? [] : [`error ${code}`]),
