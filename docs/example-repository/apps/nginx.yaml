@@ -10,9 +10,12 @@ prepare:
     - -c
     - |
       export DEBIAN_FRONTEND=noninteractive
-      # A power cut leaves packages unconfigured, although their programs are there.
+      # A power cut leaves packages unconfigured or half installed (H), although their programs may be there.
       dpkg --configure -a
-      install() { apt-get install -y --fix-broken --no-upgrade nginx curl; }
+      install() {
+        apt-get install -y --fix-broken --reinstall $(dpkg -l | awk '/^.H/ {print $2}') &&
+          apt-get install -y --no-upgrade nginx curl
+      }
       install || { apt-get update && install; }
   timeout_ms: 300000
 render:
