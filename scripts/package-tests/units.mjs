@@ -120,7 +120,7 @@ async function tryPowerCutInPrepare(pair) {
   for (const name of scripts)
     member.write(
       `slow/DEBIAN/${name}`,
-      `#!/bin/sh\ntest -e /root/in-${name} || { touch /root/in-${name}; sleep 600; }\n`,
+      `#!/bin/sh\ntest -e /srv/in-${name} || { touch /srv/in-${name}; sleep 600; }\n`,
     );
   member.write('/etc/apt/sources.list', 'deb [trusted=yes] file:/srv/packages ./\n');
   await member.run(
@@ -138,7 +138,7 @@ async function tryPowerCutInPrepare(pair) {
     `app: slow\nuser: root\n${prepare.replaceAll('nginx curl', 'slow')}confirm: {command: [slow]}\n`,
   );
   for (const name of scripts) {
-    await member.shows('ls /root', new RegExp(`in-${name}`));
+    await member.shows('ls /srv', new RegExp(`in-${name}`));
     await member.cutPower();
     await member.boot();
   }

@@ -4,9 +4,9 @@ import type { GrovePorts } from '../../actors/index.ts';
 export type MachineMistake = keyof typeof machineMistakes;
 
 export const machineMistakes = {
-  'systemd is not reloaded': ({ actions }) => void Object.assign(actions, { reloadUnits: undefined }),
-  'nothing is flushed': ({ actions }) => void Object.assign(actions, { flushDisks: undefined }),
-  'a dropped file stays': ({ actions }) => void Object.assign(actions, { readFile: undefined }),
+  'systemd is not reloaded': (ports) => doNothingFor('reloadUnits', ports),
+  'nothing is flushed': (ports) => doNothingFor('flushDisks', ports),
+  'a dropped file stays': (ports) => doNothingFor('readFile', ports),
 
   'no restart follows on_change unless a file changed': ({ actions, clock }) => {
     const [putFile, restartUnit] = [actions.putFile.bind(actions), actions.restartUnit.bind(actions)];
@@ -53,3 +53,14 @@ export const machineMistakes = {
     };
   },
 } satisfies { readonly [mistake: string]: (ports: GrovePorts) => void };
+
+/** The action succeeds without an effect. A file that is read in this way seems to be gone. */
+function doNothingFor(
+  action: 'reloadUnits' | 'flushDisks' | 'readFile',
+  { actions, clock }: GrovePorts,
+): void {
+  actions[action] = (_request: unknown, done: (outcome: { ok: true; result: null }) => void) => {
+    const timer = clock.setTimeout(() => done({ ok: true, result: null }), 1);
+    return () => clock.clearTimeout(timer);
+  };
+}

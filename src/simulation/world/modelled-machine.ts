@@ -8,7 +8,6 @@
 import type { HookRun } from '../../ports/index.ts';
 import { shopSettingsFiles, shopUnitFile } from './shop-app.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
-import type { HookManner } from './simulated-hooks.ts';
 import { type DiskTimers, writeBackMs } from './unflushed-writes.ts';
 
 /** The installed version of each package. Null: missing, or half installed. */
@@ -19,6 +18,13 @@ export interface ShopProcess extends Packages {
   readonly mode: string;
   /** The texts of all files of settings. */
   readonly banner: string;
+}
+
+/** How long a command takes, how it ends, and what it then has done. */
+interface ShopCommand {
+  readonly ms: number;
+  readonly exitCode?: number;
+  readonly finish?: () => void;
 }
 
 const installMs = 400;
@@ -61,7 +67,7 @@ export class ModelledMachine {
   }
 
   /** Begins a command of the shop. */
-  run({ command: [program, runtime = ''], environment }: HookRun): HookManner {
+  run({ command: [program, runtime = ''], environment }: HookRun): ShopCommand {
     if (program === 'health') return { ms: probeMs, exitCode: this.serving === null ? 1 : 0 };
     return program === 'install-runtime'
       ? this.#install('runtime', runtime)
@@ -102,7 +108,7 @@ export class ModelledMachine {
   }
 
   /** An installation that is cut short leaves a package that does not work. */
-  #install(name: keyof Packages, version: string | null): HookManner {
+  #install(name: keyof Packages, version: string | null): ShopCommand {
     if (version === null || this.#packages[name] === version) return { ms: probeMs };
     const write = (written: string | null) => {
       this.#packages = { ...this.#packages, [name]: written };
