@@ -187,7 +187,7 @@ function documentedRecipe({ port, pidFile, words }: Nginx): string {
     ['restart: {unit: nginx, action: reload-or-restart}', `signal: {pid_file: ${pidFile}, signal: SIGHUP}`],
     ['for: 5s', 'for: 1s'],
     // A test installs no package.
-    ['hash nginx curl', 'exit 0'],
+    ['export DEBIAN_FRONTEND=noninteractive', 'exit 0'],
   ] as const) {
     expect(text).toContain(documented);
     text = text.replaceAll(documented, () => ours);
