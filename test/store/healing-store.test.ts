@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { HealingStore, readRecord, readRecords } from '../../src/store/index.ts';
+import { appOf } from '../actors/apps/app-fixture.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { withDatabase } from '../support/migrated-database.ts';
@@ -19,7 +20,8 @@ async function runningMember() {
   onTestFinished(() => keeping.close());
   const { store } = keeping;
   store.commitPayloadUnflushed(payloadCommit(1));
-  await keeping.keepRecord(() => ({ key: 'a key', listensEverywhere: false }));
+  const machine = () => ({ key: 'a key', listensEverywhere: false });
+  await keeping.keepRecord(machine);
   const serial = () => store.notes().recordSerial ?? 0;
   /** Lets the time pass, and each write of the record end. */
   async function pass(ms: number): Promise<void> {
@@ -33,7 +35,14 @@ async function runningMember() {
     const node = readRecord(directory)?.node;
     return node?.is === 'member' ? node.way.confirmed.seq : null;
   };
-  return { directory, time, store, serial, pass, confirmed };
+  /** Writes the record, destroys the database, and lets the store heal. */
+  async function loseDatabase(): Promise<void> {
+    await keeping.keepRecord(machine);
+    truncateSync(join(directory, 'grove.db'));
+    time.advance(dayMs);
+    store.care.reopen();
+  }
+  return { directory, time, store, serial, pass, confirmed, loseDatabase };
 }
 
 // g[verify healing.seldom]
@@ -70,4 +79,32 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   expect(news).toContain('reopen-due');
   store.care.reopen();
   expect(store.notes()).toMatchObject({ wayBack: { confirmed: { seq: 1 } }, healing: { lost: [] } });
+});
+
+// g[verify healing.told]
+it('a lost app that has come back is no loss when it is removed later', async () => {
+  const { store, loseDatabase } = await runningMember();
+  const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const create = (name: string) =>
+    store.apps.createApp({
+      definition: appOf(name),
+      installed: true,
+      ...told,
+      createdAt: '2026-05-07T12:00:00Z',
+    });
+  create('mail');
+  create('web');
+  await loseDatabase();
+  expect(store.notes().healing?.lost).toEqual([{ app: 'mail' }, { app: 'web' }]);
+  create('web');
+  store.apps.removeApp('web');
+  expect(store.notes().healing?.lost).toEqual([{ app: 'mail' }]);
+});
+
+// g[verify healing.record]
+it('a healed member shows the id with which it enrolled, so the leader does not take it for a copy', async () => {
+  const { store, loseDatabase } = await runningMember();
+  const id = store.enrolments.ownMachine('ab'.repeat(16));
+  await loseDatabase();
+  expect(store.enrolments.ownMachine('cd'.repeat(16))).toBe(id);
 });

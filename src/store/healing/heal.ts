@@ -46,6 +46,7 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
     if (record.is === 'member') showWayBack(store, record.way);
     else store.recording.keepFloor(record.floor);
     if (!isCurrent || !saved.isWhole('operator_keys')) restoreKeys(store, record);
+    if (record.machineId !== null) store.enrolments.ownMachine(record.machineId);
     const areAppsWhole = appTables.every(saved.isWhole);
     const areAppsCurrent = isCurrent && areAppsWhole && saved.isWhole('grove_notes');
     const lost = areAppsCurrent ? [] : restoreApps(store, record.apps, areAppsWhole);

@@ -19,6 +19,8 @@ export type HealableRecord = (
 ) & {
   readonly apps: readonly RecordedApp[];
   readonly operatorKeys: readonly OperatorKey[];
+  /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
+  readonly machineId: string | null;
   readonly healing: Healing | null;
 };
 
@@ -40,7 +42,8 @@ export function recordOf(store: NodeStore): NodeRecord {
   const place = way === null ? floor && { is: 'left' as const, floor } : { is: 'member' as const, way };
   if (place === null) return { is: 'new' };
   const apps = [...recordedApps(store.apps), ...(lostApps ?? [])];
-  return { ...place, apps, operatorKeys: store.operatorKeys.list(), healing };
+  const machineId = store.recording.machineId();
+  return { ...place, apps, operatorKeys: store.operatorKeys.list(), machineId, healing };
 }
 
 function wayOf(membership: Membership, peers: readonly PeerRow[], earlier: WayToGrove | null): WayToGrove {

@@ -9,6 +9,8 @@ export interface Recording {
   /** Of the grove that the node has left last. */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
+  /** Null on a node that has never asked with a token. Unlike `ownMachine`, it stores nothing. */
+  machineId(): string | null;
   /** Rises with every written row. */
   changes(): number;
   /** Stores and returns the serial number of the next record, which is above `recorded`. The caller flushes the log. */
@@ -20,10 +22,12 @@ export function recordingOf(
   { membership, floors, notes }: Required<GroveTables>,
 ): Recording {
   const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
+  const machine = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
   return {
     leads: () => membership.standing()?.role === 'leader',
     lastFloor: floors.last,
     keepFloor: (floor) => connection.write(() => floors.keep(floor)),
+    machineId: () => machine.get()?.id ?? null,
     changes: () => changes.get()?.count ?? 0,
     raiseSerial: (recorded) => {
       const stored = notes.notes().recordSerial;

@@ -16,7 +16,7 @@ import {
 import type { AppChange, AppRow, CompleteAppStore } from '../../ports/app-store.ts';
 import type { NotesStore } from '../../ports/grove-notes.ts';
 import type { RecordedApp } from '../../ports/store-care.ts';
-import { assert, isParamKind, isSecretKind } from '../../protocol/index.ts';
+import { assert, isParamKind, isSecretKind, type LostPart } from '../../protocol/index.ts';
 import type { Connection } from '../database.ts';
 import { digestOf } from './recorded-apps.ts';
 
@@ -29,11 +29,16 @@ export function revivingApps(
   const created = ({ name }: AppDefinition, create: () => void) =>
     connection.write(() => {
       create();
-      const lost = notes.notes().lostApps ?? [];
-      const recorded = lost.find((app) => app.name === name);
+      const { lostApps, healing = null } = notes.notes();
+      const recorded = lostApps?.find((app) => app.name === name);
       if (recorded === undefined) return;
       reviveApp(apps, recorded);
-      notes.keepNotes({ lostApps: lost.filter((app) => app !== recorded) });
+      // The loss ends for good: otherwise it would be reported again when an operator removes the app.
+      const isStillLost = ({ app, param }: LostPart) => app !== name || param !== undefined;
+      notes.keepNotes({
+        lostApps: lostApps?.filter((app) => app !== recorded) ?? null,
+        healing: healing && { ...healing, lost: healing.lost.filter(isStillLost) },
+      });
     });
   return {
     ...apps,
