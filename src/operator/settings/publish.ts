@@ -152,7 +152,9 @@ export async function publishChange(
   const { control } = call;
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
-  const behind = await membersBehindDefinitions(control, wanted);
+  const behind = (await membersBehindDefinitions(control, wanted)).filter(
+    ({ fingerprint }) => !withoutApps.some((member) => member.fingerprint === fingerprint),
+  );
   const held = control.version();
   const objections = [...met];
   const hasOlder = older.length + withoutApps.length + behind.length > 0;
@@ -162,8 +164,8 @@ export async function publishChange(
     if (!after.ok) return after;
     if (after.value !== null && hasOlder)
       objections.push(
-        refuseOlderApps(withoutApps, held.value, after.value) ??
-          refuseNewerDefinitions(behind, held.value, after.value),
+        refuseOlderApps(withoutApps, held.value, after.value),
+        refuseNewerDefinitions(behind, held.value, after.value),
         refuseOlder(older, after.value, listChanges(diffPayloads(held.value, after.value))),
       );
     if (options.dry_run === true) {
