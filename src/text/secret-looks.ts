@@ -24,7 +24,10 @@ const qualifiers =
 
 /** Settings and paths, whatever the name says. */
 const plainValues =
-  /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})$|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|ssh-(?:rsa|ed25519) )/i;
+  /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})$|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|(?:sk-)?(?:ssh-(?:rsa|ed25519)|ecdsa-sha2-nistp\d{3})(?:@openssh\.com)? )/i;
+
+/** What a web server passes requests on to, as in `proxy_pass`. */
+const upstream = /^(?:https?:\/\/|unix:)/;
 
 /** A line of a configuration file, such as `DB_PASSWORD=…`. */
 const assignments =
@@ -32,7 +35,7 @@ const assignments =
 
 /** A field of a record, and the pair `"name": "DB_PASSWORD", "value": "…"`. */
 const recordFields =
-  /"(?:(?:name|key)": ?"([\w.-]{1,64})", ?"value|([\w.-]{1,64}))" ?: ?\[?"?((?<=")[^"\n]{4,99}|\d{4,99})/g;
+  /"(?:(?:name|key)": ?"([\w.-]{1,64})", ?"value|([\w.-]{1,64}))" ?: ?\[?"?((?<=")(?:[^"\\\n]|\\.){4,99}|\d{4,99})/g;
 
 /** What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its length. */
 const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
@@ -66,6 +69,7 @@ function isNamedSecret(name: string, value: string): boolean {
     .replace(qualifiers, '')
     .split(/[-\d]+/);
   if (aboutSecret.test(words.at(-1) ?? '') || plainValues.test(value.trim())) return false;
+  if (words.at(-1) === 'pass' && upstream.test(value)) return false;
   return words.some((word, index) => {
     if (!secretUnlessFirst.test(word)) return secretWord.test(word) && !harmlessWord.test(word);
     const before = words[index - 1];
