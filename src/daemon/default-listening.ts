@@ -9,7 +9,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { listenEverywhereFileName } from '../operator/index.ts';
-import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
+import { completed, type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 
 const explanation =
@@ -18,7 +18,7 @@ const explanation =
 // i[impl daemon.listen-default]
 export class DefaultListening {
   readonly #path: string;
-  readonly #endpoint: Endpoint;
+  readonly #endpoint: Required<Pick<Endpoint, 'moveTo'>>;
   #isEverywhere = false;
   /** The file is from a join that has not succeeded yet. */
   #isProvisional = false;
@@ -28,7 +28,8 @@ export class DefaultListening {
 
   constructor(dataDir: string, endpoint: Endpoint) {
     this.#path = join(dataDir, listenEverywhereFileName);
-    this.#endpoint = endpoint;
+    // An endpoint that was written for an earlier release stays where its program has bound it.
+    this.#endpoint = completed(endpoint, { moveTo: async () => {} });
   }
 
   /** Listens where the node did before it stopped. `isRecorded`: a member's record says that it had the file. Throws `ListenError`. */
@@ -60,13 +61,13 @@ export class DefaultListening {
       if (hasJoined()) return;
       rmSync(this.#path, { force: true });
       if (!this.#isEverywhere || this.#keepsAsking) return;
-      await this.#endpoint.moveTo?.('127.0.0.1');
+      await this.#endpoint.moveTo('127.0.0.1');
       this.#isEverywhere = false;
     });
   }
 
   async #move(): Promise<void> {
-    if (!this.#isEverywhere) await this.#endpoint.moveTo?.(hasIpv6() ? '[::]' : '0.0.0.0');
+    if (!this.#isEverywhere) await this.#endpoint.moveTo(hasIpv6() ? '[::]' : '0.0.0.0');
     this.#isEverywhere = true;
   }
 

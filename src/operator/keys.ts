@@ -4,6 +4,7 @@
  * them contains it. Only the database has roles, and it counts before the file.
  */
 import { join } from 'node:path';
+import { completed } from '../protocol/index.ts';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
@@ -75,11 +76,16 @@ export interface AuthorisedKeysOptions {
 
 /** Reads both lists and starts to watch the file. */
 export function openAuthorisedKeys(options: AuthorisedKeysOptions): AuthorisedKeys {
-  return new KeyRing(options);
+  const store = completed(options.store, neverRestored);
+  return new KeyRing({ ...options, store });
 }
 
+const neverRestored = { unconfirmed: (): readonly string[] => [], setUnconfirmed: () => {} };
+
+type KeyRingOptions = AuthorisedKeysOptions & { readonly store: Required<OperatorKeyStore> };
+
 class KeyRing implements AuthorisedKeys {
-  readonly #options: AuthorisedKeysOptions;
+  readonly #options: KeyRingOptions;
   readonly #path: string;
   readonly #watcher: KeysWatch;
   readonly #listeners: (() => void)[] = [];
@@ -88,11 +94,11 @@ class KeyRing implements AuthorisedKeys {
   #inDatabase: ReadonlyMap<string, StoredKey>;
   #unconfirmed: readonly string[];
 
-  constructor(options: AuthorisedKeysOptions) {
+  constructor(options: KeyRingOptions) {
     this.#options = options;
     this.#path = join(options.dataDirectory, keysFileName);
     this.#inDatabase = byFingerprint(options.store.list());
-    this.#unconfirmed = options.store.unconfirmed?.() ?? [];
+    this.#unconfirmed = options.store.unconfirmed();
     this.#watcher = new KeysWatch({
       path: this.#path,
       timers: options.timers ?? systemTimers,
@@ -162,7 +168,7 @@ class KeyRing implements AuthorisedKeys {
   }
 
   confirm(): void {
-    this.#options.store.setUnconfirmed?.([]);
+    this.#options.store.setUnconfirmed([]);
     this.#unconfirmed = [];
   }
 

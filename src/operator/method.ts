@@ -1,6 +1,7 @@
 /** What a handler gets, and how it is tied to its entry in the contract. */
 
 import type * as z from 'zod';
+import { completed } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
 import type { CompleteControl } from './complete-control.ts';
@@ -8,6 +9,7 @@ import { contract, type MethodName, type ParamsOf, type ResultOf } from './contr
 import type { Surroundings } from './contract/results.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
+import { refuse } from './errors.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { Role } from './roles.ts';
@@ -49,6 +51,11 @@ export interface MethodCall extends MethodNode {
   readonly key?: string;
 }
 
+/** A call as its handler gets it. */
+type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
+
+const withoutFeeds = { openFeed: async () => refuse('requirements_invalid', 'no feed can be opened here') };
+
 export type MethodOutcome = Verdict<Json, Refusal>;
 
 /** For answers that are plain JSON, which their types do not express. */
@@ -64,11 +71,14 @@ export interface Method<Name extends string = string> {
 /** Ties a handler to its entry in the contract. A result with a field that the contract lacks is no `Method`, and so does not compile. */
 export function implement<Name extends MethodName, Outcome extends Verdict<ResultOf<Name>, Refusal>>(
   name: Name,
-  handle: (call: MethodCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
+  handle: (call: CompleteCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
 ): MethodUnless<Name, Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<ResultOf<Name>>>>;
 export function implement(
   name: MethodName,
-  handle: (call: MethodCall, params: never) => Verdict<unknown, Refusal> | Promise<Verdict<unknown, Refusal>>,
+  handle: (
+    call: CompleteCall,
+    params: never,
+  ) => Verdict<unknown, Refusal> | Promise<Verdict<unknown, Refusal>>,
 ): unknown {
   return defineMethod<z.ZodType>(name, contract[name].params, async (call, params) =>
     asJson(await handle(call, params as never)),
@@ -89,7 +99,7 @@ type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof 
 export function defineMethod<Schema extends z.ZodType>(
   name: string,
   schema: Schema | (() => Schema),
-  handle: (call: MethodCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
+  handle: (call: CompleteCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
 ): Method {
   let built: Schema | null = null;
   return {
@@ -97,7 +107,9 @@ export function defineMethod<Schema extends z.ZodType>(
     run: (call, params) => {
       built ??= typeof schema === 'function' ? schema() : schema;
       const parsed = built.safeParse(params, { error: ownWords });
-      return parsed.success ? handle(call, parsed.data) : refuseShape(parsed.error, name);
+      return parsed.success
+        ? handle(completed(call, withoutFeeds), parsed.data)
+        : refuseShape(parsed.error, name);
     },
   };
 }

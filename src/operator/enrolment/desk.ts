@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import {
+  completed,
   encodeEnrolmentToken,
   enrolmentTokenId,
   formatTimestamp,
@@ -106,8 +107,20 @@ interface Applicant extends Machine {
   readonly answer: (verdict: AdmissionVerdict) => void;
 }
 
+type CompleteOptions = EnrolmentDeskOptions & {
+  readonly store: Required<Pick<EnrolmentStore, 'renameGroup'>>;
+  readonly control: Required<Pick<DeskControl, 'version'>>;
+};
+
+/** A store that was written for an earlier release keeps no groups with its tokens, and such a control shows no payload. */
+function completeOptions(options: EnrolmentDeskOptions): CompleteOptions {
+  const version = () => refuse('unknown_method', 'this node does not show its payload');
+  const store = completed(options.store, { renameGroup: () => {} });
+  return completed(options, {}, { store, control: completed(options.control, { version }) });
+}
+
 export class EnrolmentDesk {
-  readonly #options: EnrolmentDeskOptions;
+  readonly #options: CompleteOptions;
   /** Applicants by the hash of their token, until they are published. */
   readonly #waiting = new Map<string, Applicant[]>();
   readonly #ends: TokenEnds;
@@ -115,7 +128,7 @@ export class EnrolmentDesk {
 
   constructor(options: EnrolmentDeskOptions) {
     const { store, timers, now, elapsedMs = now, failed = rethrow } = options;
-    this.#options = options;
+    this.#options = completeOptions(options);
     this.#ends = new TokenEnds({ store, timers, now, elapsedMs, failed });
     this.#refused = new RefusedMachines({ now, elapsedMs });
   }
@@ -149,7 +162,7 @@ export class EnrolmentDesk {
   /** Empty on a node that does not lead. */
   refused(): readonly RefusedMachine[] {
     const asked = this.#refused.list();
-    const held = asked.length === 0 ? undefined : this.#options.control.version?.();
+    const held = asked.length === 0 ? undefined : this.#options.control.version();
     if (held?.ok !== true || held.value.leader_fp !== this.#options.control.ownFingerprint) return [];
     const members = new Set(held.value.members.map(({ fp }) => fp));
     return asked.filter(({ fingerprint }) => !members.has(fingerprint));
@@ -247,7 +260,7 @@ export class EnrolmentDesk {
   }
 
   renameGroup(from: string, to: string): void {
-    this.#options.store.renameGroup?.(from, to);
+    this.#options.store.renameGroup(from, to);
   }
 
   // i[impl settings.file-groups]
@@ -360,7 +373,7 @@ export class EnrolmentDesk {
   }
 
   #groupsFor({ groups = [] }: StoredToken): TokenGroups {
-    const held = groups.length === 0 ? undefined : this.#options.control.version?.();
+    const held = groups.length === 0 ? undefined : this.#options.control.version();
     return held?.ok === true ? fitGroups(held.value, groups) : { joined: groups, leftOut: [], message: null };
   }
 

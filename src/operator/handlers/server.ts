@@ -2,7 +2,6 @@
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { entries } from '../contract/methods.ts';
 import type { DebugReport, Reloaded } from '../contract/results.ts';
-import { refuse } from '../errors.ts';
 import { auditLinesDefault } from '../limits.ts';
 import { implement, type Method } from '../method.ts';
 import { refuseBelow } from '../roles.ts';
@@ -35,7 +34,7 @@ export const serverMethods = [
   }),
 
   implement('/server/feed', async (call) => {
-    const opened = (await call.openFeed?.()) ?? refuse('requirements_invalid', 'no feed can be opened here');
+    const opened = await call.openFeed();
     return opened.ok ? { ok: true, value: {} } : opened;
   }),
 
