@@ -1,6 +1,6 @@
 /** Problems carry their next steps as data. */
 import { expect, it } from 'vitest';
-import { describeMember } from '../../src/daemon/control/member-words.ts';
+import { type Described, describeMember } from '../../src/daemon/control/member-words.ts';
 import { problemOf, troubleWords } from '../../src/protocol/index.ts';
 
 // i[verify daemon.actions]
@@ -19,6 +19,21 @@ it('leaves out "on it" for the operator of the member itself, and keeps "on its 
       .next;
   expect(next('store-degraded')).toBe('free space on its disk; it then goes on by itself');
   expect(next('seq-jump')).toMatch(/^run `seedling-ctl grove status`, which/);
+});
+
+// g[verify report.advice]
+it.for<[Partial<Described>, RegExp]>([
+  [{ state: 'applying', troubles: [{ app: 'shop', code: 'not-installed' }] }, /^sign and publish/],
+  [{ state: 'applying', troubles: [{ app: 'shop', code: 'value-missing' }] }, /^if shop is a signed app/],
+  [{ troubles: [{ app: 'shop', code: 'on-hold' }] }, /apps resume shop` on it/],
+  [{ problems: ['upgrade-needed'] }, /the recipe upgrade-grove/],
+  [{ problems: ['upgrade-needed'], runsSignedApps: false }, /^upgrade the program on it$/],
+  [{ problems: ['disk-full'], failing: 1 }, /^publish a signed app that makes room/],
+  [{ problems: ['version-lost'], failing: 1 }, /retry --on ab/],
+])('advises on the leader what helps from there, and else the site: %j', ([facts, advice]) => {
+  const member = { state: 'failing', fingerprint: 'ab', problems: [], sinceText: null } as const;
+  const able = { canRetry: true, listsApps: true, runsSignedApps: true };
+  expect(describeMember({ ...member, ...able, ...facts }).next).toMatch(advice);
 });
 
 it.for(['of-a-newer-program', 'constructor'])('names the unknown code %s of a report as it is', (code) => {

@@ -50,6 +50,8 @@ export interface Described {
   readonly canRetry?: boolean;
   /** The words are for the leader's operator, and the member reports a list of its apps. */
   readonly listsApps?: boolean;
+  /** The words are for the leader's operator, and the member trusts a signer of apps. */
+  readonly runsSignedApps?: boolean;
   /** What the member has sent the leader about the app in its first trouble. */
   readonly told?: Told | null;
   /** The likely cause of a failure. */
@@ -216,7 +218,8 @@ function silenceWords({ cause, isLinked, isOverdue }: Described, machine: Machin
 
 const noKey = 'it has not got the key of the secrets';
 
-function describeApplying({ cause, troubles = [] }: Described, machine: Machine): MemberWords {
+function describeApplying(member: Described, machine: Machine): MemberWords {
+  const { cause, troubles = [] } = member;
   if (cause === 'no-key')
     return { text: 'waits for the key of the secrets', form: 'verb', reason: noKey, next: null };
   if (cause === 'restarted')
@@ -229,11 +232,13 @@ function describeApplying({ cause, troubles = [] }: Described, machine: Machine)
   const [first] = troubles;
   if (first === undefined) return { text: 'applying the new version', reason: null, next: null };
   const words = troubleReason(first, machine);
-  return { ...words, text: words.reason };
+  return { ...words, text: words.reason, next: adviceOnLeader(first, member, machine) ?? words.next };
 }
 
 /** Problems of a member that explain the troubles of its apps. */
 const causesOfTroubles = ['upgrade-needed', 'disk-full', 'disk-read-only', 'version-lost'];
+
+const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove, which upgrades the Debian package`;
 
 function describeFailing(member: Described, machine: Machine): MemberWords {
   const { cause, problems, troubles = [], failing = 0, told = null, likely = null, healing = null } = member;
@@ -256,10 +261,10 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   if (cause === 'no-app-kind')
     return described(head, {
       reason: 'its older program cannot run the signed apps that are assigned to it',
-      next: upgradeNeeded.next,
+      next: say`exempt it with an empty value, or ${onIt(machine, say`upgrade the program`)}`,
     });
   if (cause === 'no-signers') {
-    const next = say`${runOn(machine, 'apps trust', 'KEY')} as root, or exempt it with an empty value`;
+    const next = say`exempt it with an empty value, or ${runOn(machine, 'apps trust', 'KEY')} as root`;
     return described(head, { reason: 'it has no signers, so it runs no signed app', next });
   }
   if (cause === 'no-levels') {
@@ -271,20 +276,24 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
     return described(head, { reason: noKey, next });
   }
   const [first] = troubles;
-  if (first === undefined || problems.some((code) => causesOfTroubles.includes(code))) {
+  const isOfNode = problems.some((code) => causesOfTroubles.includes(code));
+  if (first === undefined || isOfNode) {
     const otherwise = {
       reason: 'an app does not follow it',
       next: say`${runOn(machine, 'apps list')}, which says why`,
     };
     const words = reportedWords('failing', problems)?.(machine) ?? otherwise;
-    const isOfApps = member.listsApps === true && failing > 0 && !problems.includes('upgrade-needed');
+    if (words.reason === upgradeNeeded.reason && member.runsSignedApps === true)
+      return described(head, { ...words, next: upgradeByRecipe });
+    const isOfApps =
+      member.listsApps === true && !isOfNode && (failing > 0 || problems.includes('file-differs'));
     const next = run(ctlStep('grove members', shortFingerprint(member.fingerprint)), 'see');
     return described(head, isOfApps ? { ...words, next } : words);
   }
   const words = troubleReason(first, machine);
   const reason = withOwnReason(words.reason, told?.own ?? '');
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
-  const remedy = (member.canRetry === true ? adviceOnLeader(first, member, machine) : null) ?? words.next;
+  const remedy = adviceOnLeader(first, member, machine) ?? words.next;
   const next =
     likely === null || likely.isReplaced
       ? remedy
@@ -293,8 +302,29 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
 }
 
 // g[impl report.advice]
-/** Advice that needs no command on the member. Null where only somebody on site can help. */
-function adviceOnLeader(
+/** Advice that begins on the leader. Null where only somebody on site can help, as with a hold, which no version ends. */
+function adviceOnLeader(trouble: AppTrouble, member: Described, machine: Machine): Wording | null {
+  const byRetry = member.canRetry === true ? adviceWithRetry(trouble, member, machine) : null;
+  return byRetry ?? (member.isHere === true ? null : adviceWithoutRetry(trouble, member, machine));
+}
+
+/** For troubles that a `retry` does not mend. */
+function adviceWithoutRetry(
+  { app, code }: AppTrouble,
+  { listsApps, runsSignedApps }: Described,
+  machine: Machine,
+): Wording | null {
+  if (code === 'file-differs' && listsApps === true)
+    return say`publish another value for that file, which writes it again; without \`on_drift: report\` in its definition, ${app} repairs its files by itself`;
+  if (runsSignedApps !== true) return null;
+  if (code === 'not-installed')
+    return say`sign and publish the definition of ${app} with \`prepare\` in place of \`install\`, and no other change`;
+  if (code === 'value-missing')
+    return say`if ${app} is a signed app, publish a definition that follows a param for that value; for a local app, ${runOn(machine, 'apps show', app)}`;
+  return null;
+}
+
+function adviceWithRetry(
   trouble: AppTrouble,
   { fingerprint, told = null }: Described,
   machine: Machine,

@@ -6,6 +6,7 @@ import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
   type AppTrouble,
+  appObstacle,
   cannotRetry,
   ctlStep,
   detailsOf,
@@ -225,6 +226,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     told: toldOf(scene, member, current[0]),
     listsApps: leads && heard !== null && 'runs' in heard.report,
     canRetry: leads && !cannotRetry(member),
+    runsSignedApps: leads && appObstacle(heard?.report) === null,
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   });

@@ -437,3 +437,14 @@ it('the leader hears at once of a file that was changed by hand and stays so, an
   };
   expect([seenAfter('by hand'), seenAfter('good')]).toEqual(['failing', 'up-to-date']);
 });
+
+// g[verify report.advice]
+it('the leader advises another value for a file that was changed by hand, and that mends the file', async () => {
+  await begin({ on_drift: 'report' });
+  const seen = () => rollout(leader).members.find(({ is_self }) => !is_self);
+  editFile('by hand');
+  grove.advance(30_000);
+  expect(seen()).toMatchObject({ next: expect.stringMatching(/^publish another value/), actions: [] });
+  await publish('better', 30_000);
+  expect(seen()?.state).toBe('up-to-date');
+});
