@@ -62,7 +62,15 @@ import { createTrialControl } from './trial-control.ts';
 const notMember = refusalOf('no-grove');
 
 export function createNodeControl(given: GivenSources): CompleteControl {
-  const parts = { ...given, system: nodeSystemOf(given.system), store: completeStore(given.store) };
+  const parts = {
+    ...given,
+    system: nodeSystemOf(given.system),
+    store: completeStore(given.store),
+    // A join can move the node off loopback, so a copy of this value would become stale.
+    get loopbackOnly() {
+      return given.loopbackOnly;
+    },
+  };
   const { system, store, clock } = parts;
   const named = new NamedRequests(system);
 
