@@ -28,6 +28,7 @@ import {
   cancelledDetail,
   causeIn,
   changeOf,
+  isRetryBeforeUndo,
   stopped,
   undoing,
 } from './app-outcomes.ts';
@@ -185,7 +186,7 @@ function nextWantedRun(app: AppFacts, occasion: Occasion): AppRunKind | null {
   const { ask, plan } = occasion;
   if (ask === 'install') return 'install';
   const phase = resumed(app.phase);
-  const isOpen = insists(ask) || !isKnown(phase, subjectOf(app, plan));
+  const isOpen = insists(ask) || isRetryBeforeUndo(app) || !isKnown(phase, subjectOf(app, plan));
   if (needsPrepare(app) && isOpen) return 'prepare';
   if (isInstallDue(app, occasion)) return 'install';
   return plan.run !== null && isOpen ? 'change' : null;

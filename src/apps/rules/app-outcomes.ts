@@ -46,6 +46,8 @@ export function beforeChange(app: AppFacts, link: LinkTarget | null, isLastGood:
   if (isLastGood) return { phase: { is: 'repairing', change } };
   if (phase.is === 'changing' && isAbout(phase.change, app))
     return { phase: { ...phase, change: { ...phase.change, link }, isInherited: true } };
+  if (isRetryBeforeUndo(app))
+    return { phase: { is: 'changing', change: { ...change, isRetried: true }, isInherited: true } };
   if (phase.is !== 'undone')
     return { phase: { is: 'changing', change, isInherited: phase.is !== 'settled' } };
   const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase.change)));
@@ -137,7 +139,9 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
   // What is tried again stays a problem until it passes.
   const cleared = !isRepair && change.isRetried !== true && { failure: null };
   if (failure === null) {
-    const needsProbation = isJudged && (isTouched || (hasUnconfirmed(phase) && !isRepair));
+    // A further try of a repair may find nothing left to write, and its health check has still to pass.
+    const isUnproven = isRepair ? app.failedStep === 'confirm' : hasUnconfirmed(phase);
+    const needsProbation = isJudged && (isTouched || isUnproven);
     if (!needsProbation) return afterPassing({ ...app, phase: settledPhase });
     return { phase: { is: 'probation', change: { ...change, starts: 0 }, isRepair }, ...cleared };
   }
@@ -200,6 +204,18 @@ function undone(app: AppFacts, { change, cause }: Extract<AppPhase, { is: 'undoi
   const mayTry = cause.isFinal !== true && change.unknowns < triesMax(app, change);
   const wait = cause.isTransient === true ? 'when-linked' : app.hasGoodValues ? 'never' : 'after-back-off';
   return { is: 'undone', change, cause, retry: mayTry ? wait : 'never', templates: null };
+}
+
+// g[impl change.first-retried]
+/**
+ * The undo of a first change runs that change's commands without its files, and may never succeed: a unit that is gone cannot
+ * restart. So when it has failed, the change is tried again in its place, unless the tries are bounded.
+ */
+export function isRetryBeforeUndo(app: AppFacts): boolean {
+  const { phase } = app;
+  if (app.hasGoodValues || phase.is !== 'undoing' || phase.failures === 0) return false;
+  const { change, cause } = phase;
+  return isAbout(change, app) && cause.isFinal !== true && !Number.isFinite(triesMax(app, change));
 }
 
 /** Further tries are bounded when each may restart the machine or cut it off. One start may have been a power cut. */

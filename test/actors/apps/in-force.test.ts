@@ -132,6 +132,19 @@ describe('an undo', () => {
   });
 });
 
+// g[verify change.repair]
+it('a repair that has only files to write is failing until a health check passes', async () => {
+  await begin({ on_change: null });
+  machine.isUp = () => false;
+  member.hooks.files.write(target, 'by hand');
+  member.hooks.wrote(target);
+  grove.advance(minuteMs);
+  expect([member.hooks.files.text(target), stateOfMember()]).toEqual(['good', 'failing']);
+  machine.isUp = () => true;
+  grove.advance(minuteMs);
+  expect(stateOfMember()).toBe('up-to-date');
+});
+
 // g[verify change.undo-prepare]
 describe('the last good prepare', () => {
   beforeEach(() => begin());
@@ -255,6 +268,18 @@ describe('an app that has never worked', () => {
     machine.isUp = () => true;
     grove.advance(6 * minuteMs);
     expect([member.hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
+  });
+
+  it('is tried again although its undo fails, because its command needs the file', async () => {
+    const { hooks } = member;
+    const { manner } = hooks;
+    hooks.manner = (run) =>
+      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : manner(run);
+    await apply({}, 10_000);
+    expect([tries(), phase(), stateOfMember()]).toEqual([2, 'probation', 'failing']);
+    machine.isUp = () => true;
+    grove.advance(minuteMs);
+    expect([hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
   });
 
   it('is tried three more times when it may cut the machine off', async () => {
