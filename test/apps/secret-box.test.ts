@@ -45,7 +45,7 @@ describe('the key file', () => {
   });
 
   // i[verify app.secrets-at-rest]
-  it('distinguishes a missing, a different and an invalid key file', () => {
+  it('distinguishes a missing and a different key file, and replaces a damaged one at the next seal', () => {
     const directory = temporaryDirectory();
     const path = join(directory, secretKeyFileName);
     const text = sealed(directory);
@@ -59,11 +59,9 @@ describe('the key file', () => {
     sealed(directory);
     expect(kind()).toBe('wrong_key');
     writeFileSync(path, 'short');
-    expect(kind()).toBe('key_unusable');
-    const refused = openSecretBox(directory).seal('x', place);
-    expect(refused).toMatchObject({
-      reason: { message: expect.stringContaining('delete it and set each secret anew') },
-    });
+    expect(kind()).toBe('key_missing');
+    expect(openSecretBox(directory).seal('x', place)).toMatchObject({ ok: true });
+    expect([kind(), statSync(`${path}.damaged`).size]).toEqual(['wrong_key', 'short'.length]);
   });
 
   it('refuses to seal when the key file cannot be created', () => {

@@ -17,15 +17,20 @@ function started(hubs: readonly number[], prepare = (_world: World) => {}): Worl
   return world;
 }
 
-/** The state of a node with its cause, and `blamed` when a version is named as the likely cause of its loss. */
-function seen(world: World, node: number): string {
+/** The leader's verdict on a node, and the versions that may have caused its loss. */
+function judged(world: World, node: number) {
   const { process } = world.leader;
   const verdicts = process === null ? null : verdictsOf(process.system, process.clock);
   const member = verdicts?.members.find(({ fp }) => fp === world.node(node).fingerprint);
   assert(verdicts !== null && member !== undefined, 'the leader judges every member');
   const { evidence, verdict } = member;
-  const isBlamed = lossSuspects({ evidence, verdict }, verdicts.wanted).length > 0;
-  return [verdict.state, verdict.cause, isBlamed && 'blamed'].filter(Boolean).join(' ');
+  return { verdict, suspects: lossSuspects({ evidence, verdict }, verdicts.wanted), wanted: verdicts.wanted };
+}
+
+/** The state of a node with its cause, and `blamed` when a version is named as the likely cause of its loss. */
+function seen(world: World, node: number): string {
+  const { verdict, suspects } = judged(world, node);
+  return [verdict.state, verdict.cause, suspects.length > 0 && 'blamed'].filter(Boolean).join(' ');
 }
 
 /** What the leader's operator is told of a node. */
@@ -143,16 +148,17 @@ it('blames no version for a site behind a hub that went with it, even if the lea
 });
 
 // g[verify report.likely-cause]
-it.each([
-  [['only'], 'off blamed'],
-  [['missed', 'next'], 'off'],
-])('blames a version only for a site that was heard after the one before: %j', (values, expected) => {
-  const world = started([1]);
-  world.node(4).crash();
-  for (const value of values) {
-    world.publish(value);
-    world.run(10_000);
-  }
-  world.run(minute);
-  expect(seen(world, 4)).toBe(expected);
-});
+it.each([[['only']], [['missed', 'next']]])(
+  'blames only the first version that a lost site has missed: %j',
+  (values) => {
+    const world = started([1]);
+    const heldSeq = judged(world, 4).wanted.newest.seq;
+    world.node(4).crash();
+    for (const value of values) {
+      world.publish(value);
+      world.run(10_000);
+    }
+    world.run(minute);
+    expect(judged(world, 4)).toMatchObject({ verdict: { state: 'off' }, suspects: [heldSeq + 1] });
+  },
+);

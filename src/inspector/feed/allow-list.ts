@@ -168,8 +168,9 @@ const linkFacts: Fields = {
 export const contextShapes: { readonly [machine: string]: Fields } = {
   supervisor: {
     ...linkFacts,
-    ...plain('degraded', 'restarts', 'failure', 'accepting'),
+    ...plain('degraded', 'restarts', 'failure', 'accepting', 'appsWait', 'unwritable'),
     book: 'hidden',
+    wayBack: 'hidden',
     leaving: fields({ ...plain('requestId'), actor: requestActor }),
     changing: fields({ next: nextGrove, refusal: reason }),
     publishing: each('plain'),

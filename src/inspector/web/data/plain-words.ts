@@ -61,6 +61,8 @@ export function eventWords({ type, data }: EventRecord): string {
       return 'Writing works again';
     case 'grove.store-repaired':
       return `The disk had damaged the stored grove; this node has version ${text('seq')}`;
+    case 'grove.store-healed':
+      return `The damaged database was made anew: ${text('detail')}`;
     case 'grove.trial-started':
     case 'grove.trial-passed':
     case 'grove.trial-paused':
