@@ -15,7 +15,7 @@ import type { AppsControl, Problem } from '../operator/index.ts';
 import { printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { StoreError } from '../store/index.ts';
-import { describeProblems } from '../text/yaml/index.ts';
+import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 import { refusedFile } from './refused-file.ts';
 
@@ -170,7 +170,10 @@ export class DefinitionsDirectory {
       return this.#refuse(path, messageOf(error));
     }
     const parsed = parseDefinitionFile(anchorTemplates(text, dirname(path)));
-    if (!parsed.ok) return this.#refuse(path, describeProblems(parsed.problems, null, '; '));
+    if (!parsed.ok) {
+      const unquoted = describeProblems(parsed.problems.map(withoutQuote), null, '; ');
+      return this.#refuse(path, describeProblems(parsed.problems, null, '; '), unquoted);
+    }
     const { definition, warnings } = parsed;
     for (const doubt of warnings) this.#log.warn({ path }, describeProblems([doubt], path));
     const before = described.get(definition.name);
@@ -195,13 +198,13 @@ export class DefinitionsDirectory {
     return this.#isOver ? null : this.#refuse(path, outcome.reason.message);
   }
 
-  #refuse(path: string, why: string): null {
+  #refuse(path: string, why: string, unquoted = why): null {
     // An equal signed app can take over between the listing of a file and its turn.
     if (isSetAside(path)) return null;
     const shown = (text: string) => printable(text, problemCharactersMax);
     const problem = problemOf('definition-refused', { path: shown(path), why: shown(why) });
     this.#problems.push(problem);
-    this.#refused.push(refusedFile(path, shown(why)));
+    this.#refused.push(refusedFile(path, shown(why), shown(unquoted)));
     this.#log.warn({ path }, problem.message);
     return null;
   }

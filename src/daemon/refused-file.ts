@@ -9,14 +9,16 @@ import { isName } from '../protocol/index.ts';
 const wordsMax = 500;
 
 // g[impl report.refused-file]
-export function refusedFile(path: string, why: string): RefusedFile {
+/** `unquoted`: `why` without any text of the file, which the leader gets only with `tell_leader`. */
+export function refusedFile(path: string, why: string, unquoted = why): RefusedFile {
   const text = (textOf(path) ?? '').replaceAll(/^[ \t]*#.*$/gm, '');
   const words = [...new Set(text.match(/[a-z0-9-]+/gi))].filter(isName);
+  const tellsLeader = /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader'));
   return {
     app: [fieldOf(text, 'app'), parse(path).name.replaceAll(/[_.]/g, '-')].find(isName) ?? 'unnamed-app',
     words: words.length === 0 || words.length > wordsMax ? null : words,
-    reason: why,
-    tellsLeader: /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader')),
+    reason: tellsLeader ? why : unquoted,
+    tellsLeader,
   };
 }
 

@@ -81,3 +81,22 @@ it('a retry reads a refused definition again, and leaves the edit of an applied 
   await expect.poll(() => node.control.apps.list().length).toBe(2);
   await expect.poll(() => codesOf(node)).not.toContain('definition-refused');
 });
+
+// g[verify report.refused-file]
+it('the leader learns where a refused definition is wrong, and its text only with tell_leader', async () => {
+  const { path: appsDir, remove } = temporaryDirectory();
+  onTestFinished(remove);
+  const write = (app: string, text: string) =>
+    writeFileSync(join(appsDir, `${app}.yaml`), `app: ${app}\n${text}\n`);
+  write('syntax', 'params:\n  - name: token\n    secret: true\n    default_value: @Kereru');
+  write('shell', 'on_change: mysql -pKereru');
+  write('telling', 'on_change: mysql -pTakahe\ntell_leader: true');
+  const node = await operatedNode({ appsDir });
+  await node.run('init', '--label', 'office');
+  const reasonOf = async (app: string) =>
+    JSON.stringify(await node.control.fleet?.apps({ app, members_limit: 1, members_offset: 0 }, false));
+  await expect.poll(() => reasonOf('telling')).toContain('Takahe');
+  const reasons = `${await reasonOf('syntax')}${await reasonOf('shell')}`;
+  expect(reasons).toMatch(/line 5:.*line 2: on_change/);
+  expect(reasons).not.toContain('Kereru');
+});

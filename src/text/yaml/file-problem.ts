@@ -22,3 +22,9 @@ export function describeProblems(
     })
     .join(separator);
 }
+
+/** The mistake without the piece of the file that it quotes, which may be a password. */
+export function withoutQuote(found: FileProblem): FileProblem {
+  const isOfSyntax = found.column !== undefined;
+  return { ...found, problem: isOfSyntax ? 'is no YAML here' : found.problem.replace(/ \(it is `.*$/s, '') };
+}
