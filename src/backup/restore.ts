@@ -154,14 +154,14 @@ function membershipIn(files: readonly ArchivedFile[]): Membership | null {
 }
 
 // i[impl restore.service]
-/** Whether the node is in no grove and has no app. A damaged database may be that of a node in use. */
+/** Whether the node is in no grove, is not on its way back into one, and has no app. A damaged database may be that of a node in use. */
 async function isUnused(directory: string): Promise<boolean> {
   try {
     const image = await copyDatabase(directory);
     if (image === null) return false;
     const store = openStore({ directory: ':memory:', image });
     try {
-      return store.membership() === null && store.apps.appsCount() === 0;
+      return store.membership() === null && store.notes().wayBack == null && store.apps.appsCount() === 0;
     } finally {
       store.close();
     }
