@@ -52,7 +52,11 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
   let refusals = 0;
 
   async function run(token: EnrolmentToken, retryMs: number): Promise<void> {
-    if (store.membership() !== null) return;
+    // An operator may have made it a member since the last try, and may have made it leave again.
+    if (store.membership() !== null || wasMember(token, store)) {
+      problem = null;
+      return;
+    }
     const outcome = await joinWith(token, options);
     // An operator may have made it a member meanwhile.
     if (isOver || store.membership() !== null) {

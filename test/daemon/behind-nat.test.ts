@@ -252,6 +252,25 @@ describe('a member that passes an enrolment on', () => {
     await soon(() => expect(stateOf(site)).toBe('following'));
   });
 
+  // i[verify daemon.join]
+  it('is not asked again by a refused machine that has joined by hand and left', async () => {
+    const { office, heard, id, token } = await starWithToken(1);
+    await office.run('token', 'withdraw', id);
+    await soon(() => expect(heard.at(-1)).toMatchObject({ valid_ms: 0 }));
+    const site = await start({ join: encodeEnrolmentToken(token) });
+    const codes = () => site.control.status().problems.map(({ code }) => code);
+    await soon(() => expect(codes()).toContain('not-enrolled'));
+    await office.run('invite', site.fingerprint, 'site');
+    const actor = { kind: 'ctl', id: 'test', display: 'test' };
+    await soon(async () => {
+      await site.control.execute({ type: 'join', invite: token.invite }, actor);
+      expect(stateOf(site)).toBe('following');
+    });
+    await site.run('leave');
+    await soon(() => expect(codes()).not.toContain('not-enrolled'));
+    expect(stateOf(site)).toBe('outside');
+  });
+
   // g[verify enrolment.passed-bounds]
   it('is declined beyond its requests of a minute, and reads no request that is too long', async () => {
     const { hub, heard, token } = await starWithToken(1);
