@@ -10,7 +10,9 @@ import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { listenEverywhereFileName } from '../operator/index.ts';
 import { completed, type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
+import type { HealingStore, StoredRecord } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
+import type { NodeLog } from './log.ts';
 
 const explanation =
   'This node was told to join another machine. While this file exists and `listen` is not set, it listens on all addresses.\n';
@@ -32,7 +34,7 @@ export class DefaultListening {
     this.#endpoint = completed(endpoint, { moveTo: async () => {} });
   }
 
-  /** Listens where the node did before it stopped. `isRecorded`: a member's record says that it had the file. Throws `ListenError`. */
+  /** Listens where the node did before it stopped. `isRecorded`: see `mendListening`. Throws `ListenError`. */
   async resume(isRecorded = false): Promise<void> {
     if (isRecorded || existsSync(this.#path)) await this.#move();
   }
@@ -77,6 +79,33 @@ export class DefaultListening {
     this.#lastStep = done;
     return done;
   }
+}
+
+/**
+ * A member that lost the file together with its database would heal on loopback and be cut off, so the file is written again from its
+ * record. Beside a sound database, a missing file is an operator's wish. Returns whether the record applies, also if the disk takes no file.
+ */
+export function mendListening(
+  dataDir: string,
+  record: StoredRecord | null,
+  keeping: HealingStore,
+  log: NodeLog,
+): boolean {
+  if (record?.node.is !== 'member' || !record.machine.listensEverywhere) return false;
+  const { healed, unwritable } = keeping.condition();
+  // A copy in memory does not count as healed, but has its way back.
+  const heals = unwritable === null ? healed !== null : keeping.store.notes().wayBack != null;
+  if (!heals) return false;
+  const path = join(dataDir, listenEverywhereFileName);
+  try {
+    if (!existsSync(path)) replaceFileDurably(path, Buffer.from(explanation), 0o644);
+  } catch (error) {
+    log.warn(
+      { path, err: error },
+      'the file that keeps this node on all addresses could not be written again',
+    );
+  }
+  return true;
 }
 
 function isOnLoopback(invite: Invite): boolean {

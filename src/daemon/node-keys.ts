@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
 import type { StoreCare } from '../ports/index.ts';
-import { isHealable, type MachineRecord, readRecord, type StoredRecord } from '../store/index.ts';
+import { type MachineRecord, readRecord, type StoredRecord } from '../store/index.ts';
 import {
   DamagedKeyError,
   type Identity,
@@ -24,8 +24,8 @@ export function ownRecord(dataDir: string): StoredRecord | null {
   const record = readRecord(dataDir);
   if (record === null) return null;
   const path = join(dataDir, keyFileName);
-  // Somebody is at hand on a new node and on a leader, and may have taken the key away on purpose.
-  if (!existsSync(path)) return isHealable(record.node) ? record : null;
+  // No grove knows the key of a new node. For any other node, the record may have the last copy.
+  if (!existsSync(path)) return record.node.is === 'new' ? null : record;
   const found = keyIn(path);
   return found === null || isNear(found, Buffer.from(record.machine.key, 'base64')) ? record : null;
 }
@@ -90,20 +90,11 @@ function isNear(found: Buffer, right: Buffer): boolean {
   return found.subarray(-32).filter((byte, index) => byte === seed[index]).length > sharedBytesMax;
 }
 
-/** Without the file `listen-everywhere`, a member would come back on loopback and be cut off. */
-export function listensEverywhere(record: StoredRecord | null): boolean {
-  return record?.node.is === 'member' && record.machine.listensEverywhere;
-}
-
-export function machineRecordOf(
-  dataDir: string,
-  identity: Identity,
-  earlier: StoredRecord | null,
-): () => MachineRecord {
+export function machineRecordOf(dataDir: string, identity: Identity): () => MachineRecord {
   const key = bytesOf(identity).toString('base64');
   return () => ({
     key,
-    listensEverywhere: listensEverywhere(earlier) || existsSync(join(dataDir, listenEverywhereFileName)),
+    listensEverywhere: existsSync(join(dataDir, listenEverywhereFileName)),
   });
 }
 

@@ -29,7 +29,7 @@ import {
   settingsOf,
 } from '../operator/index.ts';
 import { inboundLinksMaxFor, parseAddress, problemOf } from '../protocol/index.ts';
-import { HealingStore, type NodeStore, type StoredRecord } from '../store/index.ts';
+import { HealingStore, type NodeStore } from '../store/index.ts';
 import {
   createEndpoint,
   createGroveLinks,
@@ -47,7 +47,7 @@ import { InvitedDials } from './control/invited-dials.ts';
 import { noteEarlierKeyPlace } from './control/kept-recovery-key.ts';
 import { createNodeControl } from './control/node-control.ts';
 import { preparingJoins } from './control/prepare-joins.ts';
-import { DefaultListening } from './default-listening.ts';
+import { DefaultListening, mendListening } from './default-listening.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { enrolNode, readToken } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
@@ -58,14 +58,7 @@ import {
   loadInspector,
   offerFeeds,
 } from './node-inspector.ts';
-import {
-  keepLocalKey,
-  listensEverywhere,
-  loadNodeIdentity,
-  machineRecordOf,
-  mendKeyFiles,
-  ownRecord,
-} from './node-keys.ts';
+import { keepLocalKey, loadNodeIdentity, machineRecordOf, mendKeyFiles, ownRecord } from './node-keys.ts';
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
@@ -163,7 +156,8 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   });
   try {
     const identity = loadNodeIdentity(dataDir, record, log);
-    await keeping.keepRecord(machineRecordOf(dataDir, identity, record));
+    const wasEverywhere = mendListening(dataDir, record, keeping, log);
+    await keeping.keepRecord(machineRecordOf(dataDir, identity));
     keeping.watch((news) => {
       if (news === 'checked') mendKeyFiles(dataDir, identity, log);
     });
@@ -179,7 +173,9 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     });
     try {
       const byDefault =
-        listen === listenUnset ? await listenByDefault(options, keeping.store, endpoint, record) : null;
+        listen === listenUnset
+          ? await listenByDefault(options, keeping.store, endpoint, wasEverywhere)
+          : null;
       reportMissing(endpoint, log);
       const libsodium = loadLibsodium();
       if (!libsodium.ok)
@@ -207,10 +203,10 @@ async function listenByDefault(
   { dataDir, join }: NodeOptions,
   store: NodeStore,
   endpoint: Endpoint,
-  record: StoredRecord | null,
+  wasEverywhere: boolean,
 ): Promise<DefaultListening> {
   const listening = new DefaultListening(dataDir, endpoint);
-  await listening.resume(listensEverywhere(record));
+  await listening.resume(wasEverywhere);
   const token = join === undefined || store.membership() !== null ? null : readToken(join);
   // `enrolNode` reports a token that cannot be read.
   if (token?.ok) await listening.keepReaching(token.value.invite);

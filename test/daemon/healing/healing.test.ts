@@ -1,8 +1,18 @@
 /** What a healed member does and tells, and who does not heal. */
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { describe, expect, it } from 'vitest';
+import { restore } from '../../../src/backup/index.ts';
 import { startNode } from '../../../src/daemon/node.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import {
@@ -179,6 +189,50 @@ it('a leader refuses a damaged database and names the backup and the takeover, a
   truncateSync(join(leader.dataDir, 'grove.db'));
   await expect(startNode({ dataDir: leader.dataDir })).rejects.toThrow(/restore FILE.*take-over/);
   expect(existsSync(join(leader.dataDir, 'damaged'))).toBe(false);
+});
+
+// g[verify healing.key]
+it('a leader whose key is gone takes it from its record', async () => {
+  const [leader, site] = await pair();
+  await leader.close();
+  rmSync(join(leader.dataDir, 'oi.key'));
+  const started = await again(leader);
+  expect(started.fingerprint).toBe(leader.fingerprint);
+  await expectToFollow(started, site);
+});
+
+// g[verify healing.made-again]
+it('a deleted listen-everywhere comes back only when the database is lost too', async () => {
+  const [, site] = await pair();
+  await site.close();
+  const file = join(site.dataDir, 'listen-everywhere');
+  const restart = async () => (await again(site)).close();
+  writeFileSync(file, '');
+  await restart();
+  rmSync(file);
+  destroyDatabase(site.dataDir);
+  await restart();
+  expect(existsSync(file)).toBe(true);
+
+  rmSync(file);
+  await restart();
+  expect(existsSync(file)).toBe(false);
+  destroyDatabase(site.dataDir);
+  await restart();
+  expect(existsSync(file)).toBe(false);
+});
+
+// i[verify restore.service]
+it("a service's node that is still rejoining is not replaced as unused", async () => {
+  const [leader, site] = await pair();
+  const file = join(temporaryDirectory(), 'backup');
+  await leader.run('backup', file);
+  await Promise.all([site.close(), leader.close()]);
+  destroyDatabase(site.dataDir);
+  await (await again(site)).close();
+  await expect(
+    restore({ file, directory: site.dataDir, passphrase: null, replace: false, service: { stop: () => {} } }),
+  ).rejects.toMatchObject({ failure: 'directory_in_use' });
 });
 
 // g[verify healing.replaced]

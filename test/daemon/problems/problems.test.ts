@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type GroveNode, startNode } from '../../../src/daemon/node.ts';
 import { findProblems } from '../../../src/daemon/problems/problems.ts';
 import { formatTimestamp, signPayload } from '../../../src/protocol/index.ts';
+import { loadIdentity } from '../../../src/transport/index.ts';
 import { problemsOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 
 const dayMs = 24 * 60 * 60_000;
@@ -128,6 +129,7 @@ describe('a database that was used with another key', () => {
     await run((node) => node.control.execute({ type: 'init', label: 'clinic-1' }, actor));
     const key = join(dataDir, 'oi.key');
     renameSync(key, `${key}.kept`);
+    loadIdentity(dataDir);
     await run((node) => expect(codes(node)).toContain('key-mismatch'));
     renameSync(`${key}.kept`, key);
     await run((node) => expect(codes(node)).not.toContain('key-mismatch'));
