@@ -12,6 +12,7 @@ import {
   type FollowingApp,
   followedPlaces,
   isAway,
+  tries,
 } from './changed-places.ts';
 
 /** A change, and the grove that is to try it. */
@@ -56,15 +57,18 @@ function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
       ...drawbacksOf(member, [place], choosing),
       !chosen.has(member.fp),
     ]);
-    const picked = oneForEachApp(ranked, place);
+    const picked = oneForEachApp(ranked, place, choosing.payload.leader_fp);
     for (const member of ranked) if (picked.size < count) picked.add(member);
     for (const { fp } of picked) chosen.add(fp);
   }
   return chosen;
 }
 
-/** The best member of each app that follows the place, even if that takes more members than were asked for. The rarest app chooses first. */
-function oneForEachApp(ranked: readonly JudgedMember[], place: Place): Set<JudgedMember> {
+/**
+ * The best member of each app that follows the place, even if that takes more members than were asked for. The rarest app chooses first.
+ * A member of an earlier release does not list its apps. It may have any app, and so it spares the leader.
+ */
+function oneForEachApp(ranked: readonly JudgedMember[], place: Place, leader: string): Set<JudgedMember> {
   const byApp = new Map<string, JudgedMember[]>();
   for (const member of ranked) {
     for (const app of appsFollowing(member, place)) {
@@ -74,8 +78,11 @@ function oneForEachApp(ranked: readonly JudgedMember[], place: Place): Set<Judge
     }
   }
   const picked = new Set<JudgedMember>();
-  for (const members of [...byApp.values()].sort((left, right) => left.length - right.length))
-    if (members[0] !== undefined && !members.some((member) => picked.has(member))) picked.add(members[0]);
+  for (const [app, members] of [...byApp].sort(([, left], [, right]) => left.length - right.length)) {
+    const best =
+      members[0]?.fp === leader ? ranked.find((member) => tries(member, { app, place })) : members[0];
+    if (best !== undefined && !members.some((member) => picked.has(member))) picked.add(best);
+  }
   return picked;
 }
 
