@@ -46,6 +46,11 @@ export function bakeOption(description: string): Option {
   );
 }
 
+/** For an option that is given once for each name. */
+export function withName(name: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, name];
+}
+
 /** An empty variable in a script must not turn a trial into a change for everybody. */
 function withNames(text: string, earlier: readonly string[] = []): readonly string[] {
   if (namesIn(text).length === 0)

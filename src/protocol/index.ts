@@ -56,7 +56,7 @@ export * from './leaders/trusted-content.ts';
 export * from './leaders/undone.ts';
 export * from './levels/assigned-apps.ts';
 export { underTrial } from './levels/draft-settings.ts';
-export { anotherTrial } from './levels/draft-trial.ts';
+export { anotherTrial, groupsOnTrial } from './levels/draft-trial.ts';
 export { editedGroups, joining } from './levels/level-members.ts';
 export * from './levels/level-rules.ts';
 export * from './levels/level-secrets.ts';

@@ -4,6 +4,9 @@
 const secretWord =
   /(?:password|passwd|passphrase|secret|token|pass|pwd?|psk|credentials?|(?:api|app|private|secret|access|auth|signing|encryption|master|preshared)key)(?:hash)?$/;
 
+/** A last word in the plural, as in `api-keys` and `db-passwords`. `max-tokens` is a number, and no list of secrets. */
+const plural = /(?<=key|password|passphrase|secret|(?<!(?:^|-)(?:max|min|num)-(?:[a-z]{1,16}-)?)token)s$/;
+
 /** Words that end like one for a secret. */
 const harmlessWord = /^(?:by|(?:en)?com|sur|over|under|tres|low|high|band|multi|one|two)pass$/;
 
@@ -28,6 +31,7 @@ const plainValues =
 
 /** What a web server passes requests on to, as in `proxy_pass`. */
 const upstream = /^(?:https?:\/\/|unix:)/;
+const passingModule = /^(?:proxy|fastcgi|uwsgi|scgi|grpc|memcached)$/;
 
 /** A line of a configuration file, such as `DB_PASSWORD=…`. */
 const assignments =
@@ -67,15 +71,19 @@ function isNamedSecret(name: string, value: string): boolean {
     .replaceAll(/[_.]/g, '-')
     .toLowerCase()
     .replace(qualifiers, '')
-    .split(/[-\d]+/);
-  if (aboutSecret.test(words.at(-1) ?? '') || plainValues.test(value.trim())) return false;
-  if (words.at(-1) === 'pass' && upstream.test(value)) return false;
-  return words.some((word, index) => {
-    if (!secretUnlessFirst.test(word)) return secretWord.test(word) && !harmlessWord.test(word);
-    const before = words[index - 1];
-    if (before === undefined) return words.length === 1 && word !== 'key';
-    return word !== 'key' || !harmlessKey.test(before);
-  });
+    .replace(plural, '')
+    .split('-');
+  const last = words.at(-1)?.split(/\d+/).at(-1) ?? '';
+  if (aboutSecret.test(last) || plainValues.test(value.trim())) return false;
+  if (last === 'pass' && passingModule.test(words.at(-2) ?? '') && upstream.test(value)) return false;
+  return words.some((word, index) =>
+    word.split(/\d+/).some((part, partIndex) => {
+      if (!secretUnlessFirst.test(part)) return secretWord.test(part) && !harmlessWord.test(part);
+      if (index + partIndex === 0) return words.length === 1 && word === part && part !== 'key';
+      // The word before counts with its digits: `host1-key` is not the public `host-key`.
+      return part !== 'key' || !harmlessKey.test(words[index - 1] ?? '');
+    }),
+  );
 }
 
 // i[impl ctl.secret-warning]

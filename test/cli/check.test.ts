@@ -87,6 +87,12 @@ describe('check', () => {
     expect(await check()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing is wrong') });
   });
 
+  it('takes a name that looks like a password as text with --plain', async () => {
+    write('settings.yaml', 'MAP_KEY=abcd\n');
+    expect(await check('--plain', 'MAP_KEY')).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(await check('--plain', 'MAP_KYE')).toMatchObject({ exitCode: 2 });
+  });
+
   it('names every broken definition, a file that two apps write, and a value that some members lack', async () => {
     write('apps/bad.yaml', 'app: bad\nrendre: []\n');
     write(

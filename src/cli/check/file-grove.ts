@@ -48,6 +48,7 @@ export function groveOfFile(
   path: string,
   parsed: ParsedSettings,
   definitions: ReadonlySet<string>,
+  plain?: readonly string[],
 ): FileGrove {
   const { file } = parsed;
   const { groups = [], members = [] } = file;
@@ -82,6 +83,7 @@ export function groveOfFile(
   );
   const plan = planSettings(parsed, empty, {
     prune: false,
+    plain,
     unsigned: definitions,
     readSource: (source) => {
       const read = readSource(io, path, source);

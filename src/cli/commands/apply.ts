@@ -31,7 +31,7 @@ import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
-import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
+import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
@@ -89,10 +89,6 @@ export function addApplyCommand(grove: Command, run: Run): void {
         ),
     );
   addPublishOptions(apply).action(run(applyFile));
-}
-
-function withName(name: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, name];
 }
 
 // i[impl ctl.apply-once]

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { definitionFileBytesMax, type Finding } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { appOfParam, appValues } from '../../protocol/index.ts';
-import { changeWarnings, parseSettingsFile } from '../../settings/index.ts';
+import { changeWarnings, choicesProblem, parseSettingsFile } from '../../settings/index.ts';
 import { describeProblems, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import { findingsOfFile } from '../check/file-findings.ts';
 import { groveOfFile } from '../check/file-grove.ts';
@@ -13,12 +13,14 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showNotes, showWarnings, terminalText } from '../output.ts';
+import { withName } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { withAppFiles } from '../signed-files.ts';
 
 interface CheckOptions {
   readonly on?: string;
   readonly flatten?: true;
+  readonly plain?: readonly string[];
 }
 
 interface Checked {
@@ -36,7 +38,8 @@ export function addCheckCommand(program: Command, run: Run): void {
     .description('find the mistakes in a settings file and its apps, without a node or a key')
     .argument('<file>', 'a file for `apply`, or one definition; - reads standard input')
     .option('--on <member|group>', 'print the files that this site would get, with secrets hidden')
-    .option('--flatten', 'read the file as `apply --flatten` does');
+    .option('--flatten', 'read the file as `apply --flatten` does')
+    .option('--plain <name>', 'take this name as plain text, as `apply --plain` does', withName);
   withExamples(command, 'settings.yaml', 'settings.yaml --on clinic-7').action(run(check));
 }
 
@@ -89,7 +92,7 @@ async function checkSettings(
   { io }: CommandContext,
   path: string,
   text: string,
-  { on, flatten }: CheckOptions,
+  { on, flatten, plain }: CheckOptions,
 ): Promise<Checked> {
   const name = inputName(path);
   const written = parseSettingsFile(text, { flatten });
@@ -97,12 +100,14 @@ async function checkSettings(
     throw usageError(describeProblems([...written.problems, ...written.warnings], name));
   const definitions = new Definitions(io);
   const parsed = await withAppFiles(io, path, written, (param, file) => definitions.read(param, file));
-  const grove = groveOfFile(io, path, parsed, definitions.values);
+  const misnamed = choicesProblem(parsed.file, { plain });
+  if (misnamed !== null) throw usageError(misnamed);
+  const grove = groveOfFile(io, path, parsed, definitions.values, plain);
   const { plan, payload } = grove;
   const assigned = appValues(payload).filter(({ value }) => value !== '');
   for (const app of assigned)
     if (!definitions.values.has(app.value)) definitions.noteDoubts(app.name, app.value);
-  const plain = plan.request.set.filter(({ name, kind }) => kind !== 'app' && !plan.secrets.includes(name));
+  const texts = plan.request.set.filter(({ name, kind }) => kind !== 'app' && !plan.secrets.includes(name));
   const { findings, notes } = findingsOfFile(grove);
   const site = on === undefined ? null : filesOfSite(grove, on);
   return {
@@ -112,7 +117,10 @@ async function checkSettings(
         ...[...plan.unreadable, ...plan.problems, ...plan.warnings].map((one) =>
           describeProblems([one], name),
         ),
-        ...changeWarnings(plain.map(({ name, value }) => ({ change: 'param-set', name, new_value: value }))),
+        ...changeWarnings(
+          texts.map(({ name, value }) => ({ change: 'param-set', name, new_value: value })),
+          plain,
+        ),
         ...definitions.mistakes,
       ]),
       ...findings,

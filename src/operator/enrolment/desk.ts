@@ -114,7 +114,7 @@ type CompleteOptions = EnrolmentDeskOptions & {
 
 /** A store that was written for an earlier release keeps no groups with its tokens, and such a control shows no payload. */
 function completeOptions(options: EnrolmentDeskOptions): CompleteOptions {
-  const version = () => refuse('unknown_method', 'this node does not show its payload');
+  const version = () => refuse('unknown_method', 'this node does not show its version');
   const store = completed(options.store, { renameGroup: () => {} });
   return completed(options, {}, { store, control: completed(options.control, { version }) });
 }

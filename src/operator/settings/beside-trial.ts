@@ -5,6 +5,7 @@
  */
 import {
   type Accepting,
+  accepts,
   allValues,
   byPlace,
   isSameValue,
@@ -14,6 +15,8 @@ import {
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SecretEdit, Trial, Value, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import { placesOnHold, withLeftOut } from './left-out.ts';
+import { wantedMembers } from './plan-trial.ts';
 import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
 import { publishSettings, refuseGuesses, type SettingsOptions, withNotes } from './publish.ts';
 import { trialNotes } from './trial.ts';
@@ -31,7 +34,8 @@ export async function publishBesideTrial(
   if (trial === undefined) return publishSettings(call, held, planned, given);
   const guess = refuseGuesses(call, planned.edit);
   if (guess !== null) return guess;
-  const agreements = agreementsOf(call, held, trial, planned);
+  const onHold = leftOutByTrial(call, held, trial, planned, given);
+  const agreements = agreementsOf(call, held, trial, withoutPlaces(planned, onHold));
   const namesTried = agreements.length > 0;
   // The comparison holds for this version only.
   const options = { ...given, expect_seq: given.expect_seq ?? (namesTried ? held.seq : undefined) };
@@ -42,7 +46,8 @@ export async function publishBesideTrial(
   const published = await publishSettings(call, held, rest, options);
   if (published.ok) {
     const awaited = namesTried && options.dry_run !== true ? { trial: trial.id } : {};
-    return withNotes({ ok: true, value: { ...published.value, ...awaited } }, trialNotes(held));
+    const value = withLeftOut({ ...published.value, ...awaited }, held, onHold, []);
+    return withNotes({ ok: true, value }, trialNotes(held));
   }
   const { code, details } = published.reason;
   if (code !== 'operation_in_progress' || details?.trial !== trial.id) return published;
@@ -52,6 +57,29 @@ export async function publishBesideTrial(
     ok: false,
     reason: { ...published.reason, details: { ...details, has_tried_values: namesTried } },
   };
+}
+
+// g[impl trial.left-out]
+/** The places of the edit that the trial has left out and holds, and that still nobody can try. */
+function leftOutByTrial(
+  call: Caller,
+  held: Payload,
+  trial: Trial,
+  planned: PlannedEdit,
+  options: SettingsOptions,
+): readonly Place[] {
+  const members = wantedMembers(held, options);
+  if (planned.isState !== true || accepts(options, 'untried') || !members.ok || members.value === null)
+    return [];
+  const change = {
+    kind: 'settings' as const,
+    ...insteadOfTrial(held, trial, planned).edit,
+    aborts: trial.id,
+  };
+  const after = call.control.preview(change, planned.secretValues);
+  // An edit that cannot be previewed gets its refusal when it is published.
+  if (!after.ok || after.value === null) return [];
+  return placesOnHold(call, { change, held, after: after.value }, members.value);
 }
 
 /** For each tried place that the edit names, whether the edit wants the same there as the trial. */

@@ -4,16 +4,91 @@
  * A job applies the same file at every commit. If one group is off and the file changes its value, a refusal would block every later
  * commit for all other members. Publishing that value untried would risk the whole group. So the value is left out and named, and the rest
  * is tried. The grove then still differs from the file, and a later run tries the value when a member of the group is back.
+ *
+ * Until then the group has to keep what it runs. One that has no value yet would inherit the grove's new value, which the file never gave
+ * it. So it gets a hold: the grove's present value as its own, which changes nothing for its members and needs no evidence.
  */
-import { changedPlaces, describePlaces, isFingerprint, placeKey } from '../../protocol/index.ts';
-import type { Payload, Place } from '../../protocol/types.ts';
+import {
+  allValues,
+  byPlace,
+  changedPlaces,
+  describePlaces,
+  isFingerprint,
+  isSameValue,
+  isSealed,
+  placeKey,
+  valuesOf,
+} from '../../protocol/index.ts';
+import type { Param, Payload, Place } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { Previewed, WantedMembers } from './plan-trial.ts';
+import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
 import type { Published } from './types.ts';
 
 // g[impl trial.left-out]
+/** The places that are left out, and the edit that is tried in place of the planned one. */
+export function leaveOut(
+  call: Caller,
+  previewed: Previewed,
+  planned: PlannedEdit,
+  members: WantedMembers,
+): { readonly places: readonly Place[]; readonly rest: PlannedEdit } {
+  const { held, after } = previewed;
+  const untried = byPlace(untriedPlaces(call, previewed, members));
+  const changed = byPlace(changedPlaces(held, after).all);
+  const [present, wanted] = [byPlace(allValues(held)), byPlace(allValues(after))];
+  const inheriting = [...untried.values()].filter((place) => {
+    const ofGrove = placeKey({ name: place.name });
+    return !present.has(placeKey(place)) && changed.has(ofGrove) && !untried.has(ofGrove);
+  });
+  const holds = inheriting.flatMap((place) => holdFor(previewed, place) ?? []);
+  const isHeld = byPlace(holds);
+  // Without a hold, the group keeps its value only if the whole param waits.
+  const waiting = new Set(inheriting.filter((place) => !isHeld.has(placeKey(place))).map(({ name }) => name));
+  // A group that loses its value would inherit the grove's old one, while the new one is left out.
+  const uncoversOld = (place: Place) =>
+    !wanted.has(placeKey(place)) && untried.has(placeKey({ name: place.name }));
+  const places = [...changed.values()].filter(
+    (place) =>
+      !isFingerprint(place.on ?? '') &&
+      (untried.has(placeKey(place)) || waiting.has(place.name) || uncoversOld(place)),
+  );
+  const rest = withoutPlaces(planned, places);
+  const set = [...(rest.edit.set ?? []), ...holds.filter(({ name }) => !waiting.has(name))];
+  return { places, rest: { ...rest, edit: { ...rest.edit, set }, isState: false } };
+}
+
+/** Null if the grove has no plain value of the wanted kind, or a member of the group has another group's. */
+function holdFor({ held, after }: Previewed, place: Place): (Param & Place) | null {
+  const isOfParam = ({ name }: Place) => name === place.name;
+  const present = held.params.find(isOfParam);
+  if (present === undefined || present.kind !== allValues(after).find(isOfParam)?.kind) return null;
+  const members = after.groups?.find(({ name }) => name === place.on)?.members ?? [];
+  const inherit = members.every((fp) => (valuesOf(held, fp).find(isOfParam)?.on ?? fp) === fp);
+  return inherit ? { ...present, ...place } : null;
+}
+
+/** The left-out places that have a hold in the running trial. The file's value for such a place does not contradict the trial. */
+export function placesOnHold(call: Caller, previewed: Previewed, members: WantedMembers): readonly Place[] {
+  const { params, trial } = previewed.held;
+  const holds = byPlace(
+    (trial?.set ?? []).filter(
+      (value) =>
+        !isSealed(value) &&
+        isSameValue(
+          value,
+          params.find(({ name }) => name === value.name),
+        ),
+    ),
+  );
+  const wanted = byPlace(allValues(previewed.after));
+  return untriedPlaces(call, previewed, members).filter(
+    (place) => holds.has(placeKey(place)) && wanted.has(placeKey(place)),
+  );
+}
+
 /** The changed values of groups and of the grove that only members who cannot be reached have an app for. */
-export function placesToLeaveOut(
+function untriedPlaces(
   { control }: Caller,
   { held, after }: Previewed,
   { first }: WantedMembers,
@@ -49,5 +124,9 @@ export function withLeftOut(
     is_new: isFresh.has(placeKey(place)),
   }));
   const note = `Left out, because no reachable member can try it: the change of ${describePlaces(after, places)}. Apply the file again when one is back.`;
-  return { ...published, left_out, notes: [...(published.notes ?? []), note] };
+  return {
+    ...published,
+    left_out: [...(published.left_out ?? []), ...left_out],
+    notes: [...(published.notes ?? []), note],
+  };
 }

@@ -8,6 +8,7 @@ import {
   describePlace,
   describePlaces,
   type FailedValue,
+  groupsOnTrial,
   guarded,
   isOutsidersOwn,
   type Objections,
@@ -117,6 +118,8 @@ export function planTrial(
     return needsNobody && promotes && changesNoGroup(change)
       ? planUntried(call, previewed, options, notes)
       : anotherTrial(held.trial);
+  // Waiting for a member, as a guard would advise, does not help here.
+  if (held.groups?.some(({ name }) => change.dropGroups?.includes(name))) return groupsOnTrial();
   // An app that was added a moment ago is in no report yet. Its member answers this version in time, and the trial then pauses.
   if (needsNobody)
     return settled(

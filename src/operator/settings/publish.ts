@@ -33,7 +33,7 @@ import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
-import { placesToLeaveOut, withLeftOut } from './left-out.ts';
+import { leaveOut, withLeftOut } from './left-out.ts';
 import {
   mayAssignApps,
   membersBehindDefinitions,
@@ -42,7 +42,7 @@ import {
 } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
-import { type PlannedEdit, withoutPlaces } from './planned-edit.ts';
+import type { PlannedEdit } from './planned-edit.ts';
 import { refuseBadApps } from './signed-values.ts';
 import type { NamedMember, Published } from './types.ts';
 
@@ -83,17 +83,14 @@ export async function publishSettings(
   // A job that applies an unchanged file again has nothing to try.
   if (after.value === null) return publishChange(call, wanted, options, { secretValues, objections });
   const previewed = { change: wanted, held, after: after.value };
-  if (isState && members.value !== null && !accepts(options, 'untried')) {
-    const places = placesToLeaveOut(call, previewed, members.value);
-    const rest = await publishSettings(
-      call,
-      held,
-      { ...withoutPlaces(planned, places), isState: false },
-      options,
-    );
-    if (!rest.ok) return rest;
+  // A trial removes no group, and its refusal says so. Leaving out that group's values would hide the cause.
+  const dropsGroup = (edit.dropGroups ?? []).length > 0;
+  if (isState && !dropsGroup && members.value !== null && !accepts(options, 'untried')) {
+    const { places, rest } = leaveOut(call, previewed, planned, members.value);
+    const published = await publishSettings(call, held, rest, options);
+    if (!published.ok) return published;
     const fresh = options.dry_run === true ? [] : call.control.noteLeftOut(held, after.value, places);
-    return { ok: true, value: withLeftOut(rest.value, after.value, places, fresh) };
+    return { ok: true, value: withLeftOut(published.value, after.value, places, fresh) };
   }
   const settled =
     members.value === null

@@ -47,11 +47,7 @@ export function beginTrial(
   if (!edited.ok || edited.value === null) return edited;
   const promoted = edited.value;
   if (current.trial !== undefined) return anotherTrial(current.trial);
-  if (promoted.groups !== current.groups)
-    return refuse(
-      'requirements_invalid',
-      'a trial changes values only: publish the change of groups first, without --try-on',
-    );
+  if (promoted.groups !== current.groups) return groupsOnTrial();
   const concerned = new Set(concernedMembers(current, promoted));
   if (members.length > 0 && !members.some((fp) => concerned.has(fp)))
     return refuse(
@@ -156,5 +152,12 @@ function bakeProblem(seconds: number): Refused | null {
   return refuse(
     'invalid_request',
     `the bake time is a whole number of seconds, at most ${bakeSecondsMax / 86_400} days`,
+  );
+}
+
+export function groupsOnTrial(): Refused {
+  return refuse(
+    'requirements_invalid',
+    'a trial changes values only: publish the change of groups first, without --try-on',
   );
 }

@@ -615,6 +615,82 @@ describe('the evidence for a change', () => {
     expect(await testers()).toEqual(['node-4']);
   });
 
+  // g[verify trial.left-out]
+  describe('is missing for a group that is off, which keeps what it runs', () => {
+    const leftOut = (is_new: boolean) => ({
+      value: { left_out: [{ name: 'release', group: 'south', is_new }] },
+    });
+    const first = { set: [release('2.0'), release('1.7', 'south')], ...job };
+
+    async function switchOff(): Promise<void> {
+      grove.advance(20_000);
+      await other.stop();
+      grove.advance(5_000);
+    }
+
+    function releaseOnReturn() {
+      other = started(other);
+      grove.advance(bakeMs);
+      return other.param('release');
+    }
+
+    it("when a file changes the grove's value and gives the group its first", async () => {
+      await switchOff();
+      expect(await apply(first)).toMatchObject(leftOut(true));
+      const { id } = await status();
+      expect(await apply(first)).toMatchObject(leftOut(false));
+      grove.advance(bakeMs + 20_000);
+      expect(await status()).toMatchObject({ id, state: 'promoted' });
+      expect(ranWith(one)).toEqual(['1.5', '2.0']);
+      expect(await apply(first)).toMatchObject(leftOut(false));
+      expect(releaseOnReturn()).toBe('1.5');
+      await apply(first);
+      grove.advance(bakeMs + 20_000);
+      expect(other.param('release')).toBe('1.7');
+    });
+
+    it('and whose value is not blamed when the rest fails', async () => {
+      await switchOff();
+      await apply({ ...first, set: [release('fails confirm'), release('1.7', 'south')] });
+      grove.advance(bakeMs);
+      expect((await status()).state).toBe('aborted');
+      expect(await apply({ set: [release('1.5', 'south')] })).toMatchObject({ ok: true });
+    });
+
+    it('when the grove has no value to hold it at', async () => {
+      await apply({ unset: ['release'] });
+      await switchOff();
+      expect(await apply(first)).toMatchObject({
+        value: { changes: [], left_out: [{}, { group: 'south' }] },
+      });
+    });
+
+    it('when a file removes its value, while removing the group is refused as in any trial', async () => {
+      await apply({ set: [release('1.7', 'south')] });
+      await switchOff();
+      const groups = [{ name: 'north', members: ['node-2', 'node-3'] }];
+      expect(await apply({ set: [release('2.0')], groups, prune: true, ...job })).toMatchObject({
+        reason: { message: expect.stringContaining('publish the change of groups first') },
+      });
+      const file = { set: [release('2.0')], unset: [{ name: 'release', on: 'south' }], ...job };
+      expect(await apply(file)).toMatchObject(leftOut(true));
+      grove.advance(bakeMs + 20_000);
+      expect(ranWith(one)).toEqual(['1.5', '2.0']);
+      expect(await apply(file)).toMatchObject(leftOut(false));
+      expect(releaseOnReturn()).toBe('1.7');
+    });
+
+    it("when a file moves the group's value to the grove, and nobody can try that", async () => {
+      await apply({ set: [release('1.6', 'north'), release('1.7', 'south')] });
+      await settings().removeFromGroup({ group: 'north', members: ['node-2'] }, actor);
+      await one.stop();
+      await switchOff();
+      await apply({ set: [release('1.7')], unset: [{ name: 'release', on: 'south' }], ...job });
+      grove.advance(bakeMs + 20_000);
+      expect(releaseOnReturn()).toBe('1.7');
+    });
+  });
+
   // g[verify trial.own-value]
   it.each([1, ['north']])(
     'is not needed for the own value of a member that is off, with --try-on %j',
