@@ -57,6 +57,7 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
     for (const step of steps) {
       if (step.startsWith('wait')) {
         await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
+        if (step.endsWith('report')) await untilAllHaveReported(daemons.get('office') as Daemon);
         continue;
       }
       const [, node = '', line = '', target] = /^(\S+): (.*?)(?: > ~\/(\S+))?$/.exec(step) ?? [];
@@ -81,6 +82,14 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
   } finally {
     await place.clear();
   }
+}
+
+async function untilAllHaveReported(leader: Daemon): Promise<void> {
+  const unheard = async () => {
+    const { members } = (await leader.ask('rollout')) as { members: { state: string; seq: number | null }[] };
+    return members.filter(({ state, seq }) => seq === null && state !== 'revoked');
+  };
+  await vi.waitFor(async () => expect(await unheard()).toEqual([]), { timeout: deadlineMs, interval: 100 });
 }
 
 const printed = [

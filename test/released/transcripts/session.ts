@@ -228,6 +228,7 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: retry shop --on north --wait
       office: token create --uses 2 --label-prefix site- --group north --signer ~/daily.pub
       newcomer: join {token}
+      wait for the new member's report
       office: rollout --wait --all --timeout 60
       office: invite clinic-7
       office: group add south clinic-8
