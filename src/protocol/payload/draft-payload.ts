@@ -122,7 +122,7 @@ export function draftPayload(
   const seq = Math.max(current.seq, above) + 1;
   const changed = apply(current, change, { ...options, seq });
   if (!changed.ok) return changed;
-  // g[impl payload.idempotent]
+  // g[impl leader.unchanged]
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last version number');

@@ -8,7 +8,7 @@ export interface BootVerdict {
   readonly conflict: boolean;
 }
 
-// g[impl message.clone]
+// g[impl gossip.clone]
 /**
  * Judges the boot number of a link's first hello. Announcements on a link that was greeted repeat the number
  * of their own process and are not handed in: an old link may speak once more after a restart.

@@ -133,7 +133,7 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
         : { ok: true, value: setAside };
     }
     default:
-      // g[impl message.unknown]
+      // g[impl gossip.unknown-message]
       return { ok: true, value: { type: 'unknown', name: printable(value.type, peerTextCharactersMax) } };
   }
 }

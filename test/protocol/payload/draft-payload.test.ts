@@ -115,7 +115,7 @@ describe('draftPayload', () => {
     expect(payload.params).toEqual([text('greeting', 'tēnā koe'), text('new', '')]);
   });
 
-  // g[verify payload.idempotent]
+  // g[verify leader.unchanged]
   it('drafts no payload for a change that has no effect', () => {
     const same = draftPayload(example(), setParams(text('greeting', 'kia ora')), { now });
     expect(same).toEqual({ ok: true, value: { unchanged: true } });
@@ -127,7 +127,7 @@ describe('draftPayload', () => {
     expect(kind.ok && kind.value.unchanged).toBe(false);
   });
 
-  // g[verify payload.idempotent]
+  // g[verify leader.unchanged]
   it('publishes nothing when a member is invited again or keeps its label', () => {
     const [first] = example().members;
     if (first === undefined) throw new Error('the example has members');

@@ -98,7 +98,7 @@ describe('judgeBoot', () => {
     });
   };
 
-  // g[verify message.clone]
+  // g[verify gossip.clone]
   it('treats a new boot number as a restart, and a returning old one as a copied key', () => {
     expect(replay('1', '1', '2', '2', '3')).toEqual([false, false, false, false, false]);
     expect(replay('1', '2', '1')).toEqual([false, false, true]);

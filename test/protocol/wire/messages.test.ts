@@ -92,7 +92,7 @@ describe('every message', () => {
     expect(refusalOf(line)).toBe(line === '' ? 'syntax' : 'not_a_message');
   });
 
-  // g[verify message.unknown]
+  // g[verify gossip.unknown-message]
   it('of an unknown type is told apart from a malformed one, with a printable name', () => {
     expect(parse('{"type":"later\\u001b","x":1}')).toEqual({
       ok: true,
