@@ -444,7 +444,7 @@ function changeOf(parts: ChangeNeeds, ask: AppAsk, row: AppRow): Verdict<AppRequ
       if (reason !== null) return { ok: false, reason };
       if (apps.groveId() === null) return refusalOf('no-grove');
       if (apps.mappingsCount() >= mappingsMax) {
-        const message = `this node has ${mappingsMax} mappings: run \`grove unmap\` for one first`;
+        const message = `this node has ${mappingsMax} mappings: run \`unmap\` for one first`;
         const details = { mappings_max: mappingsMax };
         return { ok: false, reason: { code: 'requirements_invalid', message, details } };
       }

@@ -184,7 +184,7 @@ export function targetProblem(
 
 export function mappingsProblem({ ports }: RedefineNeeds, added: number): Refusal | null {
   if (added <= 0 || ports.store.apps.mappingsCount() + added <= mappingsMax) return null;
-  const message = `this node would have more than ${mappingsMax} mappings: run \`grove unmap\` for some first`;
+  const message = `this node would have more than ${mappingsMax} mappings: run \`unmap\` for some first`;
   return { code: 'requirements_invalid', message, details: { mappings_max: mappingsMax } };
 }
 

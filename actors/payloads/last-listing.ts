@@ -39,7 +39,7 @@ export function trustedVersion(
   if (!stored.ok) return stored;
   const listing = listingOf(stored.value, fingerprint);
   if (listing !== null) return { ok: true, value: listing };
-  const message = `version ${from} does not list this node: name another one of \`grove history\``;
+  const message = `version ${from} does not list this node: name another one of \`history\``;
   return { ok: false, reason: { code: 'requirements_invalid', message } };
 }
 
@@ -48,7 +48,7 @@ export function trustedVersion(
 export function namedVersion(store: GroveStore, name: number | string): Verdict<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
   if (stored !== null) return { ok: true, value: stored };
-  const message = `${typeof name === 'number' ? 'number' : 'version'} ${name} is not kept here: see \`grove history\``;
+  const message = `${typeof name === 'number' ? 'number' : 'version'} ${name} is not kept here: see \`history\``;
   return { ok: false, reason: { code: 'not_found', message } };
 }
 

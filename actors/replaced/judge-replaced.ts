@@ -224,13 +224,13 @@ export function secretForReturned(store: GroveStore, before: Payload, drafted: P
       const labels = readers.slice(0, readersNamedMax).map(({ label }) => label);
       const more = readers.length > labels.length ? ` and ${readers.length - labels.length} more` : '';
       const { from, command, kept } = {
-        grove: { from: '', command: 'grove revoke', kept: 'membership' },
-        group: { from: ` from ${secret.on}`, command: 'grove group remove', kept: 'membership' },
-        standbys: { from: ' from the standbys', command: 'grove standby remove', kept: 'standbys' },
+        grove: { from: '', command: 'revoke', kept: 'membership' },
+        group: { from: ` from ${secret.on}`, command: 'group remove', kept: 'membership' },
+        standbys: { from: ' from the standbys', command: 'standby remove', kept: 'standbys' },
       }[returned.to];
       return {
         code: 'requirements_invalid',
-        message: `${labels.join(', ')}${more} could open ${secret.name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'}${from} before it was undone: run \`${command}\` again, or confirm the ${kept} with \`grove dismiss ${shortHash(hash)}\``,
+        message: `${labels.join(', ')}${more} could open ${secret.name}, although version ${seq} had removed ${readers.length === 1 ? 'this member' : 'them'}${from} before it was undone: run \`${command}\` again, or confirm the ${kept} with \`dismiss ${shortHash(hash)}\``,
         details: { changes_undone: hash, members: readers.map(({ fp }) => fp) },
       };
     }

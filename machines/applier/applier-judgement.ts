@@ -136,7 +136,7 @@ export function jumpSettled(requestId: string, refusal: Refusal | null): JumpSet
 export function jumpMissing(seq: number): Refusal {
   return {
     code: 'not_found',
-    message: `version ${seq} does not wait here: \`grove status\` lists those that do`,
+    message: `version ${seq} does not wait here: \`status\` lists those that do`,
   };
 }
 

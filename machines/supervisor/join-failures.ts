@@ -46,13 +46,13 @@ export function joinRefusal(join: FailedJoin): Refusal {
   if (join.leaderDials === true && isLeaderMissed) {
     return named(
       'not_found',
-      "the leader cannot be reached, and did not dial this node in time: check the address given with `--at`, and that this machine's firewall lets its port through. The leader dials for an hour: run `grove invite MEMBER --at ADDRESS` there again, then join again",
+      "the leader cannot be reached, and did not dial this node in time: check the address given with `--at`, and that this machine's firewall lets its port through. The leader dials for an hour: run `invite MEMBER --at ADDRESS` there again, then join again",
     );
   }
   if (has('unauthorised', 'not-listed')) {
     return named(
       'unauthorized',
-      'this node is not invited yet: run `grove invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
+      'this node is not invited yet: run `invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
     );
   }
   if (has('revoked'))

@@ -115,7 +115,7 @@ export function learnAddresses(
       fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),
   );
   if (rows.length === 0) {
-    const message = 'none of these addresses is of another member of this grove: see `grove members`';
+    const message = 'none of these addresses is of another member of this grove: see `members`';
     return {
       changes: {},
       effects: [settle(event.requestId, { ok: false, reason: { code: 'not_found', message } })],

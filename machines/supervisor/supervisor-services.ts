@@ -254,13 +254,13 @@ const stoppedLeading: Refusal = {
 const lost: Refusal = {
   code: 'internal',
   message:
-    'publishing failed inside the node: read `grove status` to see whether the change is in, then try again',
+    'publishing failed inside the node: read `status` to see whether the change is in, then try again',
 };
 
 const lostJump: Refusal = {
   code: 'internal',
   message:
-    'accepting failed inside the node: read `grove status` to see whether the version is stored, then try again',
+    'accepting failed inside the node: read `status` to see whether the version is stored, then try again',
 };
 
 const lostApp: Refusal = {

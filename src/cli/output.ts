@@ -1,8 +1,8 @@
 /**
  * Prints results as text or as JSON. Text is fitted to a terminal only. Scripts read a pipe with `grep` and `awk`, so there a row or a
- * message is one line, and a table keeps the columns with which it was first released.
+ * message is one line, and a table keeps the columns and the words with which it was first released.
  */
-import { printable } from '../protocol/index.ts';
+import { printable, shortSpelling } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import {
   columnsDefault,
@@ -13,7 +13,6 @@ import {
   plainFingerprint,
 } from '../text/index.ts';
 import type { CtlError } from './exit.ts';
-import { withShortCommands } from './short-commands.ts';
 import { type TableRow, tableLines } from './table-layout.ts';
 
 /** Where text goes. */
@@ -28,8 +27,6 @@ export interface Output {
   result(value: Json): void;
   /** A line for a person. Not with --json. */
   line(text?: string): void;
-  /** See `showAdvice`. */
-  advice?(text: string): void;
   /** A remark on stderr for a person. Not with --json. */
   note(text: string): void;
   error(error: CtlError): void;
@@ -68,28 +65,41 @@ export function createOutput(options: {
   const print = (sink: TextSink, text: string) => !json && sink.write(`${text}\n`);
   // i[impl ctl.columns]
   const fitted = ({ isTTY }: TextSink, text: string) => (isTTY === true ? fitColumns(text, columns) : text);
-  const adviceFor = (sink: TextSink, text: string) =>
-    fitted(sink, sink.isTTY === true ? withShortCommands(text) : text);
   return {
     json,
     style: stdout.isTTY === true ? { ...style, terminal: { columns } } : style,
     result: (value) => json && stdout.write(`${jsonText(value)}\n`),
     line: (text = '') => print(stdout, fitted(stdout, text)),
-    advice: (text) => print(stdout, adviceFor(stdout, text)),
-    note: (text) => print(stderr, adviceFor(stderr, text)),
+    note: (text) => print(stderr, fitted(stderr, text)),
     error: ({ code, message, details }) => {
       const error = details === undefined ? { code, message } : { code, message, details };
       const text = json
         ? jsonText({ error })
-        : adviceFor(stderr, `${errorStyle.bad('error:')} ${lines(message)}`);
+        : fitted(stderr, `${errorStyle.bad('error:')} ${lines(message)}`);
       stderr.write(`${text}\n`);
     },
   };
 }
 
-/** Prints a line that names commands, which a terminal gets in their short spelling. Not for values. */
-export function showAdvice({ line, advice = line }: Output, text: string): void {
-  advice(text);
+/** Released words of columns and fields, with the word that the manual has for the same thing. */
+const terminalWords = new Map([
+  ['settings', 'grove'],
+  ['follower', 'member'],
+  ['following', 'joined'],
+  ['followed', 'up to date'],
+  ['bound', 'began to follow'],
+]);
+
+// i[impl ctl.words]
+/** A word that scripts may look for: as released in a pipe, and the manual's word on a terminal. Not for values or labels. */
+export function shownWord({ terminal }: Pick<Style, 'terminal'>, released: string): string {
+  return terminal === undefined ? released : (terminalWords.get(released) ?? released);
+}
+
+// i[impl ctl.short-advice]
+/** Prints a whole command line to copy. Scripts find it by its long spelling, so only a terminal gets the short one. */
+export function showCommand({ line, style }: Output, command: string): void {
+  line(`  ${style.terminal === undefined ? command : shortSpelling(command)}`);
 }
 
 /** The variable `COLUMNS`, or else the width of the terminal, or else the default. */

@@ -1,7 +1,7 @@
 /** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role, or a next leader is named. */
 import type { Changed, SecretAdvice } from '../operator/contract/results.ts';
 import type { CommandContext } from './context.ts';
-import { safe } from './output.ts';
+import { type Output, safe, showCommand } from './output.ts';
 
 /** A command names up to 256 readers. */
 const lineCharactersMax = 32_768;
@@ -12,22 +12,20 @@ export async function withSecretAdvice(
   context: CommandContext,
   command: (context: CommandContext) => Promise<void>,
 ): Promise<void> {
-  const lines: string[] = [];
+  const advice: SecretAdvice[] = [];
   const request: CommandContext['request'] = async (method, params) => {
     const answer = await context.request(method, params);
-    lines.push(...((answer as Partial<Changed> | null)?.secret_advice ?? []).flatMap(linesOf));
+    advice.push(...((answer as Partial<Changed> | null)?.secret_advice ?? []));
     return answer;
   };
   try {
     await command({ ...context, request });
   } finally {
-    for (const line of lines) context.output.line(safe(line, lineCharactersMax));
+    for (const one of advice) showAdvice(context.output, one);
   }
 }
 
-function linesOf({ message, commands }: SecretAdvice): readonly string[] {
-  return [
-    `advice: ${message}${commands.length === 0 ? '' : ':'}`,
-    ...commands.map((command) => `  ${command}`),
-  ];
+function showAdvice(output: Output, { message, commands }: SecretAdvice): void {
+  output.line(`advice: ${safe(message, lineCharactersMax)}${commands.length === 0 ? '' : ':'}`);
+  for (const command of commands) showCommand(output, safe(command, lineCharactersMax));
 }

@@ -12,7 +12,6 @@ import {
   type Output,
   safe,
   sentenceCharactersMax,
-  showAdvice,
   table,
   terminalText,
 } from './output.ts';
@@ -44,7 +43,7 @@ export async function awaitTrial(
   const began = performance.now();
   let seen: Omit<EndedTrial, 'failure'> | null = null;
   const unfinished = (why: string): EndedTrial => {
-    const message = `${why}. See \`seedling-ctl grove trial\``;
+    const message = `${why}. See \`seedling-ctl trial\``;
     const failure = new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, {
       details: { trial: id },
     });
@@ -63,7 +62,7 @@ export async function awaitTrial(
         );
       const trial = answer.trial?.id === id ? answer.trial : await askEarlier(context, id);
       if (trial?.id !== id)
-        return unfinished(`trial ${id} is no longer the newest: \`grove history\` shows how it ended`);
+        return unfinished(`trial ${id} is no longer the newest: \`history\` shows how it ended`);
       seen = { trial, status: trial };
       if (hasEnded(trial)) return { ...seen, failure: failureOf(trial) };
       progress.show(trial);
@@ -193,8 +192,8 @@ export function showTrial(
     : ['passed', 'promoted'].includes(state)
       ? good
       : strong;
-  showAdvice(output, paint(safe(text, sentenceCharactersMax)));
-  if (next !== null) showAdvice(output, `  next: ${safe(next, sentenceCharactersMax)}`);
+  output.line(paint(safe(text, sentenceCharactersMax)));
+  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
   for (const { label, app, output: printed } of outputs) {
     output.line(`  ${safe(app)} on ${safe(label)}:`);
     for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);

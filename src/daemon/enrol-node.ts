@@ -91,7 +91,7 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
     const token = readToken(options.join);
     if (!token.ok) refuse(token.reason);
     else if (wasMember(token.value, store))
-      log.info({}, 'this node left the grove of its token before: `grove join` takes it back');
+      log.info({}, 'this node left the grove of its token before: `join` takes it back');
     else start(token.value, retryMsMin);
   }
   return {

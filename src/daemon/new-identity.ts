@@ -67,7 +67,7 @@ function leaveGrove(store: NodeStore, dataDir: string): boolean {
   const { role, groveId, leaderFingerprint, current } = membership;
   if (role === 'leader') {
     throw new IdentityError(
-      `this node leads its grove, and without its key nobody could publish: run \`grove hand-over\` or \`grove leave --accept leader-leaves\` first. If it is a copy of the leader, delete ${dataDir} instead`,
+      `this node leads its grove, and without its key nobody could publish: run \`hand-over\` or \`leave --accept leader-leaves\` first. If it is a copy of the leader, delete ${dataDir} instead`,
     );
   }
   store.leave({ groveId, leaderFingerprint, seqMax: current.seq });

@@ -19,7 +19,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
       if (keepsToken) {
         if (isValid)
           notes.push(
-            `The token ${id} stays valid, and with it ${label} can come back under a new key: \`grove token withdraw ${id}\` ends that.`,
+            `The token ${id} stays valid, and with it ${label} can come back under a new key: \`token withdraw ${id}\` ends that.`,
           );
         continue;
       }
@@ -39,7 +39,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
   const makers = removed.filter(({ fingerprint }) => control.recoveryKey.wasMadeUnder(fingerprint));
   for (const { label } of makers)
     notes.push(
-      `The recovery key was made while ${label} led. If you did not make it, or left a copy on that machine, ${label} can take the grove for good, and only \`grove found-again\` ends that.`,
+      `The recovery key was made while ${label} led. If you did not make it, or left a copy on that machine, ${label} can take the grove for good, and only \`found-again\` ends that.`,
     );
   return {
     ...answer,

@@ -1,6 +1,6 @@
 /** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
 
-import { type Accepting, type Objections, shortFingerprint, standing } from '../protocol/index.ts';
+import { type Accepting, type Objections, standing } from '../protocol/index.ts';
 import type { Change, Json, Refusal, Verdict } from '../protocol/types.ts';
 import type { ResultOf } from './contract/methods.ts';
 import type { Changed, Dismissed, Joined, MembersChanged } from './contract/results.ts';
@@ -99,5 +99,5 @@ export function namingTheLeader(call: Pick<Caller, 'control'>, reason: Refusal):
     ? members.value.find(({ fingerprint }) => fingerprint === leader)?.label
     : undefined;
   if (label === undefined) return reason;
-  return { ...reason, message: `not the leader: run this on ${label} (${shortFingerprint(leader)}…)` };
+  return { ...reason, message: `not the leader: run this on ${label}` };
 }

@@ -8,7 +8,7 @@ import { findNamed } from './find-named.ts';
 /** `text` is its label, its fingerprint, or the beginning of its fingerprint. */
 export function findMember(control: Pick<NodeControl, 'members'>, text: string): Verdict<Named, Refusal> {
   const members = control.members();
-  return members.ok ? findNamed(text, members.value, '`grove members`') : members;
+  return members.ok ? findNamed(text, members.value, '`members`') : members;
 }
 
 // i[impl grove.invite-revoked]
@@ -20,8 +20,8 @@ export function findRevoked(control: Pick<NodeControl, 'rollout'>, text: string)
   const revoked = control.rollout().members.filter(({ state }) => state === 'revoked');
   // The rollout lists the latest revocation first.
   const lastHolders = revoked.filter((one) => revoked.find((other) => isSameLabel(one, other)) === one);
-  const found = findNamed(text, lastHolders, '`grove rollout`');
-  return found.ok ? found : findNamed(text, revoked, '`grove rollout`');
+  const found = findNamed(text, lastHolders, '`rollout`');
+  return found.ok ? found : findNamed(text, revoked, '`rollout`');
 }
 
 function isSameLabel(one: Named, other: Named): boolean {

@@ -103,7 +103,7 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
     const readers = secret.for?.map(({ fp }) => labels.get(fp) ?? fp);
     return `${describePlace(after, secret)} can be read by ${readers === undefined ? 'every member' : someOf(readers)}.`;
   });
-  return secrets.length > namedMax ? [...notes, '`grove params --all` shows the other secrets.'] : notes;
+  return secrets.length > namedMax ? [...notes, '`params --all` shows the other secrets.'] : notes;
 }
 
 /** @deprecated The leader refuses a secret that lacks its `--on`: see `refuseUnaskedReaders`. */
@@ -118,7 +118,7 @@ export function firstForAllNotes(before: Payload, change: Change, isDryRun: bool
     .map(({ name }) => {
       const remedy = isDryRun
         ? 'Name its readers with --on or --for, or confirm with --for-all.'
-        : `Unless that is meant, run \`grove param unset ${name}\` and set another value with --on or --for.`;
+        : `Unless that is meant, run \`unset ${name}\` and set another value with --on or --for.`;
       return `${name} had values only for some members, but this value is for every member. ${remedy}`;
     });
 }

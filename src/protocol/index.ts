@@ -112,6 +112,7 @@ export {
   run,
   runOn,
   say,
+  shortSpelling,
   step,
   type Wording,
 } from './problems/wording.ts';

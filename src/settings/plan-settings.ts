@@ -219,7 +219,7 @@ class Planner {
     const { on } = this.#options;
     const kind = this.#kinds.get(name);
     if (kind !== undefined && isParamKind(kind) && isSecretKind(kind)) {
-      const problem = `is a secret in the grove: leave out --plain, or run \`grove param unset ${name}\` first`;
+      const problem = `is a secret in the grove: leave out --plain, or run \`unset ${name}\` first`;
       if (isChosen(name, this.#options.plain)) this.#problems.push({ line, field, problem });
       return param;
     }

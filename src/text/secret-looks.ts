@@ -92,6 +92,6 @@ export function secretWarnings(name: string, value: string): readonly string[] {
   const what = secretIn(name, value);
   if (what === null) return [];
   return [
-    `${name} looks like ${what}, but every member can read it, and it stays in the history. If it is one, replace that password or key, run \`grove param unset\`, and set the new one with --kind password`,
+    `${name} looks like ${what}, but every member can read it, and it stays in the history. If it is one, replace that password or key, run \`unset\`, and set the new one with --kind password`,
   ];
 }

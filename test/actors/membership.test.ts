@@ -131,7 +131,7 @@ describe('joining a grove', () => {
     };
     expect(await told(joiner.join(leader))).toEqual([
       'unauthorized',
-      'this node is not invited yet: run `grove invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
+      'this node is not invited yet: run `invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
     ]);
     await leader.change({ kind: 'invite', member: joiner.member });
     expect(await told(joiner.join(leader, { leader: 'cd'.repeat(32) }))).toEqual([

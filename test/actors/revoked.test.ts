@@ -34,7 +34,7 @@ describe('a member that is revoked', () => {
     expect([again.state, again.param('greeting'), again.context.links]).toEqual(['revoked', 'kia ora', {}]);
     expect(await again.set('greeting', 'mine')).toMatchObject({
       ok: false,
-      reason: { message: 'this node was revoked: run `grove leave`, then join with a new invite' },
+      reason: { message: 'this node was revoked: run `leave`, then join with a new invite' },
     });
     await leader.change({ kind: 'invite', member: again.member });
     expect(await again.leave()).toMatchObject({ ok: true });

@@ -157,7 +157,7 @@ describe('an actor that fails is replaced', () => {
       reason: {
         code: 'internal',
         message:
-          'publishing failed inside the node: read `grove status` to see whether the change is in, then try again',
+          'publishing failed inside the node: read `status` to see whether the change is in, then try again',
       },
     });
     expect([leader.context.publishing, leader.settled.length, new Set(leader.settled).size]).toEqual([

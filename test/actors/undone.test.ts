@@ -79,7 +79,7 @@ describe('after a takeover by a standby that was behind', () => {
       { ...lost, members_back: [{ label: 'gone' }], members_lost: [], params: ['motd'], secrets: ['vault'] },
     ]);
     expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toMatch(
-      new RegExp(`gone.*motd.*vault.*grove dismiss ${shortHash(lost.hash)}`),
+      new RegExp(`gone.*motd.*vault.*dismiss ${shortHash(lost.hash)}`),
     );
     expect(leader.context.standing?.members).toContain(gone.fp);
     for (const name of [shortHash(lost.hash), lost.seq])
@@ -199,7 +199,7 @@ describe('after a takeover that missed changes of groups, of their values and of
     const { leader, member } = await takenOver();
     const secret = { secretValue: 'hunter2', force: true };
     expect(await leader.change(vault('north'), secret)).toMatchObject({
-      reason: { message: expect.stringContaining('grove group remove'), details: { members: [gone.fp] } },
+      reason: { message: expect.stringContaining('group remove'), details: { members: [gone.fp] } },
     });
     expect(await leader.change(vault(member.fingerprint), secret)).toMatchObject({ ok: true });
     await leader.set('ntp', 'of the grove');
@@ -243,7 +243,7 @@ describe('after a takeover that missed changes of standbys', () => {
       { standbys_back: [{ fingerprint: fp }], standbys_lost: [], blocks_secrets: true },
     ]);
     expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toContain(
-      'grove standby remove',
+      'standby remove',
     );
     const setOn = (on: string) =>
       leader.change(
@@ -251,7 +251,7 @@ describe('after a takeover that missed changes of standbys', () => {
         { secretValue: 'hunter2', force: true },
       );
     const refused = {
-      reason: { message: expect.stringContaining('grove standby remove'), details: { members: [fp] } },
+      reason: { message: expect.stringContaining('standby remove'), details: { members: [fp] } },
     };
     expect(await setSecret(leader, [member.fingerprint])).toMatchObject(refused);
     expect(await setOn(member.fingerprint)).toMatchObject(refused);

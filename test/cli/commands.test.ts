@@ -207,7 +207,7 @@ describe('for a person', () => {
   // i[verify ctl.what-to-keep]
   it('`grove init` ends with the backup and recovery key commands', async () => {
     const printed = await text('grove', 'init');
-    for (const command of ['backup FILE', 'grove recovery-key create FILE'])
+    for (const command of ['backup FILE', 'recovery-key create FILE'])
       expect(printed).toContain(`seedling-ctl ${command}`);
   });
 
@@ -245,7 +245,7 @@ describe('for a person', () => {
     expect(refused).toEqual({
       exitCode: 1,
       stdout: '',
-      stderr: `error: not the leader: run this on node-2 (${leader.fingerprint.slice(0, 8)}…)\n`,
+      stderr: `error: not the leader: run this on node-2\n`,
     });
     expect(await result('/grove/params/unset', { name: 'greeting' })).toMatchObject({
       details: { leader_fp: leader.fingerprint },

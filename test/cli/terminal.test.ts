@@ -276,11 +276,20 @@ it.each([
 });
 
 // i[verify ctl.short-advice]
-it.each(['status', 'rollout', 'trial', 'invite clinic-7', 'token withdraw 0123456789ab'])(
-  'the advice of %s has the word grove in a pipe, and not on a terminal',
-  async (line) => {
-    const longSpelling = /(?:`|seedling-ctl )grove /;
-    expect((await piped(line)).text).toMatch(longSpelling);
-    expect(await onTerminal(line)).not.toMatch(longSpelling);
-  },
-);
+it.each([
+  ['status', '`seedling-ctl recovery-key create FILE`'],
+  ['rollout', '`seedling-ctl invite clinic-'],
+  ['token withdraw 0123456789ab', '`token list`'],
+])('the advice of %s has short commands and labels, also in a pipe', async (line, advice) => {
+  expect((await piped(line)).text).toContain(advice);
+});
+
+// i[verify ctl.words]
+it.each([
+  ['invite clinic-7', /^ {2}seedling-ctl grove join grove1:/m, /^ {2}seedling-ctl join grove1:/m],
+  ['version', /^settings +version \d/m, /^grove +version \d/m],
+  ['rollout', /^office .* \d followed/m, /^office .* \d up to date/m],
+])('%s keeps its released words in a pipe only', async (line, released, today) => {
+  expect((await piped(line)).text).toMatch(released);
+  expect(await onTerminal(line)).toMatch(today);
+});

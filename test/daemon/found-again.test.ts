@@ -73,7 +73,7 @@ it('found-again names a revoked member that an earlier version brings back', asy
   await spread(office, founder);
   const printed = await founder.run('grove', 'found-again', '--force', '--from', trusted);
   expect(printed).toContain('members again: clinic-2\n');
-  expect(printed).toContain('before you set a secret: seedling-ctl grove revoke MEMBER');
+  expect(printed).toContain('before you set a secret: seedling-ctl revoke MEMBER');
 });
 
 // g[verify membership.back-named] i[verify grove.join]
@@ -91,7 +91,7 @@ it('join --instead names a revoked member that the founder of the new grove stil
   expect(members_back).toEqual([]);
 
   const reading = await operatedNode({ dataDir: first.dataDir });
-  expect(await reading.run('grove', 'join', '--instead', invite)).toMatch(/warning: .* gone\b.*grove revoke/);
+  expect(await reading.run('grove', 'join', '--instead', invite)).toMatch(/warning: .* gone\b.*seedling-ctl revoke/);
   const scripted = await operatedNode({ dataDir: second.dataDir });
   expect(await scripted.json('grove', 'join', '--instead', invite)).toMatchObject({
     members_back: [{ fingerprint: revoked.fingerprint, label: 'gone' }],

@@ -52,7 +52,7 @@ it('joined guards have a line each, keep the places of their commands, and unite
     guarded('unheard-members', { labels: 'van', after: 'takeover' }, { outdated: ['a', 'b'] }),
   ];
   const { code, message = '', details } = standing({}, objections)?.reason ?? {};
-  const from = message.indexOf('`grove members`');
+  const from = message.indexOf('`members`');
   expect(message.split('\n')).toEqual(objections.map(({ reason }) => reason.message));
   expect({ code, details }).toMatchObject({
     code: 'requirements_invalid',

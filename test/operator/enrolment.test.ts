@@ -300,7 +300,7 @@ describe('machines that ask', () => {
     const machine = await startMachine();
     await ask(decoded, 'vm', machine);
     await done('/grove/revoke', { fingerprint: 'vm', keep_token: true });
-    expect(await ask(decoded, 'vm', machine)).toEqual(refused(/was revoked.*grove invite/));
+    expect(await ask(decoded, 'vm', machine)).toEqual(refused(/was revoked.*seedling-ctl invite/));
     const { decoded: fresh } = await createToken();
     expect(await ask(fresh, 'vm', machine)).toEqual(refused(/was revoked/));
   });

@@ -321,13 +321,13 @@ describe('while a trial runs', () => {
     ] as const)
       expect(await refused(method, params)).toMatchObject({
         code: 'operation_in_progress',
-        message: expect.stringContaining('grove trial abort'),
+        message: expect.stringContaining('trial abort'),
       });
   });
 
   // i[verify settings.during-trial]
   it('apply and revert change other params, and say that the trial goes on', async () => {
-    const notes = [expect.stringMatching(/trial of flag, release goes on.*by itself.*grove trial abort/)];
+    const notes = [expect.stringMatching(/trial of flag, release goes on.*by itself.*trial abort/)];
     const file = { set: [{ name: 'motto', value: 'old' }], dry_run: false };
     expect(await done('/grove/params/apply', file)).toEqual({ seq: id, changes: [], notes });
     expect(await done('/grove/revert', { seq: id - 1, names: ['motto'] })).toMatchObject({ changes: [] });

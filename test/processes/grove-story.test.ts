@@ -94,7 +94,7 @@ describe('three nodes on one machine', () => {
     });
     const refused = await stranger.ctl('grove', 'join', invite);
     expect(refused.exitCode).toBe(1);
-    expect(refused.stderr).toContain('this node is not invited yet: run `grove invite');
+    expect(refused.stderr).toContain('this node is not invited yet: run `invite');
     expect(await stranger.ask('grove', 'status')).toMatchObject({ is_member: false, state: 'outside' });
   });
 });

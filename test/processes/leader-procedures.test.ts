@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { withShortCommands } from '../../src/cli/short-commands.ts';
+import { shortSpelling } from '../../src/protocol/index.ts';
 import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { allLinked, levelWith } from './publishing.ts';
@@ -160,7 +160,7 @@ describe('a lost leader is replaced', () => {
     words.INVITE = invite;
     // The page gives the line that the first command prints.
     for (const command of move ?? [])
-      expect(withShortCommands(printed)).toContain(command.replace('INVITE', invite));
+      expect(printed.split('\n').map((line) => shortSpelling(line.trim()))).toContain(command.replace('INVITE', invite));
     await follow(eight, move);
     await expectToFollow(seven, eight);
     await seven.ask('grove', 'param', 'set', 'greeting', 'haere mai');
@@ -194,7 +194,7 @@ describe('a lost leader is replaced', () => {
       (status) => status.problems.some(isUnlisted),
       'the problem',
     );
-    const [, command = ''] = /`(grove join[^`]*)`/.exec(problems.find(isUnlisted)?.message ?? '') ?? [];
+    const [, command = ''] = /`(join[^`]*)`/.exec(problems.find(isUnlisted)?.message ?? '') ?? [];
     await follow(restored, [`seedling-ctl ${command}`]);
     await restored.ask('grove', 'param', 'set', 'greeting', 'haere mai');
     await expectToFollow(restored, again);

@@ -79,7 +79,7 @@ describe('a member that is revoked', () => {
     expect(status.problems).toContainEqual(
       expect.objectContaining({
         code: 'revoked',
-        message: expect.stringContaining('grove leave'),
+        message: expect.stringContaining('`leave`'),
       }),
     );
     expect(await c.ask('grove', 'params')).toMatchObject([{ name: 'greeting', value: 'hello' }]);

@@ -13,12 +13,27 @@ it('gives a problem the actions of its own steps, and none for a command in the 
   expect(actions.map(({ span }) => message.slice(span?.from, span?.to))).toEqual(['run `apps retry shop`']);
 });
 
+// i[verify ctl.short-advice]
+it.for([
+  ['clinic-7', 'clinic-7'],
+  ["St John's, Ōtaki", `"St John's, Ōtaki"`],
+  ['$(reboot)', 'abababab'],
+  ['--force', 'abababab'],
+])('names the member %s as %s in advice, and by its fingerprint in the action', ([label = '', typed]) => {
+  const off = { state: 'off', fingerprint: 'ab'.repeat(32), problems: [], sinceText: null } as const;
+  const { next, actions } = describeMember({ ...off, label });
+  expect(next).toContain(`\`seedling-ctl revoke ${typed}\``);
+  expect(actions).toMatchObject([
+    { run: 'seedling-ctl grove revoke abababab', command: 'grove revoke', args: ['abababab'] },
+  ]);
+});
+
 it('leaves out "on it" for the operator of the member itself, and keeps "on its disk"', () => {
   const next = (code: string) =>
     describeMember({ state: 'behind', fingerprint: 'ab', problems: [code], sinceText: null, isHere: true })
       .next;
   expect(next('store-degraded')).toBe('free space on its disk; it then goes on by itself');
-  expect(next('seq-jump')).toMatch(/^run `seedling-ctl grove status`, which/);
+  expect(next('seq-jump')).toMatch(/^run `seedling-ctl status`, which/);
 });
 
 // g[verify report.advice]

@@ -8,7 +8,7 @@ import { codeFiles, type Finding, lineAt, parse, type SyntaxNode, type Tree, wal
 const word = (pattern: string) => new RegExp(`(?<![-_./\\w])(?:${pattern})(?![-_/=\\w]|\\.\\w)`, 'gi');
 
 const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
-  [word('(?<!grove )payloads?'), 'version'],
+  [word('(?<!grove |--json )payloads?'), 'version'],
   [word('seq(?= [0-9X])'), 'version'],
   [word('invitations?'), 'invite'],
   [word('(?:bound|unbound) (?:app )?params?|params? (?:is|are) bound'), 'follows, or mapped'],

@@ -13,7 +13,7 @@ import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { isUnknownField } from '../older-refusals.ts';
-import { fields, safe, showWarnings, table, withWarnings } from '../output.ts';
+import { fields, safe, shownWord, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
@@ -268,7 +268,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   output.line();
   const rows = app.operations.map((operation) => [
     operation.started_at,
-    operation.reason === 'prepare' ? 'prepare' : `${operation.kind} (${operation.reason})`,
+    operation.reason === 'prepare' ? 'prepare' : `${operation.kind} (${shownWord(output.style, operation.reason)})`,
     operation.state,
     operation.changes.map((change) => change.name).join(' '),
     operation.detail ?? '',

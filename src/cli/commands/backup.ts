@@ -83,7 +83,7 @@ async function backup(context: CommandContext, file: string, options: Passphrase
   for (const problem of leftOut) output.note(`not in the backup: ${safe(problem, pathCharactersMax)}`);
   if (files.some(isRecoveryFileName))
     output.note(
-      "it has the grove's recovery key, which cannot be replaced: `seedling-ctl grove recovery-key create FILE` moves that out of the node",
+      "it has the grove's recovery key, which cannot be replaced: `seedling-ctl recovery-key create FILE` moves that out of the node",
     );
   if (passphrase === null)
     output.note(

@@ -11,7 +11,7 @@ import { pathFindings } from '../doctor/path-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
-import { count, type Output, safe, showAdvice } from '../output.ts';
+import { count, type Output, safe } from '../output.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
 import { askRolloutIfKnown } from './rollout.ts';
 
@@ -66,9 +66,9 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
 function show(output: Output, { check, state, message, next }: Finding): void {
   const { style } = output;
   const mark = { good: style.good('✓'), advice: style.strong('•'), bad: style.bad('✗') }[state];
-  showAdvice(output, `${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
+  output.line(`${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
   if (next !== null)
-    showAdvice(output, `  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
+    output.line(`  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
 }
 
 /** The longest name of a check. */

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { finishChange } from '../finish-change.ts';
 import { example, type Run } from '../help.ts';
-import { count, labelList, safe, showAdvice } from '../output.ts';
+import { count, labelList, safe } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { addWaitOptions, type WaitOptions } from './rollout.ts';
 
@@ -61,7 +61,7 @@ async function list({ request, output }: CommandContext): Promise<void> {
   output.result(groups);
   if (output.json) return;
   if (groups.length === 0)
-    showAdvice(output, 'no groups: `seedling-ctl grove group add GROUP MEMBER…` makes one');
+    output.line('no groups: `seedling-ctl group add GROUP MEMBER…` makes one');
   for (const { name, members, params } of groups) {
     const labels = labelList(
       members.map(({ label }) => label),

@@ -1,17 +1,17 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
 import type { ShownStatus } from '../answer-types.ts';
-import { count, type Output, safe } from '../output.ts';
+import { count, type Output, type Style, safe, shownWord } from '../output.ts';
 
 type Field = readonly [name: string, value: string | number];
 
-export function groveSummary(status: ShownStatus): readonly Field[] {
+export function groveSummary(status: ShownStatus, style: Pick<Style, 'terminal'> = {}): readonly Field[] {
   if (!status.is_member) {
     return [['grove', status.state === 'outside' ? 'none' : status.state]];
   }
   return [
     ['grove', status.grove_id],
-    ['state', status.state],
-    ['role', status.role],
+    ['state', shownWord(style, status.state)],
+    ['role', shownWord(style, status.role)],
     ['leader', status.leader_fp],
     ['version', `${status.current_seq}, published ${status.created_at}`],
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],

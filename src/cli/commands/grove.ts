@@ -17,7 +17,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, fields, named, safe, short, showAdvice, showNotes, table } from '../output.ts';
+import { count, fields, named, safe, short, showCommand, showNotes, table } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { showMember } from './fleet.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
@@ -185,10 +185,10 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.result(answer);
   if (output.json) return;
   output.line(`this node leads grove ${safe(answer.grove_id)}`);
-  showAdvice(output, 'next: seedling-ctl grove invite FINGERPRINT LABEL');
+  output.line('next: seedling-ctl invite FINGERPRINT LABEL');
   output.line('keep these away from this machine, so that the grove outlives it:');
   output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
-  showAdvice(output, '  the recovery key, made once          seedling-ctl grove recovery-key create FILE');
+  output.line('  the recovery key, made once          seedling-ctl recovery-key create FILE');
   await warnIfUnreachable(context);
 }
 
@@ -204,7 +204,7 @@ async function status({ request, output }: CommandContext): Promise<void> {
   const grove = await request('/grove/status');
   output.result(grove);
   if (output.json) return;
-  output.line(fields(groveSummary(grove)));
+  output.line(fields(groveSummary(grove, output.style)));
   showProblems(output, grove);
 }
 
@@ -263,8 +263,8 @@ async function addPeerAddress(
   const added = await request('/grove/peers/add', { fingerprint, address });
   output.result(added);
   if (output.json) return;
-  output.line(`${short(added.fingerprint)} can be reached at ${safe(added.address, 300)}`);
-  showAdvice(output, 'it is dialled there now, unless it is linked: see seedling-ctl grove peers');
+  output.line(`${named(fingerprint)} can be reached at ${safe(added.address, 300)}`);
+  output.line('it is dialled there now, unless it is linked: see seedling-ctl peers');
 }
 
 interface LabelOptions extends ChangeOptions {
@@ -306,7 +306,7 @@ async function inviteMember(
   const invitedAgain = 'it comes back by itself; if it left the grove meanwhile, run on it:';
   const newNode = label === undefined ? invitedAgain : 'on the new node run:';
   output.line(already_member ? 'if it has not joined yet, run on it:' : newNode);
-  showAdvice(output, `  seedling-ctl grove join ${safe(invite, 16_384)}`);
+  showCommand(output, `seedling-ctl grove join ${safe(invite, 16_384)}`);
   if (at !== undefined) output.line(`this node dials ${safe(at, 300)} every 10 s for an hour`);
   await warnIfUnreachable(context);
 }
@@ -356,7 +356,7 @@ async function join(
   );
   for (const { label } of members_back)
     output.note(
-      `warning: this grove lists ${safe(label)}, which was revoked in the grove that this node left. Unless that is meant, run on the leader before you set a secret: seedling-ctl grove revoke MEMBER`,
+      `warning: this grove lists ${safe(label)}, which was revoked in the grove that this node left. Unless that is meant, run on the leader before you set a secret: seedling-ctl revoke MEMBER`,
     );
   await warnIfUnreachable(context);
 }

@@ -32,7 +32,7 @@ export function addHistoryCommands(grove: Command, run: Run): void {
         'an earlier one; a set-aside one also by its hash (default: the current one)',
       ).argParser(versionName),
     )
-    .addHelpText('after', example('seedling-ctl --json grove payload --seq 12'))
+    .addHelpText('after', example('seedling-ctl --json payload --seq 12'))
     .action(run(payload));
 }
 

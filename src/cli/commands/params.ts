@@ -327,7 +327,7 @@ function levelNamed({ groups = [], members }: Payload, text: string): string {
   const found = findNamed(
     text,
     members.map(({ fp, label }) => ({ fingerprint: fp, label })),
-    '`grove history`',
+    '`history`',
   );
   if (found.ok) return found.value.fingerprint;
   throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);

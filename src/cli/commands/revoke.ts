@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, named, safe, showAdvice, showNotes } from '../output.ts';
+import { count, named, safe, showNotes } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
@@ -54,9 +54,7 @@ async function revokeMember(
   if (can_still_lead !== undefined && !is_destroyed) {
     const right =
       can_still_lead === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
-    showAdvice(
-      output,
-      `its key can still take the grove ${right}. Only a recovery ends that: run this command again with --recovery-key FILE (\`grove recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
+    output.line(`its key can still take the grove ${right}. Only a recovery ends that: run this command again with --recovery-key FILE (\`recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
     );
   }
   if (older_members.length === 0) return;

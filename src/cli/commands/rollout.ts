@@ -17,8 +17,9 @@ import {
   memberTable,
   type Output,
   safe,
-  showAdvice,
   showNotes,
+  shownWord,
+  type Style,
   showWarnings,
   withWarnings,
 } from '../output.ts';
@@ -101,8 +102,8 @@ export function showSentences(
   for (const { text, next = null, mood } of shown) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
-    showAdvice(output, paint(safe(text, 2_000)));
-    if (next !== null) showAdvice(output, `  next: ${safe(next, 2_000)}`);
+    output.line(paint(safe(text, 2_000)));
+    if (next !== null) output.line(`  next: ${safe(next, 2_000)}`);
   }
 }
 
@@ -122,20 +123,16 @@ function showAnswer(output: Output, answer: RolloutAnswer): void {
   const rows = inTable(answer.members).map(({ label, seq, apps, text }) => [
     label,
     seq === null ? '-' : String(seq),
-    apps === null ? '-' : appsText(apps),
+    apps === null ? '-' : appsText(output.style, apps),
     text,
   ]);
   output.line(memberTable(output.style, ['MEMBER', 'VERSION', 'APPS', 'HOW IT STANDS'], rows));
   if (!answer.is_complete) output.note('the leader knows more: run this there');
 }
 
-function appsText({
-  followed,
-  waiting,
-  failing,
-}: NonNullable<RolloutAnswer['members'][number]['apps']>): string {
+function appsText(style: Style, { followed, waiting, failing }: NonNullable<RolloutMember['apps']>): string {
   const parts = [
-    [followed, 'followed'],
+    [followed, shownWord(style, 'followed')],
     [waiting, 'waiting'],
     [failing, 'failing'],
   ] as const;
@@ -355,9 +352,7 @@ export async function finishPublish(
     );
   }
   if (trial !== null)
-    showAdvice(
-      output,
-      `trial ${trial} runs, and only its members get the change: see seedling-ctl grove trial`,
+    output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`,
     );
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
@@ -418,7 +413,7 @@ export async function finishTrial(
   output.result(resultOf(status, ended === null ? {} : { rollout: ended.answer }, warnings));
   if (failure !== null) throw failure;
   if (options.promote === true && trial.state === 'passed') {
-    const message = `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl grove trial promote\``;
+    const message = `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl trial promote\``;
     throw new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details: { trial: id } });
   }
   if (ended !== null) showSentences(output, ended.answer);
@@ -444,7 +439,7 @@ function failUnlessThrough(ended: EndedRollout | null): void {
   );
   const ofLost =
     blamed.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(blamed)}.`;
-  const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl grove rollout\``;
+  const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl rollout\``;
   const details = { seq, members: missing, lost };
   throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
 }

@@ -62,7 +62,7 @@ async function status(context: CommandContext): Promise<void> {
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],
-      ...groveSummary(node.grove),
+      ...groveSummary(node.grove, output.style),
     ]),
   );
   showProblems(output, node.grove);

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { safe, short, showAdvice, showNotes, table } from '../output.ts';
+import { safe, short, showNotes, table } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
@@ -54,7 +54,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   output.result(answer);
   if (output.json) return;
   output.line(`${safe(member)} may take over: version ${answer.seq}`);
-  showAdvice(output, 'if this machine is lost, run there: seedling-ctl grove take-over');
+  output.line('if this machine is lost, run there: seedling-ctl take-over');
   showNotes(output, answer.notes ?? []);
 }
 
@@ -95,7 +95,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
     );
   }
   if (recovery_key === null)
-    output.note('this grove has no recovery key: `seedling-ctl grove recovery-key create FILE` makes one');
+    output.note('this grove has no recovery key: `seedling-ctl recovery-key create FILE` makes one');
 }
 
 async function handOverTo(

@@ -7,7 +7,7 @@ import { requestId } from '../changes-under-way.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, short, showAdvice, showNotes } from '../output.ts';
+import { count, safe, short, showCommand, showNotes } from '../output.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
 import { allValues } from './params.ts';
@@ -75,9 +75,7 @@ async function takeOver(context: CommandContext, { yes, from, ...options }: Take
   showTrusted(output, answer);
   showUnreviewed(output, answer);
   showNotes(output, answer.notes ?? []);
-  showAdvice(
-    output,
-    'next, if the old leader is lost or stolen: seedling-ctl grove revoke MEMBER, and renew the secrets that it names',
+  output.line('next, if the old leader is lost or stolen: seedling-ctl revoke MEMBER, and renew the secrets that it names',
   );
 }
 
@@ -88,10 +86,8 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
   const leader = peers.find(({ fingerprint }) => fingerprint === status.leader_fp);
   const name = safe(leader?.label ?? short(status.leader_fp));
   const linked = peers.filter(({ connected }) => connected).length;
-  showAdvice(
-    output,
-    leader?.connected === true
-      ? `${name} leads and is linked with this node. To change leaders in an orderly way, run there: seedling-ctl grove hand-over`
+  output.line(leader?.connected === true
+      ? `${name} leads and is linked with this node. To change leaders in an orderly way, run there: seedling-ctl hand-over`
       : `${name} leads and is not linked with this node; it last was ${safe(leader?.last_seen_at ?? 'never')}`,
   );
   output.line(
@@ -150,15 +146,13 @@ async function foundAgain(
   );
   showTrusted(output, answer);
   if (members_back.length > 0)
-    showAdvice(
-      output,
-      'those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl grove revoke MEMBER',
+    output.line('those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl revoke MEMBER',
     );
   if (invite === null)
     output.note('the node could not make an invite: it has no address that others can dial');
   else {
     output.line('on each of the others run:');
-    showAdvice(output, `  seedling-ctl grove join --instead ${safe(invite, 16_384)}`);
+    showCommand(output, `seedling-ctl grove join --instead ${safe(invite, 16_384)}`);
   }
   const secrets = ((await allValues(request)) ?? (await request('/grove/params'))).filter(
     ({ readers }) => readers !== undefined,
@@ -195,7 +189,7 @@ async function foundAgain(
 function showCommands(output: CommandContext['output'], title: string, commands: readonly string[]): void {
   if (commands.length === 0) return;
   output.line(title);
-  for (const command of commands) showAdvice(output, `  ${command}`);
+  for (const command of commands) showCommand(output, command);
 }
 
 function commandToSet({

@@ -6,7 +6,7 @@ import { joinLine, signerLines } from '../../protocol/index.ts';
 import { type AcceptOptions, acceptParams, addAcceptOptions } from '../accept-options.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { count, safe, short, showAdvice, showNotes, table } from '../output.ts';
+import { count, safe, short, showNotes, table } from '../output.ts';
 import { readSignerList } from '../signed-files.ts';
 import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
@@ -118,7 +118,7 @@ async function list(context: CommandContext): Promise<void> {
   if (output.json) return;
   await noteRefused(context);
   if (tokens.length === 0)
-    return showAdvice(output, 'no tokens: `seedling-ctl grove token create` makes one');
+    return output.line('no tokens: `seedling-ctl token create` makes one');
   const ifGrouped = (cell: string) => (tokens.some(({ groups = [] }) => groups.length > 0) ? [cell] : []);
   const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups = [] }) => [
     id,
@@ -145,7 +145,7 @@ async function list(context: CommandContext): Promise<void> {
     .filter(({ groups_left_out = [] }) => groups_left_out.length > 0)
     .map(
       ({ label, groups_left_out = [] }) =>
-        `${label} joined without the groups ${groups_left_out.join(', ')}: \`grove group add\` says why`,
+        `${label} joined without the groups ${groups_left_out.join(', ')}: \`group add\` says why`,
     );
   showNotes(output, notes);
 }
@@ -185,13 +185,11 @@ async function listRefused({ request, output }: CommandContext): Promise<void> {
   output.line();
   output.line('a machine that you invite joins when it asks next. Invite only machines that you expect:');
   for (const { fingerprint, groups } of machines.filter(({ cause }) => cause !== 'revoked'))
-    showAdvice(
-      output,
-      `  seedling-ctl grove invite ${safe(fingerprint)} LABEL${groups.map((group) => ` --group ${safe(group)}`).join('')}`,
+    output.line(`  seedling-ctl invite ${safe(fingerprint)} LABEL${groups.map((group) => ` --group ${safe(group)}`).join('')}`,
     );
   if (machines.some(({ token }) => token === null))
     output.note(
-      'a machine without a token here may be a stranger. While any token is valid, machines show theirs: `seedling-ctl grove token create` makes one',
+      'a machine without a token here may be a stranger. While any token is valid, machines show theirs: `seedling-ctl token create` makes one',
     );
 }
 

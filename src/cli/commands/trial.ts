@@ -4,7 +4,7 @@ import { showChanges } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { showAdvice, showWarnings, withWarnings } from '../output.ts';
+import { showWarnings, withWarnings } from '../output.ts';
 import { bakeOption, waveIn } from '../publish-options.ts';
 import { showTrial } from '../trial-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
@@ -85,7 +85,7 @@ async function show(context: CommandContext, options: WaitOptions): Promise<void
   }
   output.result(answer);
   if (trial === null)
-    return showAdvice(output, 'no trial: begin one with --try-on of `set`, `grove apply` or `grove revert`');
+    return output.line('no trial: begin one with --try-on of `set`, `apply` or `revert`');
   showTrial(output, trial);
   output.line();
   showChanges(output, trial.changes);

@@ -75,7 +75,7 @@ async function progressOf(
   if (meant?.seq !== seq)
     return {
       ok: false,
-      reason: { code: 'not_found', message: `version ${seq} is not kept here: see \`grove history\`` },
+      reason: { code: 'not_found', message: `version ${seq} is not kept here: see \`history\`` },
     };
   const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
   const retry = places === undefined ? retryOf(meant) : undefined;

@@ -21,7 +21,6 @@ import {
   run,
   runOn,
   say,
-  shortFingerprint,
   type TextForm,
   troubleReason,
   type VerdictCause,
@@ -32,6 +31,8 @@ import {
 export interface Described {
   readonly state: MemberStanding['state'];
   readonly fingerprint: string;
+  /** Without it, advice names the member by its fingerprint. */
+  readonly label?: string;
   readonly problems: readonly string[];
   /** The text for `since`; null when the time is unknown. */
   readonly sinceText: string | null;
@@ -83,23 +84,22 @@ interface MemberWords {
 export function describeMember(
   member: Described,
 ): Pick<MemberStanding, 'text' | 'text_form' | 'reason' | 'next' | 'actions'> {
-  const { fingerprint, isHere } = member;
+  const { fingerprint, label, isHere } = member;
   const { text, form, reason, next } = wordsOf(
     member,
-    isHere ? { on: 'here' } : { on: 'member', fingerprint },
+    isHere ? { on: 'here' } : { on: 'member', fingerprint, label },
   );
   return { text, ...(form !== undefined && { text_form: form }), reason, ...nextSteps(next) };
 }
 
 function wordsOf(member: Described, machine: Machine): MemberWords {
-  const { state, fingerprint, problems, sinceText, cause = null, lost = null } = member;
+  const { state, problems, sinceText, cause = null, lost = null } = member;
   const since = sinceText === null ? '' : ` since ${sinceText}`;
-  const short = shortFingerprint(fingerprint);
   if (cause === 'left') {
     return {
       text: `left the grove, off${since}`,
       reason: 'its operator took it out of the grove',
-      next: say`${run(ctlStep('grove revoke', short))}, or let it join again`,
+      next: say`${run(ctlStep('grove revoke', member))}, or let it join again`,
     };
   }
   if (cause === 'cut-off') {
@@ -131,13 +131,13 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       return {
         text: `off${since}`,
         reason: 'its links ended and none came back',
-        next: say`see that it runs and reaches the network; if it is gone for good, ${run(ctlStep('grove revoke', short))}`,
+        next: say`see that it runs and reaches the network; if it is gone for good, ${run(ctlStep('grove revoke', member))}`,
       };
     case 'invited':
       return {
         text: `invited, has not joined${since && `,${since}`}`,
         reason: 'it was never linked with a member',
-        next: asOneStep(say`run on it what ${ctlStep('grove invite', short)} prints`),
+        next: asOneStep(say`run on it what ${ctlStep('grove invite', member)} prints`),
       };
     case 'unknown':
       return {
@@ -287,7 +287,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
       return described(head, { ...words, next: upgradeByRecipe });
     const isOfApps =
       member.listsApps === true && !isOfNode && (failing > 0 || problems.includes('file-differs'));
-    const next = run(ctlStep('grove members', shortFingerprint(member.fingerprint)), 'see');
+    const next = run(ctlStep('grove members', member), 'see');
     return described(head, isOfApps ? { ...words, next } : words);
   }
   const words = troubleReason(first, machine);
@@ -326,11 +326,12 @@ function adviceWithoutRetry(
 
 function adviceWithRetry(
   trouble: AppTrouble,
-  { fingerprint, told = null }: Described,
+  member: Described,
   machine: Machine,
 ): Wording | null {
   const { app, code } = trouble;
-  const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', shortFingerprint(fingerprint)));
+  const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', member));
+  const { told = null } = member;
   const more = moreAbout(trouble, told, machine);
   switch (code) {
     case 'app-rolled-back':

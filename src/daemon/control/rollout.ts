@@ -215,6 +215,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     healing,
     state,
     fingerprint,
+    label,
     problems,
     cause,
     troubles: current,

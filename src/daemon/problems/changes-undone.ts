@@ -131,7 +131,7 @@ export async function dismissUndone(
   if (rows.length > 1) {
     return refuseField(
       'hash',
-      `${rows.length} versions begin with ${name}: give the whole hash, from \`grove undone\``,
+      `${rows.length} versions begin with ${name}: give the whole hash, from \`undone\``,
     );
   }
   if (row === undefined) {
@@ -145,7 +145,7 @@ export async function dismissUndone(
           dismissed: false,
         } satisfies ResultOf<'/grove/undone/dismiss'>,
       };
-    const message = `no undone version has the hash ${name}: see \`grove undone\``;
+    const message = `no undone version has the hash ${name}: see \`undone\``;
     return { ok: false, reason: { code: 'not_found', message } };
   }
   // g[impl undone.new-key]

@@ -58,7 +58,7 @@ const gateIsShut = {
   reason: {
     kind: 'shut',
     message:
-      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl grove token create` on the leader, and join with the new token, or invite this machine there: `seedling-ctl grove token refused` lists it',
+      'the leader has no valid token: this one was withdrawn or has ended. Run `seedling-ctl token create` on the leader, and join with the new token, or invite this machine there: `seedling-ctl token refused` lists it',
   },
 } as const;
 
@@ -122,10 +122,10 @@ function outcomeOf({ answer, fingerprint }: Answered, address: string, { token }
 }
 
 const leaderMayHaveChanged =
-  'A token ends when another member takes over: if that has happened, run `seedling-ctl grove token create` on the new leader';
+  'A token ends when another member takes over: if that has happened, run `seedling-ctl token create` on the new leader';
 
 const noOffer =
-  'the leader has no valid token (see `seedling-ctl grove token list` there), is not linked with that member, or one of the two runs an earlier program';
+  'the leader has no valid token (see `seedling-ctl token list` there), is not linked with that member, or one of the two runs an earlier program';
 
 function notPassedOn(address: string, why: string): OperatorError {
   return new OperatorError('lost', `the member at ${address} does not pass the request on: ${why}`);

@@ -55,7 +55,7 @@ export function refusalOfToken(use: TokenUse, fingerprint: string, now: number):
 }
 
 const advice =
-  'run `seedling-ctl grove token create` on the leader for another one, or invite this machine there: `seedling-ctl grove token refused` lists it';
+  'run `seedling-ctl token create` on the leader for another one, or invite this machine there: `seedling-ctl token refused` lists it';
 
 /** `unauthorized` tells the machine that only an operator can change the answer. */
 export function refuseToken(why: string): Refusal {
@@ -66,7 +66,7 @@ export function refuseToken(why: string): Refusal {
 export const refuseRevoked: Refusal = {
   code: 'unauthorized',
   message:
-    'this machine was a member and was revoked, and no token brings it back: run `seedling-ctl grove invite FINGERPRINT LABEL` on the leader',
+    'this machine was a member and was revoked, and no token brings it back: run `seedling-ctl invite FINGERPRINT LABEL` on the leader',
 };
 
 /** `label`: of the member with that key, if it has been published. */
@@ -74,6 +74,6 @@ export function refuseCopy(label: string | undefined): Refusal {
   const other = label === undefined ? 'another machine that enrols' : `the member ${label}`;
   return {
     code: 'unauthorized',
-    message: `this machine has the same key as ${other}: its data directory is a copy, as from a disk image. Run \`seedlingd --new-identity\` here with the node stopped, then start it again. If it is that very machine and lost its database, run \`seedling-ctl grove join\` with an invite instead`,
+    message: `this machine has the same key as ${other}: its data directory is a copy, as from a disk image. Run \`seedlingd --new-identity\` here with the node stopped, then start it again. If it is that very machine and lost its database, run \`seedling-ctl join\` with an invite instead`,
   };
 }

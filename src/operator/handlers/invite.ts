@@ -122,7 +122,7 @@ function withKeyNotes<Answer extends object>(
     .filter((key) => replaced.some(({ fingerprint }) => fingerprint === key.fingerprint))
     .map(
       ({ fingerprint }) =>
-        `the key of the replaced machine can still take the grove: run \`grove revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
+        `the key of the replaced machine can still take the grove: run \`revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
     );
   return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
 }

@@ -72,7 +72,7 @@ function findRemovedKey({ control }: MethodCall, name: string, otherwise: Found)
     .leadingKeys()
     .filter(({ is_member }) => !is_member)
     .map(({ fingerprint, label }) => ({ fingerprint, label: label ?? shortFingerprint(fingerprint) }));
-  const found = findNamed(name, removed, '`grove standby list`');
+  const found = findNamed(name, removed, '`standby list`');
   return found.ok || found.reason.code !== 'not_found' ? found : otherwise;
 }
 

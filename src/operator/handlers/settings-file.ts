@@ -78,7 +78,7 @@ export const settingsFileMethods = [
 function refuseSource(): Verdict<string, string> {
   return {
     ok: false,
-    reason: 'names a file or a variable, which only the command line reads: run `seedling-ctl grove apply`',
+    reason: 'names a file or a variable, which only the command line reads: run `seedling-ctl apply`',
   };
 }
 

@@ -89,7 +89,7 @@ async function aboutMember(
     ...(kept === null
       ? []
       : [
-          `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`grove recovery-key create FILE\` here to move it out.`,
+          `The grove's recovery key is in ${kept.path}, where it would be lost or stolen with this machine: run \`recovery-key create FILE\` here to move it out.`,
         ]),
     ...(asked.kind === 'hand-over' && held.ok ? leftBehindNotes(held.value) : []),
   ];

@@ -90,7 +90,7 @@ export const successionMethods = [
     if (control.recoveryKey.kept() !== null)
       return refuse(
         'requirements_invalid',
-        'this node still has the recovery key: `grove recovery-key create FILE` moves it out',
+        'this node still has the recovery key: `recovery-key create FILE` moves it out',
       );
     control.recoveryKey.forget();
     control.record({ method: '/grove/recovery-key/confirm', summary: 'showed the recovery key', actor });

@@ -77,7 +77,7 @@ export const tokenMethods = [
     if (found === undefined || others.length > 0) {
       const why =
         found === undefined ? 'no enrolment token has this id' : 'several tokens have ids that begin so';
-      return refuse('not_found', `${why}: see \`grove token list\``);
+      return refuse('not_found', `${why}: see \`token list\``);
     }
     desk.withdraw(found.hash);
     server.open();

@@ -83,7 +83,7 @@ export async function moveBetweenGroups(
   if (stranger !== undefined)
     return refuse(
       'not_found',
-      `${namedMember(held.value, stranger).label} is not in ${from.value}: see \`grove group list\``,
+      `${namedMember(held.value, stranger).label} is not in ${from.value}: see \`group list\``,
     );
   const groups = [
     { name: from.value, add: [], remove: moving.value },

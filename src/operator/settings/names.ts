@@ -25,7 +25,7 @@ export class Names {
     const name = this.#groups.get(fold(text));
     if (name !== undefined) return { ok: true, value: name };
     const group = printable(text, nameCharactersMax);
-    const next = didYouMean(group, [...this.#groups.values()]) ?? 'see `grove group list`';
+    const next = didYouMean(group, [...this.#groups.values()]) ?? 'see `group list`';
     return refuse('not_found', `no group is called "${group}": ${next}`, { group });
   }
 
@@ -45,7 +45,7 @@ export class Names {
     this.#members ??= indexMembers(this.#payload);
     const exact = this.#members.exact.get(text) ?? null;
     if (exact !== null) return { ok: true, value: exact };
-    const found = findNamed(text, this.#members.all, '`grove members`');
+    const found = findNamed(text, this.#members.all, '`members`');
     return found.ok ? { ok: true, value: found.value.fingerprint } : found;
   }
 

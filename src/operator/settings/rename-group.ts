@@ -22,7 +22,7 @@ export async function renameGroup(
   if (!group.ok) return group;
   const taken = names.group(request.name);
   if (taken.ok) {
-    const message = `there is a group ${taken.value} already: take another name, or use \`grove group move\``;
+    const message = `there is a group ${taken.value} already: take another name, or use \`group move\``;
     return refuse('requirements_invalid', message, { group: taken.value });
   }
   const [from, to] = [group.value, names.spellGroup(request.name)];

@@ -129,7 +129,7 @@ export async function revertSettings(
 
 /** In git, `revert N` takes the commit N back, and operators expect that here. */
 function undoNote(seq: number): string {
-  return `A revert goes back to version ${seq}. To take back what version ${seq} changed, run \`seedling-ctl undo ${seq}\`; to go back before it, \`grove revert ${seq - 1}\`.`;
+  return `A revert goes back to version ${seq}. To take back what version ${seq} changed, run \`seedling-ctl undo ${seq}\`; to go back before it, \`revert ${seq - 1}\`.`;
 }
 
 /** A new machine with the label of a member that is gone has replaced that member. */

@@ -126,6 +126,6 @@ export function trialNotes({ trial }: Payload): readonly string[] {
   const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
   const promotion = trial.promotes ? ', and is promoted by itself when it passes' : '';
   return [
-    `The trial of ${names.slice(0, namedMax).join(', ')}${more} goes on${promotion}. Its members keep the tried values until \`grove trial abort\`.`,
+    `The trial of ${names.slice(0, namedMax).join(', ')}${more} goes on${promotion}. Its members keep the tried values until \`trial abort\`.`,
   ];
 }

@@ -200,7 +200,7 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
   if (isEmpty && left.length > 0)
     return refuse(
       'requirements_invalid',
-      `${later}: undo the later version first, or run \`seedling-ctl grove revert ${before.seq} NAME\``,
+      `${later}: undo the later version first, or run \`seedling-ctl revert ${before.seq} NAME\``,
     );
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues };
   const published = await publishSettings(

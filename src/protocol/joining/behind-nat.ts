@@ -3,7 +3,7 @@ import { parseAddress } from '../dialling/address.ts';
 
 // i[impl nat.ways-out]
 export const natWaysOut =
-  "A node behind NAT cannot be dialled, and there are three ways out: add a member with a public address; forward a port to the node and start it with `--advertise ADDRESS`; or, for a leader's first member, let the leader dial it with `grove invite FINGERPRINT LABEL --at ADDRESS`";
+  "A node behind NAT cannot be dialled, and there are three ways out: add a member with a public address; forward a port to the node and start it with `--advertise ADDRESS`; or, for a leader's first member, let the leader dial it with `invite FINGERPRINT LABEL --at ADDRESS`";
 
 /** RFC 1918, the shared space of carriers (RFC 6598), and unique local IPv6 addresses (RFC 4193). */
 const privateIp =

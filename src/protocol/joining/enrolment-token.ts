@@ -82,7 +82,7 @@ function checksumOf(secret: string): string {
 
 const noToken = {
   ok: false,
-  reason: `this is no enrolment token: copy what \`grove token create\` printed, from ${enrolmentTokenPrefix} on`,
+  reason: `this is no enrolment token: copy what \`token create\` printed, from ${enrolmentTokenPrefix} on`,
 } as const;
 
 const damaged = {

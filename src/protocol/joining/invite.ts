@@ -103,7 +103,7 @@ function withoutInvite(compact: string): InviteVerdict {
     ? refuse('other_version', 'the invite was made by another version of the program: upgrade this node')
     : refuse(
         'not_an_invite',
-        `no invite is in this text. Copy what \`grove invite\` printed: it holds ${invitePrefix} and many letters`,
+        `no invite is in this text. Copy what \`invite\` printed: it holds ${invitePrefix} and many letters`,
       );
 }
 

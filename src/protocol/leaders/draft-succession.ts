@@ -108,7 +108,7 @@ function addStandby(current: Payload, fingerprint: string, signer: TermsSigner):
 function removeStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionVerdict {
   const isStandby = current.standby?.some(({ leader_fp }) => leader_fp === fingerprint) === true;
   if (!isStandby) {
-    return refuse('not_found', `${labelOf(current, fingerprint)} is no standby: see \`grove standby list\``);
+    return refuse('not_found', `${labelOf(current, fingerprint)} is no standby: see \`standby list\``);
   }
   return kept(current, withoutStandbys(current, [fingerprint], signer));
 }
@@ -183,7 +183,7 @@ function takeOver(
   if (former >= 0) return leadAgain(current, former, base, signer);
   return refuse(
     'requirements_invalid',
-    'this node is no standby of its grove: run this on one of those in `grove standby list`, or with --recovery-key FILE',
+    'this node is no standby of its grove: run this on one of those in `standby list`, or with --recovery-key FILE',
   );
 }
 

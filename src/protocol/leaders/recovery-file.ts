@@ -7,7 +7,7 @@ const keyPrefix = 'grove-recovery:';
 export function recoveryFileText(seed: string): string {
   return [
     '# The recovery key of a grove. Whoever has it can make any member its leader, whatever happened to the one before:',
-    '#   seedling-ctl grove take-over --recovery-key FILE',
+    '#   seedling-ctl take-over --recovery-key FILE',
     '# Keep it on paper or on a stick, on no machine of the grove.',
     `${keyPrefix}${seed}`,
     '',

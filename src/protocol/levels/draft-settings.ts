@@ -133,7 +133,7 @@ function placesProblem(
       );
     named.add(placeKey(place));
     if (on !== undefined && !isFingerprint(on) && !payload.groups?.some(({ name }) => name === on))
-      return refuse('not_found', `the grove has no group ${printable(on, 64)}: see \`grove group list\``);
+      return refuse('not_found', `the grove has no group ${printable(on, 64)}: see \`group list\``);
   }
   return strangerAmong(
     payload,
@@ -165,7 +165,7 @@ function editPlainValues(
   }
   // A change that also has a wrong value is refused for that, with the code that scripts know.
   if (missing !== undefined) {
-    const message = `the grove has no param ${describePlace(current, missing)}: see \`grove params\``;
+    const message = `the grove has no param ${describePlace(current, missing)}: see \`params\``;
     return refuse('not_found', message, { name: printable(missing.name, 64) });
   }
   if (!isChanged) return { ok: true, value: null };
@@ -276,7 +276,7 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
   if (isSecretKind(kind)) {
     return refuse(
       'requirements_invalid',
-      `${name} would be readable for every member as plain text: set a secret by itself, with \`grove param set ${name} --kind ${kind}\``,
+      `${name} would be readable for every member as plain text: set a secret by itself, with \`set ${name} --kind ${kind}\``,
       {
         name,
         kind,

@@ -144,7 +144,7 @@ export function anotherTrial({ id }: Trial): Refused {
 }
 
 function notRunning(id: number): Refused {
-  return refuse('not_found', `trial ${id} is not running: see \`grove trial\``, { trial: id });
+  return refuse('not_found', `trial ${id} is not running: see \`trial\``, { trial: id });
 }
 
 function bakeProblem(seconds: number): Refused | null {

@@ -321,7 +321,7 @@ function invite(
   if (present !== undefined && (present.label !== member.label || replace)) {
     return refuse(
       'already_installed',
-      `${shortFingerprint(member.fp)} is already a member, as ${present.label}: use \`grove rename\` to change that`,
+      `${shortFingerprint(member.fp)} is already a member, as ${present.label}: use \`rename\` to change that`,
     );
   }
   const edits = joining(member.fp, change.groups);

@@ -57,7 +57,7 @@ export const guardTable = {
   },
   'unheard-members': {
     words: ({ labels, after }: { labels: string; after: string }) =>
-      say`new secrets wait for ${labels}: a member that was not heard since the ${after} may know of a removal that this leader lacks. Try again later, or check that ${step('grove members')} and \`grove group list\` show nobody that was removed`,
+      say`new secrets wait for ${labels}: a member that was not heard since the ${after} may know of a removal that this leader lacks. Try again later, or check that ${step('grove members')} and \`group list\` show nobody that was removed`,
     risk: 'the wait ends for good, and a removed machine that is still listed gets the secret',
     button: 'Stop waiting for them',
     error: 'operation_in_progress',
@@ -116,7 +116,7 @@ export const guardTable = {
   },
   'told-removed': {
     words: () =>
-      say`a member says that another leader revoked this node, and this change withdraws the standbys' grants. Look at \`grove status\` on a member, and go on only if a thief leads`,
+      say`a member says that another leader revoked this node, and this change withdraws the standbys' grants. Look at \`status\` on a member, and go on only if a thief leads`,
     risk: 'this node takes the grove back, and undoes every change since',
     button: 'Take the grove back',
     isNoteInPreview: true,

@@ -114,9 +114,9 @@ export const problemTable = {
         ? say`the disk lost version ${seq}, and no app changes a file until a member sends it or a later one`
         : say`the disk lost the grove: the node asks its members for version ${seq} or a later one, and no app changes a file until then. If none of their addresses is right any more, ${run(step('grove join', 'INVITE'))}`,
     memberIs: 'failing',
-    ofMember: (member) => ({
+    ofMember: ({ fingerprint, label }) => ({
       reason: 'its disk lost a later version than it has now, so its apps wait',
-      next: say`if that version is gone for good, as after a restore, ${run(ctlStep('retry', ...('fingerprint' in member ? ['--on', String(member.fingerprint).slice(0, 12)] : [])))}`,
+      next: say`if that version is gone for good, as after a restore, ${run(ctlStep('retry', ...(fingerprint === undefined ? [] : ['--on', { fingerprint, label }])))}`,
     }),
   },
   'store-degraded': {
@@ -483,6 +483,7 @@ export const problemTable = {
       const steps = hasRecoveryKey
         ? run(recover)
         : say`${run(step('grove recovery-key create', 'FILE'))} and then ${recover}`;
+      // By fingerprint, because a new member may have taken over the label.
       return say`${name} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: ${steps} here. If the machine is destroyed, ${run(step('grove revoke', short, '--destroyed'))}`;
     },
   },

@@ -6,7 +6,7 @@ import type { Refusal } from '../types.ts';
 const refusalTable = {
   'no-grove': () => ({
     code: 'not_found',
-    message: 'this node is in no grove: run `grove init` or `grove join` first',
+    message: 'this node is in no grove: run `init` or `join` first',
   }),
   /** The operator interface puts the leader's label into the message: see `namingTheLeader`. */
   'not-leader': (leader_fp: string) => ({
@@ -21,7 +21,7 @@ const refusalTable = {
   }),
   'no-member': (fingerprint: string) => ({
     code: 'not_found',
-    message: `no member has the fingerprint ${printable(fingerprint, 64)}: see \`grove members\``,
+    message: `no member has the fingerprint ${printable(fingerprint, 64)}: see \`members\``,
   }),
   'no-app': (app: string) => ({
     code: 'not_found',

@@ -3,10 +3,15 @@
  *
  * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program may search the
  * sentence for its commands, because a better wording would then break that program. So a sentence is put together with
- * `say` from text and steps, and each step both prints its command and adds itself to `actions`. The two cannot differ.
+ * `say` from text and steps, and each step both prints its command and adds itself to `actions`.
+ *
+ * The sentence spells a step as a person types it: `revoke clinic-7`. The action keeps the spelling that every release understands and
+ * that a new label does not change: `grove revoke 3fa2b1c09d7e`.
  */
+import { shortFingerprint } from '../crypto/keys.ts';
 
-/** One next step. A type and no interface, so that it counts as JSON. */
+// A type and no interface, so that it counts as JSON.
+/** One next step. */
 export type Action = {
   /** The whole command line. A word in capitals, such as FILE, is for the operator to fill in. */
   readonly run: string;
@@ -52,16 +57,40 @@ export function joinWordings(parts: readonly Part[]): Wording {
   return { text, actions };
 }
 
+/** A word of a command, or the member that it names. */
+type Argument = string | { readonly fingerprint: string; readonly label?: string | undefined };
+
 /** A command of `seedling-ctl`, printed without the program's name. */
-export function step(command: string, ...args: readonly string[]): Wording {
-  const line = [command, ...args].join(' ');
-  return quoted(line, { run: `seedling-ctl ${line}`, command, args, on: 'here' });
+export function step(command: string, ...args: readonly Argument[]): Wording {
+  return quoted(typedLine(command, args), ctlAction(command, args));
 }
 
 /** A command of `seedling-ctl`, printed with the program's name. */
-export function ctlStep(command: string, ...args: readonly string[]): Wording {
-  const line = ['seedling-ctl', command, ...args].join(' ');
-  return quoted(line, { run: line, command, args, on: 'here' });
+export function ctlStep(command: string, ...args: readonly Argument[]): Wording {
+  return quoted(`seedling-ctl ${typedLine(command, args)}`, ctlAction(command, args));
+}
+
+function ctlAction(command: string, given: readonly Argument[]): Action {
+  const args = given.map((one) => (typeof one === 'string' ? one : shortFingerprint(one.fingerprint)));
+  return { run: ['seedling-ctl', command, ...args].join(' '), command, args, on: 'here' };
+}
+
+function typedLine(command: string, args: readonly Argument[]): string {
+  return [shortSpelling(command), ...args.map(typedWord)].join(' ');
+}
+
+// i[impl ctl.short-advice]
+/** A command as the manual spells it: `set` for `grove param set`, `seedling-ctl join …` for `seedling-ctl grove join …`. */
+export function shortSpelling(command: string): string {
+  return command.replace(/^(seedling-ctl )?grove (?:param )?/, '$1');
+}
+
+/** Advice gets pasted into a shell. So a label that a shell would act on, or that would be read as an option, gives way to the fingerprint. */
+function typedWord(argument: Argument): string {
+  if (typeof argument === 'string') return argument;
+  const { fingerprint, label = '' } = argument;
+  if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]*$/u.test(label)) return label;
+  return /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._ ,:'()/&#-]*$/u.test(label) ? `"${label}"` : shortFingerprint(fingerprint);
 }
 
 /** A command of another program. */
@@ -90,10 +119,10 @@ export function unquoted({ actions }: Wording): Wording {
   return { text: '', actions: actions.map(({ span: _span, ...action }) => action) };
 }
 
-export type Machine = Pick<Action, 'on' | 'fingerprint'>;
+export type Machine = Pick<Action, 'on' | 'fingerprint'> & { readonly label?: string | undefined };
 
 /** The same words, whose steps are to be run on that machine. */
-export function at(machine: Machine, { text, actions }: Wording): Wording {
+export function at({ label: _label, ...machine }: Machine, { text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
 }
 

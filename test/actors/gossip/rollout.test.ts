@@ -23,7 +23,7 @@ it('the leader names the members that are up to date and those that have not joi
     '3 of 4 members are up to date.',
     'node-4: invited, has not joined, since 12:00.',
   ]);
-  expect(rollout(leader).sentences[1]?.next).toContain('seedling-ctl grove invite');
+  expect(rollout(leader).sentences[1]?.next).toContain('seedling-ctl invite');
 });
 
 // g[verify report.rollout]
@@ -123,7 +123,7 @@ it('a leader that starts again waits a minute for its members, and says then who
 // i[verify daemon.advice]
 it('a leader is advised to make the recovery key, whose lack is a problem once a second key can lead', async () => {
   const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
-  expect(adviceOf(leader)).toEqual([expect.stringContaining('grove recovery-key create')]);
+  expect(adviceOf(leader)).toEqual([expect.stringContaining('recovery-key create')]);
   await leader.change({ kind: 'standby', add: true, fp: member.fingerprint });
   expect(problemsOf(leader)).toMatchObject([{ code: 'recovery-key-needed' }]);
 });

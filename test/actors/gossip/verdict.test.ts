@@ -43,7 +43,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
     state: 'off',
     lost: true,
     text: `lost after this version, off since 12:00; the likely cause is version ${seq} (greeting)`,
-    next: expect.stringContaining(`grove revert ${seq - 1}\`;`),
+    next: expect.stringContaining(`revert ${seq - 1}\`;`),
   });
   expect(rollout(leader).is_through).toBe(false);
   const partsOf = (node: TestNode) => ({ ...node, ownFingerprint: node.fingerprint, loopbackOnly: false });

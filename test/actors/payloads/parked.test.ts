@@ -104,7 +104,7 @@ describe('a payload far ahead', () => {
     expect(problemsOf(member)).toContainEqual(
       expect.objectContaining({
         code: 'seq-jump',
-        message: expect.stringContaining(`\`grove accept-jump ${seq + 1}\``),
+        message: expect.stringContaining(`\`accept-jump ${seq + 1}\``),
       }),
     );
     expect(await member.acceptJump(seq)).toMatchObject({ ok: false, reason: { code: 'not_found' } });

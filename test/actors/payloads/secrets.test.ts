@@ -66,7 +66,7 @@ it('a new member maps a secret before it has the key, and the app gets the value
   // To publish the secret once more would not help.
   const [waits] = problemsOf(member).filter(({ code }) => code === 'mapping-incompatible');
   expect(waits?.message).toMatch(
-    /the leader sends it within a minute.*If the app can do without it, run `grove unmap web key`$/,
+    /the leader sends it within a minute.*If the app can do without it, run `unmap web key`$/,
   );
 
   // The leader hears the member's key with its first report.

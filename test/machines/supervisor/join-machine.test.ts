@@ -8,7 +8,7 @@ import { address, closed, join, judged } from './supervisor-cases.ts';
 
 const [first, other] = join.targets as [(typeof join.targets)[number], (typeof join.targets)[number]];
 const notInvited =
-  'this node is not invited yet: run `grove invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again';
+  'this node is not invited yet: run `invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again';
 const reachedBut = (why: string) => `the node at ${address} was reached, but the join did not work: ${why}`;
 
 /** The first address is the leader's, so that its refusal is final. */

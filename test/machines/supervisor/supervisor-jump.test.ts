@@ -44,7 +44,7 @@ describe('a wish to take a parked payload', () => {
   it('is answered when the applier fails over it', () => {
     const { rows, snapshot } = step(pair, accepting, broken('applier'));
     expect([settled(rows), snapshot.context.accepting]).toEqual([
-      [refusedWith('a', 'internal', expect.stringContaining('grove status'))],
+      [refusedWith('a', 'internal', expect.stringContaining('`status`'))],
       null,
     ]);
   });

@@ -24,10 +24,10 @@ import {
 } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
-const inNoGrove = ['not_found', 'this node is in no grove: run `grove init` or `grove join` first'] as const;
+const inNoGrove = ['not_found', 'this node is in no grove: run `init` or `join` first'] as const;
 const inAGrove = [
   'already_installed',
-  'this node is in a grove already: run `grove leave` first, or join with `--instead`',
+  'this node is in a grove already: run `leave` first, or join with `--instead`',
 ] as const;
 const busy = [
   'operation_in_progress',
@@ -41,7 +41,7 @@ const failure = [
 const notLeader = ['requirements_invalid', 'not the leader: only the leader can change the grove'] as const;
 const wasRevoked = [
   'requirements_invalid',
-  'this node was revoked: run `grove leave`, then join with a new invite',
+  'this node was revoked: run `leave`, then join with a new invite',
 ] as const;
 const offersLeave = { actions: [expect.objectContaining({ command: 'grove leave', on: 'here' })] };
 const leads = [

@@ -387,7 +387,7 @@ describe('a trial', () => {
     grove.change(edit({ groups: [group('east', leader)], set: [text('zone', 'e', 'east')] }));
     grove.change(edit({ set: [text('zone', 'n', 'north')], tryOn: on(member, other) }));
     expect(grove.change(edit({ set: [text('zone', 'g')] }))).toBe('published');
-    expect(grove.change(edit({ set: [text('zone', 'g', 'north')] }))).toContain('grove trial abort');
+    expect(grove.change(edit({ set: [text('zone', 'g', 'north')] }))).toContain('trial abort');
     expect(grove.change(edit({ set: [text('ntp', 'x', 'north')], tryOn: on(member) }))).toContain(
       'another trial',
     );
