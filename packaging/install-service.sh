@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs the unpacked archive as the Debian package runs: as a service, with the helper for system apps. Run it as root, and again
-# from the directory of each newer version.
+# from the directory of each newer release.
 set -eu
 
 refuse() {

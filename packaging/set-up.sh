@@ -1,9 +1,9 @@
 #!/bin/sh
-# Makes the node's user, data directory and settings where they are missing.
+# Makes the node's user, data directory and config file where they are missing.
 set -e
 
 data=/var/lib/seedling
-settings=/etc/seedling/seedling.yaml
+config=/etc/seedling/seedling.yaml
 
 getent group seedling >/dev/null || groupadd --system seedling
 getent passwd seedling >/dev/null ||
@@ -15,19 +15,19 @@ getent passwd seedling >/dev/null ||
 
 [ -d /etc/seedling ] || install -d -m 0755 /etc/seedling
 # The link below leads into the data directory, where the node's user can send it on to any name. Root must not create that file.
-[ -e "$settings" ] || rm -f "$settings"
-if [ -L "$settings" ]; then
+[ -e "$config" ] || rm -f "$config"
+if [ -L "$config" ]; then
 	:
-elif [ ! -e "$settings" ] && [ -e "$data/seedling.yaml" ]; then
-	ln -s "$data/seedling.yaml" "$settings"
-elif [ ! -e "$settings" ]; then
+elif [ ! -e "$config" ] && [ -e "$data/seedling.yaml" ]; then
+	ln -s "$data/seedling.yaml" "$config"
+elif [ ! -e "$config" ]; then
 	# Without IPv6 in the kernel, [::] cannot be listened on.
 	listen='[::]:7891'
 	[ -e /proc/net/if_inet6 ] || listen='0.0.0.0:7891'
 	(
 		umask 027
-		echo '# Settings of the Grove node, read at its start: man seedlingd' >"$settings"
-		echo "listen: [\"$listen\"]" >>"$settings"
+		echo '# Options of the Grove node, read at its start: man seedlingd' >"$config"
+		echo "listen: [\"$listen\"]" >>"$config"
 	)
-	chgrp seedling "$settings"
+	chgrp seedling "$config"
 fi

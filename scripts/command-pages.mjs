@@ -9,7 +9,7 @@
 /** Options of this kind of argument are completed with names of files. */
 const filePlaceholder = /^[<[](?:file|dir|path)\b/;
 /** These are completed with what `PROGRAM __complete WORDS…` prints: names that only the running node knows. */
-const namePlaceholder = /^[<[]?(?:param|grove_param|app_param|app|member|group|key|role)\b/;
+const namePlaceholder = /^[<[]?(?:param|app_param|app|member|group|key|role)\b/;
 
 /**
  * The manual page of a program in roff's man macros, with every command, option and example.

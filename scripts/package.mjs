@@ -225,7 +225,7 @@ function buildDebian(place, tree, processor, binaries) {
     Depends: ['passwd', 'openssh-client', ...systemLibraries(binaries)].join(', '),
     Section: 'net',
     Priority: 'optional',
-    Description: `shares signed settings between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.`,
+    Description: `shares signed params between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.`,
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   write(join(control, 'control'), lines.join(''));

@@ -69,6 +69,8 @@ describe('the check of words', () => {
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text is source code
     ['machines/a.ts', 'say(`published as seq ${seq}`);'],
     ['src/apps/a.ts', "say('the node may not');"],
+    ['src/daemon/a.ts', "say('raise that setting');"],
+    ['src/cli/a.ts', "say('see `grove members` there');"],
     ['docs/operating/a.md', 'Send the invitation.'],
   ])('finds a banned word in %s', (path, text) => {
     expect(checkWords(treeOf({ [path]: text }))).toHaveLength(1);

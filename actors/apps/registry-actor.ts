@@ -325,7 +325,7 @@ function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: R
   if (refusal !== null) return refused(refusal);
   const mapping = apps.mappingsOf(app).find((known) => known.appParam === appParam);
   if (mapping === undefined || !apps.unmap(app, appParam)) {
-    const message = `${appParam} of ${app} follows no grove param: see \`mappings\``;
+    const message = `${appParam} of ${app} follows no param: see \`mappings\``;
     return refused({ code: 'not_found', message, details: { app, app_param: appParam } });
   }
   const { groveParam } = mapping;

@@ -48,7 +48,7 @@ export function trustedVersion(
 export function namedVersion(store: GroveStore, name: number | string): Verdict<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
   if (stored !== null) return { ok: true, value: stored };
-  const message = `${typeof name === 'number' ? 'number' : 'version'} ${name} is not kept here: see \`history\``;
+  const message = `version ${name} is not kept here: see \`history\``;
   return { ok: false, reason: { code: 'not_found', message } };
 }
 

@@ -167,6 +167,6 @@ export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' 
 
 const bookkeeping = {
   'book.save': 'the address book',
-  'voices.save': "the members' word of a removal",
+  'voices.save': "the members' claims that this node was revoked",
   'way-back.ended': 'the end of the healing',
 };

@@ -8,7 +8,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "See whether seedlingd runs there, and what it logged last."
+          description: "Check that seedlingd runs there, and read the end of its log."
 
       - alert: GroveNoLinks
         expr: grove_links == 0 and grove_members > 1
@@ -16,7 +16,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is linked to no other member"
-          description: "`seedling-ctl peers` on it has the last error of each."
+          description: "`seedling-ctl peers` on it shows the last error of each member."
 
       # The leader has these figures; other members have no such series.
       - alert: GroveMembersBehind
@@ -24,7 +24,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Members without the newest version: {{ $value }}"
+          summary: "Members that are behind: {{ $value }}"
           description: "`seedling-ctl rollout` on {{ $labels.instance }} names them, and says why."
 
       - alert: GroveMembersFailing
@@ -67,7 +67,7 @@ groups:
           summary: "A trial is paused, and its members run other values than the rest"
           description: "`seedling-ctl trial` on {{ $labels.instance }} says why. Resume, promote or abort it."
 
-      # What cannot wait: a copied key, two payloads under one number, a disk that takes nothing.
+      # Urgent problems: a copied key, two contents signed as one version, a disk that takes no writes.
       - alert: GroveSeriousProblem
         expr: grove_problem{code=~"fork|identity-conflict|key-mismatch|disk-full|disk-read-only|store-damaged|store-degraded|store-unreadable|damaged-rows|revoked"} > 0
         for: 1m
@@ -80,7 +80,7 @@ groups:
         expr: grove_problem{code="removed-key-leads"} > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} follows a leader that was revoked"
+          summary: "{{ $labels.instance }} has a leader that was revoked"
           description: "Take over with the recovery key. `seedling-ctl status` on it has the command."
 
       - alert: GroveProblem

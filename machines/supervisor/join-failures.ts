@@ -60,7 +60,7 @@ export function joinRefusal(join: FailedJoin): Refusal {
   if (has('leader_mismatch')) {
     return named(
       'requirements_invalid',
-      'the node reached follows another leader than the invite names: ask for a new invite',
+      'the node reached has another leader than the invite names: ask for a new invite',
     );
   }
   if (has('grove_mismatch'))

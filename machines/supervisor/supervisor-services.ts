@@ -253,8 +253,7 @@ const stoppedLeading: Refusal = {
 // g[impl leader.failed-publish]
 const lost: Refusal = {
   code: 'internal',
-  message:
-    'publishing failed inside the node: read `status` to see whether the change is in, then try again',
+  message: 'publishing failed inside the node: read `status` to see whether the change is in, then try again',
 };
 
 const lostJump: Refusal = {

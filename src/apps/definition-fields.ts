@@ -208,7 +208,7 @@ export const followField = z
   .record(
     text,
     text.refine(isFollowable, showingValue(`must be ${nameRule}`)),
-    shapeError('must name a grove param for each param that follows one'),
+    shapeError('must be a map from app params to the params that they follow'),
   )
   .nullish()
   .transform((given): { readonly [appParam: string]: string } => {

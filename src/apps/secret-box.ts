@@ -44,7 +44,10 @@ export function openSecretBox(dataDirectory: string): SecretBox {
     open(sealed, place) {
       const [, id = '', nonce = '', data = ''] = sealedPattern.exec(sealed) ?? [];
       if (data === '') {
-        return refuse('unknown_format', 'the stored secret is not one this version of the program can read');
+        return refuse(
+          'unknown_format',
+          'the stored secret has a format that this release of Grove cannot read',
+        );
       }
       const held = readKey(path);
       if (!held.ok) return held;

@@ -153,9 +153,9 @@ function parse(source: string): readonly Token[] {
 function syntaxProblem(reason: string): string {
   const name = show(/"(.*)"$/s.exec(reason)?.[1] ?? '');
   if (reason.startsWith('Unclosed section'))
-    return `what {{#${name}}} or {{^${name}}} begins has no end: {{/${name}}} is missing`;
+    return `the section of {{#${name}}} or {{^${name}}} has no end: {{/${name}}} is missing`;
   if (reason.startsWith('Unopened section'))
-    return `{{/${name}}} ends what never began: {{#${name}}} or {{^${name}}} is missing before it`;
+    return `{{/${name}}} ends no section: {{#${name}}} or {{^${name}}} is missing before it`;
   if (reason.startsWith('Invalid tags'))
     return 'other delimiters are written as two marks with a blank between them, such as {{=<% %>=}}';
   return 'a tag has no end: the closing braces are missing, }}, or }}} after {{{';

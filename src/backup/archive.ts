@@ -66,7 +66,7 @@ export async function unpackBackup(
   if (number !== String(format) || (protection !== plain && protection !== encrypted)) {
     throw new BackupError(
       'newer_backup',
-      'this backup was made by a newer program: install the same version here, then restore',
+      'this backup was made by a newer program: install the same release here, then restore',
     );
   }
   const content = whole.subarray(lineEnd);

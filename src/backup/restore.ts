@@ -125,7 +125,7 @@ function asNodeFile({ name, mode, bytes }: ArchivedFile): ArchivedFile {
       : smallFilesAmong([name]).find((file) => file.name === name);
   if (known !== undefined) return { name, mode: (mode & known.modeMax) | 0o600, bytes };
   const message =
-    'this backup contains files that this program does not know: install the version that made it';
+    'this backup contains files that this program does not know: install the release that made it';
   throw new BackupError('newer_backup', message);
 }
 
@@ -147,7 +147,7 @@ function membershipIn(files: readonly ArchivedFile[]): Membership | null {
     }
     throw new BackupError(
       'newer_backup',
-      'the node in this backup ran a newer program: install the same version here, then restore',
+      'the node in this backup ran a newer program: install the same release here, then restore',
       { cause },
     );
   }

@@ -12,10 +12,10 @@ export function addAcceptOptions(command: Command): Command {
     .addOption(
       new Option(
         '--accept <code>',
-        'lift the guard that a refusal names by this code; once for each',
+        'lift the guard with this code, which the refusal names; may be repeated',
       ).argParser(withCodes),
     )
-    .option('--force', 'kept for scripts of earlier releases: lifts every guard unseen');
+    .option('--force', 'kept for scripts of earlier releases: lifts every guard without showing it');
 }
 
 export function acceptParams({ accept, force }: AcceptOptions) {

@@ -25,7 +25,6 @@ const lists: {
   readonly [placeholder: string]: { readonly methods: readonly string[]; readonly field: string };
 } = {
   param: namesIn(['/grove/values', '/grove/params'], 'name'),
-  grove_param: namesIn(['/grove/values', '/grove/params'], 'name'),
   member: namesIn(['/grove/members'], 'label'),
   group: namesIn(['/grove/groups'], 'name'),
   app: namesIn(['/apps/list'], 'app'),

@@ -8,7 +8,7 @@ import { namesFor, placeholdersAt } from './completion.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
 
-const placeholders = ['app', 'app_param', 'param', 'grove_param'];
+const placeholders = ['app', 'app_param', 'param'];
 
 // i[impl ctl.nearest-name]
 /** The refusal's details say which argument it is about, and the argument's placeholder which names fit, as for completions. */

@@ -132,9 +132,9 @@ function createProgram(io: CtlIo): Command {
   const program = listByTask(new Command('seedling-ctl'));
   program
     .description('operates a Grove node; every command has its own --help')
-    .option('--data-dir <dir>', 'the node on this machine with this data directory')
-    .option('--host <addr:port>', 'a node elsewhere, with your own key [SEEDLING_HOST]')
-    .option('--fingerprint <hex>', 'with --host: its fingerprint [SEEDLING_FINGERPRINT]')
+    .option('--data-dir <dir>', 'operate the node on this machine that has this data directory')
+    .option('--host <addr:port>', 'operate a node on another machine, with your own key [SEEDLING_HOST]')
+    .option('--fingerprint <hex>', 'with --host: the fingerprint of that node [SEEDLING_FINGERPRINT]')
     .option('--accept-new', 'with --host: trust a new node without comparing its fingerprint')
     .option('--json', "print the node's answer as JSON, and errors as JSON on stderr")
     .version(packageVersion(), '--version', 'print the release of Grove and end')

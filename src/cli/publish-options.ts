@@ -26,17 +26,17 @@ export function addPublishOptions(command: Command): Command {
     .addOption(
       new Option(
         '--try-on <member|group,...>',
-        'try the change on these members or groups first, or on up to this number for each changed value',
+        'try the change on these members or groups first, or on at most this number of members for each changed value',
       ).argParser(withNames),
     )
     .addOption(
       new Option(
         '--then <wave>',
-        'with --try-on: a further wave of members or groups, so many more, or a share such as 50%; once for each',
+        'with --try-on: a further wave: members or groups, a number of further members, or a share such as 50%; may be repeated',
       ).argParser(withNames),
     )
     .addOption(bakeOption('with --try-on: how long the members must stay healthy, such as 10m (default: 5m)'))
-    .option('--promote', 'with --try-on: give the change to everybody when the trial has passed');
+    .option('--promote', 'with --try-on: give the change to every member when the trial has passed');
   return addChangeOptions(addWaitOptions(command));
 }
 

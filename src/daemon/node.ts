@@ -474,7 +474,7 @@ async function closeEnds({
 
 const noConfiguration = refuse(
   'requirements_invalid',
-  'this node runs inside another program, which keeps its settings: there is no configuration to read again',
+  'this node runs inside another program, which gives it its options: there is no config file to read again',
 );
 
 function countSeconds(): () => number {

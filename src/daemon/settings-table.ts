@@ -95,14 +95,14 @@ function isPath(text: string): boolean {
 export const settingsTable = {
   listen: {
     flag: '--listen <addr:port>',
-    help: 'where to listen, may be repeated; without it, a node that joins another machine listens on all addresses',
+    help: 'the address to listen on; may be repeated. Without it, a node that joins another machine listens on all addresses',
     form: 'list',
     schema: addresses(listenSchema).min(1, 'names no address').readonly(),
     default: listenUnset,
   },
   advertise: {
     flag: '--advertise <addr:port>',
-    help: 'an address others reach this node at, may be repeated',
+    help: 'an address at which members can dial this node; may be repeated',
     form: 'list',
     schema: addresses(advertiseSchema).readonly(),
     default: [],
@@ -142,26 +142,26 @@ export const settingsTable = {
   },
   announce_first_bytes: {
     flag: '--announce-first-bytes <n>',
-    help: 'announce longer versions before sending them',
+    help: 'announce a version of more bytes than this before sending it',
     ...wholeNumber(0, versionLineBytesMax, `must be a whole number of bytes, at most ${versionLineBytesMax}`),
     default: announceFirstBytesMax,
   },
   metered: { flag: '--metered', help: 'keep one link only, to save bytes', ...onOff, whenAbsent: false },
   inbound_links_max: {
     flag: '--inbound-links-max <n>',
-    help: 'accept links of at most so many members (default: of all)',
+    help: 'accept links from at most this many members (default: no limit)',
     ...wholeNumber(1, inboundLinksSettingMax, `must be a whole number from 1 to ${inboundLinksSettingMax}`),
   },
   apps_dir: {
     flag: '--apps-dir <dir>',
-    help: 'definitions of apps, applied at the start',
+    help: 'a directory with definitions of apps, applied at the start and by `reload`',
     form: 'path',
     schema: z.string().refine(isPath, showingValue('must be a full path, beginning with / or ~/')),
     changesAtOnce: true,
   },
   join: {
     flag: '--join <token>',
-    help: 'become a member with what `token create` printed, or with the path of a file that contains it',
+    help: 'join a grove with this token, or with the token in the file at this path',
     form: 'path',
     schema: z.string().superRefine((text, context) => {
       const token = isPath(text) ? null : decodeEnrolmentToken(text);
@@ -178,14 +178,14 @@ export const settingsTable = {
   },
   inspect_read_only: {
     flag: '--inspect-read-only',
-    help: 'the page shows and changes nothing',
+    help: 'the page only shows, and allows no change',
     ...onOff,
     whenAbsent: false,
     ofPage: ({ readOnly }) => readOnly,
   },
   inspect_hosts: {
     flag: '--inspect-host <name>',
-    help: 'a name browsers use for the page, may be repeated',
+    help: 'a host name that browsers use for the page; may be repeated',
     form: 'list',
     schema: z
       .array(
@@ -209,7 +209,7 @@ export const settingsTable = {
   },
   inspect_tls_key: {
     flag: '--inspect-tls-key <file>',
-    help: 'its key, PEM',
+    help: 'private key of that certificate, PEM',
     form: 'path',
     schema: z.string().min(1),
     ofPage: ({ tls }) => tls?.key,

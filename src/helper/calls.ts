@@ -110,7 +110,7 @@ export function needsNoProbation(
 export function problemOf(answer: Answer): string {
   return 'message' in answer
     ? answer.message
-    : 'the helper is of another version than the node: run `systemctl restart seedlingd`';
+    : 'the helper is of another release than the node: run `systemctl restart seedlingd`';
 }
 
 function failedOutcome(step: AppStepName, answer: Answer): ChangeOutcome {

@@ -81,7 +81,7 @@ type Add = (name: string, help: string, read: () => number) => void;
 function addInfo(registry: Registry, { node }: MetricsParts, { status }: MetricValues): void {
   new Gauge({
     name: 'grove_build_info',
-    help: 'Always 1; the version of the program and of what runs it.',
+    help: 'Always 1; the labels name the releases of Grove and of Node.js.',
     labelNames: ['version', 'node_version'],
     registers: [registry],
   }).set({ version: node.version, node_version: process.versions.node }, 1);
@@ -93,7 +93,7 @@ function addInfo(registry: Registry, { node }: MetricsParts, { status }: MetricV
   }).set({ version: node.version }, 1);
   new Gauge({
     name: 'grove_state',
-    help: "The node's life in its grove: 1 for the state it is in.",
+    help: 'The state of the node in its grove: 1 for the current state.',
     labelNames: ['state'],
     registers: [registry],
     collect() {
@@ -135,7 +135,7 @@ function addGrove(gauge: Add, { status }: MetricValues): void {
     'Members this node is linked to.',
     member(({ connected_peers }) => connected_peers),
   );
-  gauge('grove_problems', 'What grove status calls a problem.', () => status().problems.length);
+  gauge('grove_problems', 'Problems that seedling-ctl status lists.', () => status().problems.length);
 }
 
 // w[impl monitoring.problems]
@@ -143,7 +143,7 @@ function addGrove(gauge: Add, { status }: MetricValues): void {
 function addProblems(registry: Registry, { status }: MetricValues): void {
   new Gauge({
     name: 'grove_problem',
-    help: 'Problems of grove status, by their code.',
+    help: 'Problems that seedling-ctl status lists, by their code.',
     labelNames: ['code'],
     registers: [registry],
     collect() {
@@ -171,12 +171,12 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
     'Members that run an older program; 0 on other nodes than the leader.',
     () => rollout()?.older ?? 0,
   );
-  gauge('grove_rollout_through', 'Whether this node leads and the newest version is through.', () =>
+  gauge('grove_rollout_through', 'Whether this node leads and every reachable member is up to date.', () =>
     rollout()?.isThrough === true ? 1 : 0,
   );
   new Gauge({
     name: 'grove_rollout_members',
-    help: 'Members by how they stand towards the newest version, as the leader knows it.',
+    help: 'Members by their state, such as up-to-date, behind or off, as the leader knows it.',
     labelNames: ['state'],
     registers: [registry],
     collect() {
@@ -221,7 +221,7 @@ function addNode(gauge: Add, { node, feeds }: MetricsParts, { lag, busyShare }: 
   gauge('grove_inspector_pages', 'Pages of the inspector that are open.', () => feeds.pages);
   gauge(
     'grove_inspector_waiting_bytes',
-    'Bytes that wait until pages of the inspector read.',
+    'Bytes that open pages of the inspector have not read yet.',
     () => feeds.waitingBytes,
   );
   gauge('grove_event_loop_lag_seconds', 'How late a timer fired at this scrape.', lag);
@@ -232,7 +232,7 @@ function addCounts(total: Add, { node }: MetricsParts, { counts }: MetricValues)
   for (const [name, help] of Object.entries(eventHelp)) total(name, help, () => counts.get(name) ?? 0);
   total(
     'grove_malformed_lines_total',
-    'Lines of peers the protocol does not allow.',
+    'Lines from peers that break the protocol.',
     () => node.numbers().malformedLines,
   );
   total(
@@ -247,8 +247,8 @@ const eventHelp: { readonly [name: string]: string } = {
   grove_payloads_received_total: 'Versions with a good signature that came over a link.',
   grove_payloads_rejected_total: 'Versions that came over a link and were refused or parked.',
   grove_publishes_rejected_total: 'Changes of operators that were refused.',
-  grove_links_opened_total: 'Links on which both said hello.',
-  grove_links_closed_total: 'Links that were up and are over.',
+  grove_links_opened_total: 'Links on which both nodes have said hello.',
+  grove_links_closed_total: 'Links that were open and have closed.',
   grove_trials_started_total: 'Trials that this node began as leader.',
   grove_trials_promoted_total: 'Trials that this node promoted.',
   grove_trials_aborted_total: 'Trials that this node aborted, by itself or for an operator.',

@@ -5,13 +5,13 @@ import type { Payload } from '../protocol/types.ts';
 /** The new leader cannot know which tokens and keys the former one had, so those notes are always given. */
 export function leftBehindNotes({ trial }: Payload): readonly string[] {
   return [
-    'Tokens do not come along, and those of the former leader let nobody in. For machines that are still to join, run `token create` on the new leader.',
-    "Operator keys do not come along, such as a CI job's. For each, run `keys authorise FINGERPRINT LABEL --role ROLE` on the new leader, and give the job that leader's address and fingerprint.",
+    'Tokens do not move to the new leader, and those of the former leader let nobody in. For machines that are still to join, run `token create` on the new leader.',
+    "Operator keys do not move to the new leader, such as a CI job's. For each, run `keys authorise FINGERPRINT LABEL --role ROLE` on the new leader, and give the job that leader's address and fingerprint.",
     ...(trial === undefined || trial.promotes
       ? []
       : [
-          "The running trial's plan of waves does not come along. Run `trial widen GROUP` on the new leader for each wave that was planned, or `trial abort`.",
+          "The running trial's plan of waves does not move to the new leader. Run `trial widen GROUP` on the new leader for each wave that was planned, or `trial abort`.",
         ]),
-    'The record of values that failed in trials, the audit log and the messages in the history do not come along either. Run `backup FILE` on the new leader, because no backup has it as the leader yet.',
+    'The record of values that failed in trials, the audit log and the messages in the history do not move to the new leader either. Run `backup FILE` on the new leader, because no backup has it as the leader yet.',
   ];
 }

@@ -25,5 +25,5 @@ export function outdatedMembers(
 }
 
 export function leftByNewLeader(call: Pick<MethodCall, 'control'>): Refused | null {
-  return outdatedMembers(call, false, 'follow another leader');
+  return outdatedMembers(call, false, 'accept another leader');
 }

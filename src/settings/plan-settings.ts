@@ -240,7 +240,7 @@ class Planner {
       this.#problems.push({ line, field, problem });
     } else if (kind !== undefined) {
       const problem =
-        'was plain text, which stays in the history. From now on only app params that are secret can follow it';
+        'was plain text, which stays in the history. From now on only secret app params can follow it';
       this.#warnings.push({ line, field, problem });
     }
     return { ...param, kind: 'password' };

@@ -56,7 +56,7 @@ function whyNoValue(name: string, node: unknown): string {
   if (!isMap(node))
     return 'has no value: write "" for an empty text, or delete the line. --flatten leaves such names out';
   const hint = didYouMean(name, ['set', 'groups', 'members']);
-  if (hint !== null) return `is a nested map, and no field of a settings file: ${hint}`;
+  if (hint !== null) return `is a nested map, and no field of a params file: ${hint}`;
   const joined = paramNameOf(`${name}-${textOf(node.items[0]?.key) ?? 'name'}`);
   return `is a nested map, and a param is text: add --flatten, which gives each value a name such as ${joined}. Only set, unset, groups and members have fields below them`;
 }

@@ -152,7 +152,7 @@ function nobodysAddress(name: string, found: readonly string[]): DialFailure {
 function unknownName(name: string, code: string): DialFailure {
   const silent = code === 'EAI_AGAIN' || code === 'ETIMEOUT';
   const why = silent
-    ? `no name server says where ${name} is: look at the DNS settings of this machine, or give an IP address`
+    ? `no name server says where ${name} is: look at the DNS configuration of this machine, or give an IP address`
     : `this machine knows no address of ${name}: check its spelling, DNS and /etc/hosts`;
   return { kind: 'unknown_name', code: null, detail: `${why} (${code})` };
 }

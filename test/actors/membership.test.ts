@@ -136,7 +136,7 @@ describe('joining a grove', () => {
     await leader.change({ kind: 'invite', member: joiner.member });
     expect(await told(joiner.join(leader, { leader: 'cd'.repeat(32) }))).toEqual([
       'requirements_invalid',
-      'the node reached follows another leader than the invite names: ask for a new invite',
+      'the node reached has another leader than the invite names: ask for a new invite',
     ]);
     expect(await told(joiner.join(leader, { groveId: stranger }))).toEqual([
       'requirements_invalid',

@@ -91,9 +91,9 @@ describe('a template', () => {
       '{{port | toString}}',
       'template 1: {{port | toString}}: after the bar comes one of shell, env, json, nginx, url, xml, dotenv, from-base64',
     ],
-    ['\n{{#port}}', 'template 2: what {{#port}} or {{^port}} begins has no end: {{/port}} is missing'],
+    ['\n{{#port}}', 'template 2: the section of {{#port}} or {{^port}} has no end: {{/port}} is missing'],
     ['\n\n{{port', 'template 3: a tag has no end: the closing braces are missing, }}, or }}} after {{{'],
-    ['{{/port}}', 'template 1: {{/port}} ends what never began: {{#port}} or {{^port}} is missing before it'],
+    ['{{/port}}', 'template 1: {{/port}} ends no section: {{#port}} or {{^port}} is missing before it'],
     [
       '{{=<%=}}',
       'template 1: other delimiters are written as two marks with a blank between them, such as {{=<% %>=}}',

@@ -256,7 +256,7 @@ describe('a secret', () => {
     await page.getByLabel('Name', { exact: true }).fill('door-code');
     await page.getByLabel('Value', { exact: true }).fill('{{ vault_code }}');
     await page.getByRole('button', { name: 'Publish' }).click();
-    await page.getByText('If you go on, apps get this very text as the secret.').waitFor();
+    await page.getByText('If you go on, apps get exactly this text as the secret.').waitFor();
     expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2 });
     await page.getByRole('button', { name: 'Use this very text' }).click();
     await expect.poll(() => leader.ask('grove', 'status')).toMatchObject({ current_seq: 3 });

@@ -98,7 +98,7 @@ it('looks up each advertised host name in DNS', async () => {
       state: 'bad',
       message:
         'this node advertises mistyped.example.org, and this machine finds no address of that name (ENOTFOUND)',
-      next: 'correct the name in DNS, or the setting advertise, and restart the node',
+      next: 'correct the name in DNS, or the option advertise, and restart the node',
       node: 'restart',
     },
   ]);

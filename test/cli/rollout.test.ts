@@ -80,14 +80,14 @@ it('an interrupted wait ends with 4 and says that the version is published', asy
   const interrupt = new AbortController();
   expect(
     await run('set greeting hei --wait', { signal: interrupt.signal, onStderr: () => interrupt.abort() }),
-  ).toMatchObject(unfollowed('version 5 is published, and not followed everywhere: Westport.'));
+  ).toMatchObject(unfollowed('version 5 is published, and these members are not up to date: Westport.'));
 });
 
 // i[verify ctl.wait] i[verify ctl.exit-codes]
 it('waiting ends with exit code 4 and names the reachable members that do not follow', async () => {
   await fail(westport);
   const waited = await run('grove rollout --wait --timeout 0.3');
-  expect(waited).toMatchObject(unfollowed('not followed everywhere: Westport.'));
+  expect(waited).toMatchObject(unfollowed('these members are not up to date: Westport.'));
   expect(waited.stdout).toMatch(/Mobile van +4 +- +off since/);
   expect(JSON.parse((await run('--json grove rollout --timeout 0')).stderr)).toMatchObject({
     error: { code: 'not_followed', details: { members: ['Westport'] } },
@@ -129,7 +129,7 @@ it('--all also waits for members that are off', async () => {
   settle();
   expect((await run('grove rollout --timeout 0')).exitCode).toBe(0);
   expect(await run('grove rollout --all --timeout 0')).toMatchObject(
-    unfollowed('not followed everywhere: Mobile van.'),
+    unfollowed('these members are not up to date: Mobile van.'),
   );
 });
 
@@ -244,7 +244,9 @@ it('a promotion must reach another member, also when the leader fails in other a
   settle();
   await run('grove trial promote --force');
   settle();
-  expect(await run('grove trial --timeout 0')).toMatchObject(unfollowed('not followed everywhere: '));
+  expect(await run('grove trial --timeout 0')).toMatchObject(
+    unfollowed('these members are not up to date: '),
+  );
 });
 
 // g[verify report.likely-cause]

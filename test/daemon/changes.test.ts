@@ -51,7 +51,7 @@ describe('the --wait of a change', () => {
     for (const words of [own, own, ['set', 'release', 'new'], ['grove', 'apply', both]])
       expect(await leader.attempt(...words, '--timeout', '1')).toMatchObject({
         exitCode: 4,
-        stderr: expect.stringContaining('not followed everywhere'),
+        stderr: expect.stringContaining('these members are not up to date'),
       });
     await leader.run('set', 'motd', 'seen', '--on', 'away', '--wait');
     expect(await leader.run('set', 'other', 'y', '--wait')).toContain('has not reached away');
@@ -109,7 +109,7 @@ describe('a file with the values of a passed trial', () => {
     const file = fileOn(leader, 'set: {release: new}\nmembers: {absent: {set: {own: x}}}');
     expect(await leader.attempt('grove', 'apply', file, '--timeout', '0.5')).toMatchObject({
       exitCode: 4,
-      stderr: expect.stringContaining('not followed everywhere: absent'),
+      stderr: expect.stringContaining('these members are not up to date: absent'),
     });
     expect(
       await leader.json('grove', 'apply', file, '--try-on', '1', '--then', '100%', '--promote', '--wait'),

@@ -91,7 +91,9 @@ it('join --instead names a revoked member that the founder of the new grove stil
   expect(members_back).toEqual([]);
 
   const reading = await operatedNode({ dataDir: first.dataDir });
-  expect(await reading.run('grove', 'join', '--instead', invite)).toMatch(/warning: .* gone\b.*seedling-ctl revoke/);
+  expect(await reading.run('grove', 'join', '--instead', invite)).toMatch(
+    /warning: .* gone\b.*seedling-ctl revoke/,
+  );
   const scripted = await operatedNode({ dataDir: second.dataDir });
   expect(await scripted.json('grove', 'join', '--instead', invite)).toMatchObject({
     members_back: [{ fingerprint: revoked.fingerprint, label: 'gone' }],

@@ -148,7 +148,7 @@ describe.runIf(isLongRun)(
     it("is red once for that site's own value, and still brings the rest of the commit", async () => {
       file.members['island-1'] = { set: { printer: 'laser' } };
       file.set.release = '1.2';
-      expect(await job(4)).toContain('not followed everywhere: island-1');
+      expect(await job(4)).toContain('these members are not up to date: island-1');
       expect(running('site-1', 'site-2')).toEqual(['1.2 plain first', '1.2 plain first']);
       await job(0);
     });

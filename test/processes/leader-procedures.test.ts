@@ -160,7 +160,9 @@ describe('a lost leader is replaced', () => {
     words.INVITE = invite;
     // The page gives the line that the first command prints.
     for (const command of move ?? [])
-      expect(printed.split('\n').map((line) => shortSpelling(line.trim()))).toContain(command.replace('INVITE', invite));
+      expect(printed.split('\n').map((line) => shortSpelling(line.trim()))).toContain(
+        command.replace('INVITE', invite),
+      );
     await follow(eight, move);
     await expectToFollow(seven, eight);
     await seven.ask('grove', 'param', 'set', 'greeting', 'haere mai');

@@ -63,7 +63,7 @@ describe('a running node whose config file was edited', () => {
     expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
     expect(refused.stderr).toContain(`${configFile}:2`);
     expect(refused.stderr).toContain('announce_first_bytes');
-    expect(refused.stderr).toContain('goes on with the configuration it had');
+    expect(refused.stderr).toContain('keeps the options that it had');
 
     configure('log_level: warn');
     expect(await node.ask('reload')).toEqual(unchanged);
@@ -71,7 +71,7 @@ describe('a running node whose config file was edited', () => {
 
   // i[verify ctl.reload]
   it('is told in words what changed', async () => {
-    expect((await node.ctl('reload')).stdout).toBe('no setting has changed\n');
+    expect((await node.ctl('reload')).stdout).toBe('no option has changed\n');
     configure('log_level: info', 'tcp: false');
     const { stdout } = await node.ctl('reload');
     expect(stdout).toBe('in force now: log_level\nafter a restart of the node: tcp\n');

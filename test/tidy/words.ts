@@ -18,6 +18,16 @@ const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
   [word('(?:node|user) may not'), 'permission denied'],
 ];
 
+/** Retired in what the programs print. These also count inside backticks, where commands stand. */
+const bannedInCode: typeof banned = [
+  [word('settings?'), 'param, option or params file'],
+  [word('(?:the|a|no) grove params?'), 'param'],
+  [word('params? of (?:an app|apps)'), 'app param'],
+  [word('follows? (?:its|another) (?:grove|leader)|followed everywhere'), 'up to date, or name the leader'],
+  [word('(?:this|same|another) version (?:of the program|here|than the node)'), 'release'],
+  [/(?:`|(?:see|run|next:) seedling-ctl )grove (?!--)[a-z]+/g, 'the command without grove'],
+];
+
 /** The page has its own tests, and the simulation speaks to developers. */
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
 /** The reference of the methods is for programmers, and has the comments of the code. */
@@ -28,9 +38,10 @@ export function checkWords(tree: Tree): readonly Finding[] {
   const inCode = codeFiles(tree)
     .filter(([path]) => codeForOperators.test(path))
     .flatMap(([path, text]) =>
-      sentencesOf(parse(path, text)).flatMap(({ start, sentence }) =>
-        findingsIn(sentence, () => `${path}:${lineAt(text, start)}`),
-      ),
+      sentencesOf(parse(path, text)).flatMap(({ start, sentence }) => {
+        const place = () => `${path}:${lineAt(text, start)}`;
+        return [...findingsIn(sentence, place), ...matchesOf(bannedInCode, sentence, place)];
+      }),
     );
   const inManual = [...tree]
     .filter(([path]) => manual.test(path))
@@ -41,8 +52,11 @@ export function checkWords(tree: Tree): readonly Finding[] {
 }
 
 function findingsIn(text: string, place: () => string): readonly Finding[] {
-  const prose = text.replace(/`[^`]*`/g, '…');
-  return banned.flatMap(([pattern, instead]) =>
+  return matchesOf(banned, text.replace(/`[^`]*`/g, '…'), place);
+}
+
+function matchesOf(rules: typeof banned, prose: string, place: () => string): readonly Finding[] {
+  return rules.flatMap(([pattern, instead]) =>
     [...prose.matchAll(pattern)].map(([found]) => `${place()} says "${found}" to operators: say ${instead}`),
   );
 }

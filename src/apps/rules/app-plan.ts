@@ -141,7 +141,7 @@ export function planChange(
   if (mapped?.groveValue != null) {
     const { appParam, groveParam, groveValue } = mapped;
     const misfit =
-      asked?.value === null ? `the value of the grove param ${groveParam} ${groveValue.unreadable}` : null;
+      asked?.value === null ? `the value of the param ${groveParam} ${groveValue.unreadable}` : null;
     progress.push({ appParam, appliedSeq: groveValue.seq, misfit });
   }
   const differing = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
@@ -250,7 +250,7 @@ function judgeRequest(
   }
   // g[impl mapping.bound]
   if (bound !== undefined) {
-    const wording = say`${name} of ${appName} follows the grove param ${bound.groveParam}: change it there, or ${run(step('grove unmap', appName, name))} first`;
+    const wording = say`${name} of ${appName} follows the param ${bound.groveParam}: change it there, or ${run(step('grove unmap', appName, name))} first`;
     return refuseWithSteps('requirements_invalid', wording, { name, grove_param: bound.groveParam });
   }
   if (request.kind === 'unset') {
@@ -279,7 +279,7 @@ function judgeMap(
   if (groveValue.isKeyAwaited === true && param.secret) return { ok: true, value: null };
   const problem = boundValueProblem(param, groveValue);
   if (problem !== null)
-    return refuse('requirements_invalid', `the value of the grove param ${groveParam} ${problem}`, {
+    return refuse('requirements_invalid', `the value of the param ${groveParam} ${problem}`, {
       name: param.name,
       grove_param: groveParam,
       kind: param.kind,
@@ -298,11 +298,11 @@ export function boundValueProblem(
     return `is of kind ${groveValue.kind}, which only a newer program knows: upgrade this node`;
   // g[impl secret.secret-params]
   if (isSecretKind(groveValue.kind) && !secret)
-    return 'is secret, and the param of the app is not: declare it secret';
+    return 'is secret, and the app param is not: declare it secret';
   if (groveValue.unreadable !== undefined) return groveValue.unreadable;
   const isOneLine = kind === 'text' || kind === 'email';
   if (isOneLine && groveValue.kind === 'multiline')
-    return `is of kind multiline, and the app's is ${kind}: declare it multiline`;
+    return `is of kind multiline, and the app param is ${kind}: declare it multiline`;
   return appValueProblem(param, groveValue.value);
 }
 
@@ -313,10 +313,10 @@ function waitingProblem(definition: AppDefinition, waiting: WaitingValue): strin
   if (param === undefined) return `the app has no param ${appParam}`;
   if (groveValue !== null) {
     const problem = boundValueProblem(param, groveValue);
-    return problem === null ? null : `the value of the grove param ${groveParam} ${problem}`;
+    return problem === null ? null : `the value of the param ${groveParam} ${problem}`;
   }
   return param.required && param.default_value === null
-    ? `the grove param ${groveParam} was unset, and the app's is required and has no default`
+    ? `the param ${groveParam} was unset, and the app param is required and has no default`
     : null;
 }
 

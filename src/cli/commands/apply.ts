@@ -66,12 +66,12 @@ A .env file, or a flat map such as those of Ansible and Hiera, sets values for t
 export function addApplyCommand(grove: Command, run: Run): void {
   const apply = grove
     .command('apply')
-    .description('publish the groups, values and secrets of a file as one version (leader only)')
+    .description('publish the groups, values and secrets of a params file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
     .option('--flatten', 'for an Ansible or Hiera file: make a param of each nested value, and skip nulls')
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
-    .option('--secret <name>', 'in a .env or flat file: make this name a secret; once for each', withName)
+    .option('--secret <name>', 'in a .env or flat file: make this name a secret; may be repeated', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
     .option('--dry-run', 'show what would change and publish nothing')
     .option(
@@ -82,8 +82,8 @@ export function addApplyCommand(grove: Command, run: Run): void {
       'after',
       fileHelp +
         example(
-          'seedling-ctl apply settings.yaml --prune --dry-run --exit-code',
-          'seedling-ctl apply settings.yaml --prune --try-on 2 --promote --wait',
+          'seedling-ctl apply params.yaml --prune --dry-run --exit-code',
+          'seedling-ctl apply params.yaml --prune --try-on 2 --promote --wait',
           'seedling-ctl apply .env',
           'seedling-ctl apply group_vars/north.yml --on north',
         ),
@@ -95,7 +95,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
 async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
   const { request, output } = context;
   if (options.exitCode === true && options.dryRun !== true)
-    throw usageError('--exit-code tells whether something would change: add --dry-run');
+    throw usageError('--exit-code says whether a dry run found changes: add --dry-run');
   const doubts: SourceDoubts = new Map();
   const parsed = await withAppFiles(
     context.io,

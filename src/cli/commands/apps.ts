@@ -38,23 +38,30 @@ CMD is a program and its arguments, with quotes as in a shell; none reads it. To
 `;
 
 export function addAppsCommands(program: Command, run: Run): void {
-  const apps = program.command('apps').description('what this node configures');
+  const apps = program
+    .command('apps')
+    .description('define and run the apps that configure programs on this machine');
   const create = apps
     .command('create')
-    .description('register an app, with its params and what runs when they change')
+    .description('create an app, with its app params and the command that runs when they change')
     .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file');
   create
     .option('--from <file>', 'read the definition from a file, YAML or JSON; - reads standard input')
-    .option('--param <param>', 'a param; repeatable', collect, [])
+    .option('--param <param>', 'an app param; may be repeated', collect, [])
     .option(
       '--secret-param <param>',
-      'a param whose value is encrypted and never shown; repeatable',
+      'an app param whose value is encrypted and never shown; may be repeated',
       collect,
       [],
     )
-    .option('--require <name>', 'nothing runs while this param has no value; repeatable', collect, [])
-    .option('--on-change <cmd>', 'what to run when params changed')
-    .option('--install <cmd>', 'what apps install runs')
+    .option(
+      '--require <name>',
+      'nothing runs while this app param has no value; may be repeated',
+      collect,
+      [],
+    )
+    .option('--on-change <cmd>', 'the command to run when an app param changes')
+    .option('--install <cmd>', 'the command that `apps install` runs')
     .addHelpText(
       'after',
       createHelp +
@@ -80,7 +87,7 @@ function addReadingCommands(apps: Command, run: Run): void {
     .action(run(listApps));
   apps
     .command('show')
-    .description('one app: its params, their values, and what was run')
+    .description('one app: its app params, their values, and its last operations')
     .argument('<app>')
     .addHelpText(
       'after',
@@ -98,14 +105,14 @@ function addChangingCommands(apps: Command, run: Run): void {
     .action(run(installApp));
   apps
     .command('remove')
-    .description('forget an app, with its values and mappings; nothing is run')
+    .description('remove an app, with its values and mappings; nothing is run')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps remove web'))
     .action(run(removeApp));
-  const param = apps.command('param').description('set or unset one param of an app');
+  const param = apps.command('param').description('set or unset one app param');
   const set = param
     .command('set')
-    .description('set a param of an app on this node')
+    .description('set an app param on this node')
     .argument('<app>')
     .argument('<app_param>')
     .argument('[value]', 'the value; - reads it from standard input')
@@ -114,7 +121,7 @@ function addChangingCommands(apps: Command, run: Run): void {
   takesValueAfter(set, 2).action(run(setParam));
   param
     .command('unset')
-    .description('unset a param of an app: it falls back to its default')
+    .description('unset an app param: it falls back to its default')
     .argument('<app>')
     .argument('<app_param>')
     .addHelpText('after', example('seedling-ctl apps param unset web greeting'))
@@ -268,7 +275,9 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   output.line();
   const rows = app.operations.map((operation) => [
     operation.started_at,
-    operation.reason === 'prepare' ? 'prepare' : `${operation.kind} (${shownWord(output.style, operation.reason)})`,
+    operation.reason === 'prepare'
+      ? 'prepare'
+      : `${operation.kind} (${shownWord(output.style, operation.reason)})`,
     operation.state,
     operation.changes.map((change) => change.name).join(' '),
     operation.detail ?? '',

@@ -36,7 +36,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   program
     .command('restore')
     .description('restore a node from its backup, into the directory that --data-dir names')
-    .argument('<file>', 'what seedling-ctl backup wrote')
+    .argument('<file>', 'the file that `seedling-ctl backup` wrote')
     .option(...passphraseOption)
     .option('--replace', 'move the files of a node that is in the directory aside')
     .addHelpText(
@@ -146,7 +146,7 @@ function report(restored: Restored, directory: string, isRestarted: boolean): re
   const standing =
     membership === null
       ? 'in no grove'
-      : `${membership.role} of grove ${safe(membership.groveId)} at version ${membership.current.seq}`;
+      : `${membership.role === 'leader' ? 'leader' : 'member'} of grove ${safe(membership.groveId)} at version ${membership.current.seq}`;
   const earlier =
     replaced === null ? [] : [`the files that were there before are in ${safe(replaced, pathCharactersMax)}`];
   const publishing =
@@ -154,7 +154,7 @@ function report(restored: Restored, directory: string, isRestarted: boolean): re
       ? ['before you publish, wait until it is linked: `seedling-ctl status` shows connected peers']
       : [];
   const labels = keys.map(({ label }) => safe(label)).join(', ');
-  const review = `these operator keys work again with the roles of the backup, also any that was revoked since: ${labels}. Run \`seedling-ctl keys revoke\` for each that is out, then seedling-ctl keys confirm`;
+  const review = `these operator keys work again with the roles of the backup, also any that was revoked since: ${labels}. Run \`seedling-ctl keys revoke\` for each that should not work, then \`seedling-ctl keys confirm\``;
   const tokens = `${count(tokensEnded, 'enrolment token')} of the backup ended: \`seedling-ctl token create\` makes a new one`;
   const start = isService(directory)
     ? 'start it: systemctl start seedlingd'

@@ -35,12 +35,12 @@ interface Checked {
 export function addCheckCommand(program: Command, run: Run): void {
   const command = program
     .command('check')
-    .description('find the mistakes in a settings file and its apps, without a node or a key')
-    .argument('<file>', 'a file for `apply`, or one definition; - reads standard input')
-    .option('--on <member|group>', 'print the files that this site would get, with secrets hidden')
+    .description('find the mistakes in a params file and its apps, without a node or a key')
+    .argument('<file>', 'a params file, or the definition of one app; - reads standard input')
+    .option('--on <member|group>', 'print the files that this member or group would get, with secrets hidden')
     .option('--flatten', 'read the file as `apply --flatten` does')
     .option('--plain <name>', 'take this name as plain text, as `apply --plain` does', withName);
-  withExamples(command, 'settings.yaml', 'settings.yaml --on clinic-7').action(run(check));
+  withExamples(command, 'params.yaml', 'params.yaml --on clinic-7').action(run(check));
 }
 
 // i[impl check.command]
@@ -81,7 +81,7 @@ function isDefinition(text: string): boolean {
 function checkDefinition({ io }: CommandContext, path: string, text: string, { on }: CheckOptions): Checked {
   if (on !== undefined)
     throw usageError(
-      `${inputName(path)} is a definition, and has no values: give --on the settings file that assigns it`,
+      `${inputName(path)} is a definition, and has no values: use --on with the params file that assigns it`,
     );
   const definitions = new Definitions(io);
   definitions.readAlone(inputName(path), text);

@@ -29,7 +29,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run(applyApps));
   apps
     .command('diff')
-    .description('how the files of an app differ from what they ought to be; secrets are not shown')
+    .description('how the files of an app differ from their expected content; secrets are not shown')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps diff web'))
     .action(run(diffApp));
@@ -70,7 +70,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run(resumeApp));
   apps
     .command('logs')
-    .description('what the commands of an app printed, the newest last')
+    .description("the output of an app's commands, the newest last")
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps logs web'))
     .action(run(logs));
@@ -78,7 +78,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .command('overwritten')
     .description('copies of files that were edited by hand before the node repaired them')
     .argument('<app>')
-    .argument('[copy]', 'print this one')
+    .argument('[copy]', 'print this copy')
     .addHelpText('after', example('seedling-ctl apps overwritten web'))
     .action(run(overwritten));
 }
@@ -175,7 +175,7 @@ function showPreview(output: Output, answer: AppPreviewed): void {
     output.line(`${safe(app_param)} would follow ${safe(grove_param)}`);
   for (const { app_param, grove_param } of unmapped)
     output.line(`${safe(app_param)} would no longer follow ${safe(grove_param)}`);
-  for (const name of dropped) output.line(`the value of ${safe(name)} would go`);
+  for (const name of dropped) output.line(`the value of ${safe(name)} would be removed`);
   showFiles(output, files);
   showRuns(output, runs);
 }
@@ -231,7 +231,7 @@ async function ask({ request, output }: CommandContext, what: 'run' | 'retry', n
 
 async function cancelApp({ request, output }: CommandContext, name: string): Promise<void> {
   output.result(await request('/apps/cancel', { app: name }));
-  output.line(`ending what runs for ${safe(name)}: \`apps retry ${safe(name)}\` begins it again`);
+  output.line(`stopping the running change of ${safe(name)}: \`apps retry ${safe(name)}\` begins it again`);
 }
 
 async function holdApp(
@@ -258,7 +258,7 @@ async function resumeApp({ request, output }: CommandContext, name: string): Pro
   const answer = await request('/apps/resume', { app: name });
   output.result(answer);
   if (output.json) return;
-  const runs = answer.schedule === 'accepted' ? '; applying what waited' : '';
+  const runs = answer.schedule === 'accepted' ? '; applying the waiting changes' : '';
   output.line(`${safe(name)} is not held${runs}`);
 }
 

@@ -67,8 +67,7 @@ function show(output: Output, { check, state, message, next }: Finding): void {
   const { style } = output;
   const mark = { good: style.good('✓'), advice: style.strong('•'), bad: style.bad('✗') }[state];
   output.line(`${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
-  if (next !== null)
-    output.line(`  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
+  if (next !== null) output.line(`  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
 }
 
 /** The longest name of a check. */

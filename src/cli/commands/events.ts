@@ -24,13 +24,13 @@ interface EventsOptions {
 export function addEventsCommands(program: Command, run: Run): void {
   program
     .command('events')
-    .description('the events the node has kept; with --follow, new ones until interrupted')
-    .option('-f, --follow', 'go on with new events; alone it starts with the next one')
+    .description('print the stored events; with --follow, print new ones until interrupted')
+    .option('-f, --follow', 'keep printing new events; without --since, leave the stored ones out')
     .addOption(new Option('--since <id>', 'only events after this one').argParser(eventId))
     .addOption(
       new Option(
         '--wait <seconds>',
-        `with --follow: how long a node may be away before this ends; it then goes on where it was (default ${restartSecondsMax})`,
+        `with --follow: how long to wait for a node that stopped answering; no event is skipped when it is back (default ${restartSecondsMax})`,
       ).argParser(wholeNumber),
     )
     .addHelpText(

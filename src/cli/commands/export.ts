@@ -9,14 +9,14 @@ import { type VersionName, versionName } from '../version-name.ts';
 export function addExportCommand(grove: Command, run: Run): void {
   grove
     .command('export')
-    .description('print the groups and values, without secrets, as a file that `apply` reads')
+    .description('print the groups and values, without secrets, as a params file for `apply`')
     .addOption(
       new Option(
-        '--seq <n>',
-        'as they were at this version; a set-aside one also by its hash (default: now)',
+        '--seq <version>',
+        'the values at this version, or at the hash of a set-aside one (default: now)',
       ).argParser(versionName),
     )
-    .addHelpText('after', example('seedling-ctl export > settings.yaml'))
+    .addHelpText('after', example('seedling-ctl export > params.yaml'))
     .action(run(exportFile));
 }
 

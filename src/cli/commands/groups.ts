@@ -18,7 +18,7 @@ export function addGroupCommands(grove: Command, run: Run): void {
   const add = group
     .command('add')
     .description('put members into a group, which is made if it is new (leader only)')
-    .argument('<group>', 'its name, which no member has as its label')
+    .argument('<group>', 'the name of the group; it must differ from every label')
     .argument('[member...]', memberHelp)
     .addHelpText('after', example('seedling-ctl group add north clinic-1 clinic-2'));
   addGroupOptions(add).action(run(addMembers));
@@ -60,8 +60,7 @@ async function list({ request, output }: CommandContext): Promise<void> {
   const groups = await request('/grove/groups');
   output.result(groups);
   if (output.json) return;
-  if (groups.length === 0)
-    output.line('no groups: `seedling-ctl group add GROUP MEMBER…` makes one');
+  if (groups.length === 0) output.line('no groups: `seedling-ctl group add GROUP MEMBER…` makes one');
   for (const { name, members, params } of groups) {
     const labels = labelList(
       members.map(({ label }) => label),

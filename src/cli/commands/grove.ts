@@ -30,8 +30,12 @@ export interface ChangeOptions extends AcceptOptions {
 
 export function addChangeOptions(command: Command): Command {
   command
-    .option('--message <text>', "why: it is kept with the version in the leader's history")
-    .addOption(new Option('--expect-seq <n>', 'refuse if another change came first').argParser(wholeNumber));
+    .option('--message <text>', "the reason for the change, kept in the leader's history")
+    .addOption(
+      new Option('--expect-seq <version>', 'refuse unless the grove is still at this version').argParser(
+        wholeNumber,
+      ),
+    );
   return addAcceptOptions(command);
 }
 
@@ -53,7 +57,7 @@ function messageLine(text = ''): string | undefined {
 
 /** `--group` of `invite` and `token create`. */
 export function groupOption(description: string): Option {
-  return new Option('--group <group>', `${description}; may be given again`).argParser(
+  return new Option('--group <group>', `${description}; may be repeated`).argParser(
     (text, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map((name) => name.trim())],
   );
 }
@@ -68,24 +72,24 @@ export function addGroveCommands(grove: Command, run: Run): void {
   grove
     .command('init')
     .description('start a grove that this node leads')
-    .option('--label <label>', 'what members call this node (default: its hostname)')
+    .option('--label <label>', 'the label of this node (default: its hostname)')
     .addHelpText('after', example('seedling-ctl init --label head-office'))
     .action(run(init));
   grove
     .command('status')
-    .description('how the node stands in its grove')
+    .description('the state of this node in its grove')
     .addHelpText('after', example('seedling-ctl grove status'))
     .action(run(status));
   addMembersCommand(grove, run);
   const peersCommand = grove
     .command('peers')
-    .description('the other members as this node reaches them')
+    .description("this node's links to the other members, and their addresses")
     .addHelpText('after', example('seedling-ctl peers', 'seedling-ctl peers add clinic-7 192.0.2.7:7891'))
     .action(run(peers));
   peersCommand
     .command('add')
-    .description('say where a member can be reached now: it is dialled there at once, and later')
-    .argument('<member>', 'its label, its fingerprint, or the beginning of that')
+    .description('add an address of a member: this node dials it at once, and remembers it')
+    .argument('<member>', memberHelp)
     .argument('<address>', 'ADDR:PORT or NAME:PORT; a name is looked up at each dial')
     .addHelpText(
       'after',
@@ -101,7 +105,7 @@ export function addGroveCommands(grove: Command, run: Run): void {
 export function addMembersCommand(parent: Command, run: Run): void {
   const command = parent
     .command('members')
-    .description('the members of the grove, their groups, and how each stands')
+    .description('the members of the grove, with their groups and states')
     .argument('[member]', 'show this member with its apps, addresses and host name');
   withExamples(command, '', 'clinic-7').action(
     run((context: CommandContext, name: string | undefined) =>
@@ -111,7 +115,7 @@ export function addMembersCommand(parent: Command, run: Run): void {
 }
 
 /** How every command names a member. */
-export const memberHelp = "a member's label, its fingerprint, or the beginning of that";
+export const memberHelp = "a member's label, or its fingerprint or the first digits of it";
 
 function addMembershipCommands(grove: Command, run: Run): void {
   const invite = grove
@@ -121,11 +125,11 @@ function addMembershipCommands(grove: Command, run: Run): void {
       '<member>',
       `the new node's fingerprint, as its \`seedling-ctl fingerprint\` prints it; or ${memberHelp}`,
     )
-    .argument('[label]', 'what members will call a new node')
+    .argument('[label]', 'the label of the new member')
     .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
     .addOption(groupOption('put the new member into this group'))
-    .option('--replace', 'revoke the member that has this label now, in the same publish')
-    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member came with')
+    .option('--replace', 'revoke the member that has this label now, in the same version')
+    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member joined with')
     .addHelpText(
       'after',
       example(
@@ -141,9 +145,9 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .command('rename')
     .description('give a member another label (leader only)')
     .argument('<member>', memberHelp)
-    .argument('<label>', 'what members will call it')
-    .option('--replace', 'revoke the member that has this label now, in the same publish')
-    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member came with')
+    .argument('<label>', 'its new label')
+    .option('--replace', 'revoke the member that has this label now, in the same version')
+    .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member joined with')
     .addHelpText('after', example('seedling-ctl rename clinic-7 "Clinic 7, Nelson"'));
   addChangeOptions(rename).action(run(renameMember));
 
@@ -152,10 +156,13 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .description('join the grove that a token or an invite names')
     .argument(
       '<token|invite...>',
-      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or the address of a member, its fingerprint and that of the leader. In the grove already, the node learns where members are now',
+      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or the address of a member, its fingerprint and that of the leader. A node that is in this grove already only takes the new addresses',
     )
-    .option('--instead', 'leave the present grove for it; when the join fails, the node goes back')
-    .option('--accept-rollback', 'join even if the grove is behind what this node saw before it left')
+    .option('--instead', 'leave the present grove first; when the join fails, the node goes back')
+    .option(
+      '--accept-rollback',
+      'join even if the grove has an older version than this node had before it left',
+    )
     .addHelpText(
       'after',
       example(
@@ -173,7 +180,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
   grove
     .command('accept-jump')
     .description("accept a version that waits because it is far ahead; ask the leader's operator first")
-    .argument('<version>', 'as `status` names it', wholeNumber)
+    .argument('<version>', 'the version that `status` names', wholeNumber)
     .addHelpText('after', example('seedling-ctl accept-jump 1048577'))
     .action(run(acceptJump));
 }

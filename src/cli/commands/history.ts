@@ -15,9 +15,9 @@ export function addHistoryCommand(parent: Command, run: Run): void {
   const command = parent
     .command('history')
     .description('the published versions, newest first, and what each changed')
-    .argument('[param]', 'of these versions, only the changes of this param')
-    .addOption(new Option('--limit <n>', 'at most this many').argParser(wholeNumber))
-    .addOption(new Option('--before <seq>', 'only versions before this one').argParser(wholeNumber));
+    .argument('[param]', 'show only the changes of this param')
+    .addOption(new Option('--limit <n>', 'at most this many versions').argParser(wholeNumber))
+    .addOption(new Option('--before <version>', 'only versions before this one').argParser(wholeNumber));
   withExamples(command, '--limit 5', 'ntp-server').action(run(history));
 }
 
@@ -28,8 +28,8 @@ export function addHistoryCommands(grove: Command, run: Run): void {
     .description('a version as it was signed and published')
     .addOption(
       new Option(
-        '--seq <n>',
-        'an earlier one; a set-aside one also by its hash (default: the current one)',
+        '--seq <version>',
+        'an earlier version, or the hash of a set-aside one (default: the current version)',
       ).argParser(versionName),
     )
     .addHelpText('after', example('seedling-ctl --json payload --seq 12'))

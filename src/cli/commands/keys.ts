@@ -22,7 +22,7 @@ export function addKeysCommands(program: Command, run: Run): void {
       'let a key operate the node, or change its role; its owner learns the fingerprint with: seedling-ctl fingerprint --own',
     )
     .argument('<fingerprint>', '64 hex digits; to change a role, also the label of the key')
-    .argument('[label]', 'whose key it is; needed for a new key')
+    .argument('[label]', 'the name of its owner; needed for a new key')
     .addOption(
       new Option(
         '--role <role>',
@@ -41,12 +41,12 @@ export function addKeysCommands(program: Command, run: Run): void {
   keys
     .command('revoke')
     .description('revoke a key; its connections are closed at once')
-    .argument('<key>', "the key's label, its fingerprint, or the beginning of that")
+    .argument('<key>', "the key's label, or its fingerprint or the first digits of it")
     .addHelpText('after', example('seedling-ctl keys revoke Ana'))
     .action(run(revoke));
   keys
     .command('confirm')
-    .description('after a restore: say that every key of the list may still operate the node')
+    .description('after a restore: confirm that every listed key may still operate the node')
     .addHelpText('after', example('seedling-ctl keys confirm'))
     .action(run(confirm));
 }

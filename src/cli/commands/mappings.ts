@@ -8,22 +8,22 @@ import { safe, table } from '../output.ts';
 export function addMappingCommands(grove: Command, run: Run): void {
   grove
     .command('map')
-    .description('let a param of an app on this node follow a param of the grove')
+    .description('let an app param on this node follow a param')
     .argument('<app>')
-    .argument('<app_param>', "the app's")
-    .argument('<grove_param>', "the grove's")
+    .argument('<app_param>', 'the app param that is to follow')
+    .argument('<param>', 'the param of the grove')
     .addHelpText('after', example('seedling-ctl map web greeting greeting'))
     .action(run(map));
   grove
     .command('unmap')
-    .description("stop following the grove's param; the app keeps its value")
+    .description('let an app param stop following its param; it keeps its value')
     .argument('<app>')
     .argument('<app_param>')
     .addHelpText('after', example('seedling-ctl unmap web greeting'))
     .action(run(unmap));
   grove
     .command('mappings')
-    .description('which params of apps follow the grove, and how far they are')
+    .description('the app params that follow a param, and whether each has the newest value')
     .addHelpText('after', example('seedling-ctl mappings'))
     .action(run(mappings));
 }
@@ -47,7 +47,7 @@ async function map(
 
 async function unmap({ request, output }: CommandContext, app: string, param: string): Promise<void> {
   output.result(await request('/grove/unmap', { app, app_param: param }));
-  output.line(`${safe(param)} of ${safe(app)} no longer follows the grove, and keeps its value`);
+  output.line(`${safe(param)} of ${safe(app)} no longer follows a param, and keeps its value`);
 }
 
 async function mappings({ request, output }: CommandContext): Promise<void> {

@@ -104,8 +104,8 @@ function addGet(parent: Command, run: Run): void {
     .addOption(levelOption("the value of this member or group (default: this node's)"))
     .addOption(
       new Option(
-        '--seq <n>',
-        'as it was at this version; a set-aside one also by its hash (default: now)',
+        '--seq <version>',
+        'the value at this version, or at the hash of a set-aside one (default: now)',
       ).argParser(versionName),
     );
   withExamples(command, 'ca-bundle > ca.pem', 'ntp-server --on clinic-1', 'greeting --seq 12').action(
@@ -130,7 +130,7 @@ function addSet(parent: Command, run: Run): void {
     .addOption(
       new Option(
         '--for <member>',
-        'only this member can read the secret; may be given again (default: its present readers, else all)',
+        'only this member can read the secret; may be repeated (default: its present readers, else all)',
       )
         .argParser((member: string, others: readonly string[] = []) => [...others, member])
         .conflicts('on'),

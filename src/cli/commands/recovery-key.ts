@@ -116,7 +116,7 @@ async function createRecoveryKey(
   );
   if (kept !== null)
     output.note('backups of this node since the key was made have it too: make a new one, and delete those');
-  await tellUnheard(context, 'the key protects them once they have heard of it');
+  await tellUnheard(context, 'the key protects them once they have this version');
 }
 
 /** The key that the node made for a standby or a hand-over. Nodes of earlier releases make none. */

@@ -9,7 +9,7 @@ import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
 export function addRetryCommand(parent: Command, run: Run): void {
   const command = parent
     .command('retry')
-    .description('have members try again what they undid or failed (leader only)')
+    .description('make members retry their failed or undone changes (leader only)')
     .argument('[app]', 'only this app (default: all apps)')
     .option('--on <member|group>', 'only this member or group (default: all members)');
   withExamples(command, '--wait', 'shop --on clinic-7 --wait');

@@ -17,7 +17,7 @@ export function addRevokeCommand(grove: Command, run: Run): void {
       '--recovery-key <file>',
       'also end the right of its key to lead, if it was a leader or an earlier standby',
     )
-    .option('--keep-token', 'do not withdraw the token that it came with')
+    .option('--keep-token', 'do not withdraw the token that the member joined with')
     .option('--destroyed', 'its machine is destroyed, so that nobody can lead with its key')
     .addHelpText(
       'after',
@@ -54,7 +54,8 @@ async function revokeMember(
   if (can_still_lead !== undefined && !is_destroyed) {
     const right =
       can_still_lead === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
-    output.line(`its key can still take the grove ${right}. Only a recovery ends that: run this command again with --recovery-key FILE (\`recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
+    output.line(
+      `its key can still take the grove ${right}. Only a recovery ends that: run this command again with --recovery-key FILE (\`recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
     );
   }
   if (older_members.length === 0) return;

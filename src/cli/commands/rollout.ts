@@ -1,4 +1,4 @@
-/** `grove rollout`: what became of the newest version, and waiting until every member that can be reached follows it. */
+/** `grove rollout`: what became of the newest version, and waiting until every member that can be reached is up to date. */
 
 import { type Command, Option } from 'commander';
 import type { RequestOf } from '../../operator/contract/methods.ts';
@@ -16,10 +16,10 @@ import {
   labelList,
   memberTable,
   type Output,
+  type Style,
   safe,
   showNotes,
   shownWord,
-  type Style,
   showWarnings,
   withWarnings,
 } from '../output.ts';
@@ -47,7 +47,7 @@ export function addWaitOptions(command: Command): Command {
   return command
     .option(
       '--wait',
-      'wait until the members that it concerns are up to date, or a trial has passed; exit code 4 when not',
+      'wait until the members that the change concerns are up to date, or a trial has passed; exit code 4 when not',
     )
     .addOption(
       new Option(
@@ -80,7 +80,7 @@ type RolloutMember = RolloutAnswer['members'][number];
 export function addRolloutCommand(parent: Command, run: Run): void {
   const rollout = parent
     .command('rollout')
-    .description('which members run the newest version, and which are behind, since when and why');
+    .description('which members are up to date, and which are behind or off, since when and why');
   addWaitOptions(withExamples(rollout, '', '--wait --all --timeout 30')).action(run(showRollout));
 }
 
@@ -127,7 +127,7 @@ function showAnswer(output: Output, answer: RolloutAnswer): void {
     text,
   ]);
   output.line(memberTable(output.style, ['MEMBER', 'VERSION', 'APPS', 'HOW IT STANDS'], rows));
-  if (!answer.is_complete) output.note('the leader knows more: run this there');
+  if (!answer.is_complete) output.note('only the leader hears from every member: run this there');
 }
 
 function appsText(style: Style, { followed, waiting, failing }: NonNullable<RolloutMember['apps']>): string {
@@ -352,8 +352,7 @@ export async function finishPublish(
     );
   }
   if (trial !== null)
-    output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`,
-    );
+    output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`);
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showSentences(output, ended.answer);
@@ -439,7 +438,7 @@ function failUnlessThrough(ended: EndedRollout | null): void {
   );
   const ofLost =
     blamed.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(blamed)}.`;
-  const message = `version ${seq} is published, and not followed everywhere: ${labelList(missing)}.${ofLost} See \`seedling-ctl rollout\``;
+  const message = `version ${seq} is published, and these members are not up to date: ${labelList(missing)}.${ofLost} See \`seedling-ctl rollout\``;
   const details = { seq, members: missing, lost };
   throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
 }

@@ -12,23 +12,25 @@ import { askRolloutIfKnown, showSentences } from './rollout.ts';
 export function addServerCommands(program: Command, run: Run): void {
   program
     .command('ping')
-    .description('ask the node whether it is there')
+    .description('check that the node answers')
     .addHelpText('after', example('seedling-ctl ping'))
     .action(run(ping));
   program
     .command('status')
-    .description('what the node is and how it stands in its grove')
+    .description('the state of the grove and of this node, with problems and advice')
     .addHelpText('after', example('seedling-ctl --data-dir /var/lib/seedling status'))
     .action(run(status));
   program
     .command('reload')
-    .description('make the node read its configuration again, and list the changes that need a restart')
+    .description(
+      'make the node read its config file and its apps directory again, and list the options that need a restart',
+    )
     .addHelpText('after', example('seedling-ctl reload'))
     .action(run(reload));
   program
     .command('audit')
     .description('who asked this node for which change, newest first')
-    .addOption(new Option('--limit <n>', 'at most this many (default: 50)').argParser(wholeNumber))
+    .addOption(new Option('--limit <n>', 'at most this many entries (default: 50)').argParser(wholeNumber))
     .addHelpText('after', example('seedling-ctl audit --limit 200'))
     .action(run(audit));
   program
@@ -75,7 +77,7 @@ async function reload({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const { applied, after_restart, apps, refused, warnings } = answer;
   showWarnings(output, warnings);
-  if (applied.length + after_restart.length === 0) output.line('no setting has changed');
+  if (applied.length + after_restart.length === 0) output.line('no option has changed');
   if (applied.length > 0) output.line(`in force now: ${safe(applied.join(', '))}`);
   if (after_restart.length > 0) output.line(`after a restart of the node: ${safe(after_restart.join(', '))}`);
   if (apps.length > 0) output.line(`definitions applied: ${safe(apps.join(', '), 2_000)}`);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { safe, short, showNotes, table } from '../output.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
 export function addNextLeaderCommands(grove: Command, run: Run): void {
@@ -13,11 +13,11 @@ export function addNextLeaderCommands(grove: Command, run: Run): void {
   );
   const handOver = grove
     .command('hand-over')
-    .description('give the grove to another member, which leads it from then on (leader only)')
-    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .description('make another member the leader (leader only)')
+    .argument('<member>', memberHelp)
     .option(
       '--recovery-key <file>',
-      'also end the right of this node, and of all leaders before it, to come back',
+      'also end the right of this node, and of all earlier leaders, to lead again',
     )
     .addHelpText('after', example('seedling-ctl hand-over clinic-7'));
   addChangeOptions(handOver).action(run(handOverTo));
@@ -27,13 +27,13 @@ function addStandbyCommands(standby: Command, run: Run): void {
   const add = standby
     .command('add')
     .description('let a member take over (leader only)')
-    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .argument('<member>', memberHelp)
     .addHelpText('after', example('seedling-ctl standby add clinic-7'));
   addChangeOptions(add).action(run(addStandby));
   const remove = standby
     .command('remove')
     .description('stop a member from taking over (leader only)')
-    .argument('<member>', 'its label, or the beginning of its fingerprint')
+    .argument('<member>', memberHelp)
     .addHelpText('after', example('seedling-ctl standby remove clinic-7'));
   addChangeOptions(remove).action(run(removeStandby));
   const none = standby
@@ -43,7 +43,7 @@ function addStandbyCommands(standby: Command, run: Run): void {
   addChangeOptions(none).action(run(noStandby));
   standby
     .command('list')
-    .description('who may take over, in order')
+    .description('the standbys, in the order in which they may take over')
     .addHelpText('after', example('seedling-ctl standby list'))
     .action(run(listStandbys));
 }
@@ -65,7 +65,7 @@ async function removeStandby(context: CommandContext, member: string, options: C
   if (output.json) return;
   output.line(`${safe(member)} cannot take over any more: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
-  await tellUnheard(context, 'if it took over among them meanwhile, what it published there is lost');
+  await tellUnheard(context, 'if the former standby took over among them meanwhile, its versions are lost');
 }
 
 async function noStandby({ request, output }: CommandContext, options: ChangeOptions): Promise<void> {
@@ -112,7 +112,7 @@ async function handOverTo(
   });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} leads as soon as it has heard of it: version ${answer.seq}`);
+  output.line(`${safe(member)} leads as soon as it has this version: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
   if (recovery === undefined)
     output.line(

@@ -26,10 +26,13 @@ export function addSuccessionCommands(grove: Command, run: Run): void {
   addNextLeaderCommands(grove, run);
   addAcceptOptions(grove.command('take-over'))
     .description('lead the grove from this node, because its leader is lost')
-    .option('--recovery-key <file>', "where this node is no standby, or the leader's machine was stolen")
+    .option(
+      '--recovery-key <file>',
+      "needed if this node is no standby, or if the leader's machine was stolen",
+    )
     .option('--from <version>', `with the recovery key: ${fromHelp}`, versionName)
     .option('--although-removed', 'take over although this node was revoked; all changes since are lost')
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
     .addHelpText(
       'after',
       example(
@@ -75,7 +78,8 @@ async function takeOver(context: CommandContext, { yes, from, ...options }: Take
   showTrusted(output, answer);
   showUnreviewed(output, answer);
   showNotes(output, answer.notes ?? []);
-  output.line('next, if the old leader is lost or stolen: seedling-ctl revoke MEMBER, and renew the secrets that it names',
+  output.line(
+    'next, if the old leader is lost or stolen: seedling-ctl revoke MEMBER, and renew the secrets that it names',
   );
 }
 
@@ -86,12 +90,13 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
   const leader = peers.find(({ fingerprint }) => fingerprint === status.leader_fp);
   const name = safe(leader?.label ?? short(status.leader_fp));
   const linked = peers.filter(({ connected }) => connected).length;
-  output.line(leader?.connected === true
+  output.line(
+    leader?.connected === true
       ? `${name} leads and is linked with this node. To change leaders in an orderly way, run there: seedling-ctl hand-over`
-      : `${name} leads and is not linked with this node; it last was ${safe(leader?.last_seen_at ?? 'never')}`,
+      : `${name} leads and is not linked with this node; it was last linked: ${safe(leader?.last_seen_at ?? 'never')}`,
   );
   output.line(
-    `${count(linked, 'other member')} linked with this node will accept it as leader at once, the others when they hear of it`,
+    `${count(linked, 'other member')} linked with this node will accept it as leader at once, the others when they get its first version`,
   );
   output.line('lead the grove from this node? Type yes:');
   for await (const chunk of io.stdin) return /^\s*y(es)?\s*$/i.test(String(chunk));
@@ -146,7 +151,8 @@ async function foundAgain(
   );
   showTrusted(output, answer);
   if (members_back.length > 0)
-    output.line('those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl revoke MEMBER',
+    output.line(
+      'those were revoked in a later version. Unless a thief did that, run for each before you set a secret: seedling-ctl revoke MEMBER',
     );
   if (invite === null)
     output.note('the node could not make an invite: it has no address that others can dial');

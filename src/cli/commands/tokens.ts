@@ -16,15 +16,16 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .description('print a token: a machine that starts with it becomes a member')
     .addOption(new Option('--uses <n>', 'for how many machines (default 1)').argParser(wholeNumber))
     .addOption(
-      new Option('--expires <time>', 'how long it is good: 90s, 30m, 2h or 7d (default 2h)').argParser(
-        secondsOf,
-      ),
+      new Option(
+        '--expires <time>',
+        'how long the token is valid: 90s, 30m, 2h or 7d (default 2h)',
+      ).argParser(secondsOf),
     )
-    .option('--label-prefix <text>', 'label them TEXT1, TEXT2, … (default: the name of each machine)')
-    .addOption(groupOption('put them into this group'))
+    .option('--label-prefix <text>', 'label the machines TEXT1, TEXT2, … (default: the name of each machine)')
+    .addOption(groupOption('put the machines into this group'))
     .option(
       '--signer <key|file>',
-      'a public SSH key, or the list of signers, whose apps they run; repeatable',
+      'a public SSH key, or the list of signers, whose apps the machines run; may be repeated',
       (key: string, earlier: readonly string[] = []) => [...earlier, key],
     )
     .addHelpText(
@@ -49,8 +50,8 @@ export function addTokenCommands(grove: Command, run: Run): void {
     .action(run(listRefused));
   token
     .command('withdraw')
-    .description('end a token; the members that joined with it stay')
-    .argument('<token>', 'its id, the beginning of that, or the token itself')
+    .description('withdraw a token; the members that joined with it stay')
+    .argument('<token>', 'its id or the first digits of it, or the token itself')
     .addHelpText('after', example('seedling-ctl token withdraw 3fa2b1c09d7e'))
     .action(run(withdraw));
 }
@@ -117,8 +118,7 @@ async function list(context: CommandContext): Promise<void> {
   output.result(tokens);
   if (output.json) return;
   await noteRefused(context);
-  if (tokens.length === 0)
-    return output.line('no tokens: `seedling-ctl token create` makes one');
+  if (tokens.length === 0) return output.line('no tokens: `seedling-ctl token create` makes one');
   const ifGrouped = (cell: string) => (tokens.some(({ groups = [] }) => groups.length > 0) ? [cell] : []);
   const rows = tokens.map(({ id, state, uses, used, expires_at, withdrawn_because, groups = [] }) => [
     id,
@@ -185,7 +185,8 @@ async function listRefused({ request, output }: CommandContext): Promise<void> {
   output.line();
   output.line('a machine that you invite joins when it asks next. Invite only machines that you expect:');
   for (const { fingerprint, groups } of machines.filter(({ cause }) => cause !== 'revoked'))
-    output.line(`  seedling-ctl invite ${safe(fingerprint)} LABEL${groups.map((group) => ` --group ${safe(group)}`).join('')}`,
+    output.line(
+      `  seedling-ctl invite ${safe(fingerprint)} LABEL${groups.map((group) => ` --group ${safe(group)}`).join('')}`,
     );
   if (machines.some(({ token }) => token === null))
     output.note(

@@ -45,7 +45,7 @@ interface StepOptions extends ChangeOptions, WaitOptions {
 export function addTrialCommands(grove: Command, run: Run): void {
   const trial = grove
     .command('trial')
-    .description('how the running trial stands, or how the last one ended; --try-on begins one')
+    .description('the state of the running trial, or how the last one ended; --try-on begins one')
     .addHelpText(
       'after',
       example(
@@ -64,7 +64,7 @@ export function addTrialCommands(grove: Command, run: Run): void {
     if (step === 'widen')
       command.argument(
         '[wave...]',
-        'members or groups, so many more, or a share such as 50% (default: the next of --then)',
+        'members or groups, a number of further members, or a share such as 50% (default: the next of --then)',
       );
     if (step === 'resume' || step === 'widen')
       command.addOption(bakeOption('the new bake time (default: as before)'));
@@ -84,8 +84,7 @@ async function show(context: CommandContext, options: WaitOptions): Promise<void
     );
   }
   output.result(answer);
-  if (trial === null)
-    return output.line('no trial: begin one with --try-on of `set`, `apply` or `revert`');
+  if (trial === null) return output.line('no trial: begin one with --try-on of `set`, `apply` or `revert`');
   showTrial(output, trial);
   output.line();
   showChanges(output, trial.changes);

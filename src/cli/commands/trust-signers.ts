@@ -19,7 +19,7 @@ export function addSignersCommands(apps: Command, run: Run): void {
   const signers = apps
     .command('signers')
     .description(
-      'the keys that each member trusts, those first that differ from the newest list (leader only)',
+      'the signing keys that each member trusts; members that differ from the newest list come first (leader only)',
     );
   withExamples(signers, '').action(run(showSigners));
 }
@@ -27,7 +27,7 @@ export function addSignersCommands(apps: Command, run: Run): void {
 async function trust({ io, options, output }: CommandContext, given: readonly string[]): Promise<void> {
   if (options.host !== undefined)
     throw usageError(
-      'only root on a machine says whom it trusts: run apps trust there, without --host and SEEDLING_HOST',
+      'only root on a machine can change its trusted signers: run apps trust there, without --host and SEEDLING_HOST',
     );
   const { appSignersPath, readAppSigners } = await import('../../apps/index.ts');
   const { addAppSigners } = await import('../../helper/index.ts');

@@ -20,7 +20,7 @@ export function addUndoCommand(parent: Command, run: Run): void {
     .description('take back what one version changed, and nothing else (leader only)')
     .argument(
       '[version]',
-      'its number, as history shows it (default: the newest that a person made)',
+      'the version, as `history` shows it (default: the newest that a person made)',
       wholeNumber,
     )
     .option('--dry-run', 'show what would change and publish nothing');
@@ -45,10 +45,14 @@ export function addUndoCommands(grove: Command, run: Run): void {
   addUndoCommand(grove, run);
   const revert = grove
     .command('revert')
-    .description('put params back to what they were at a version, in one publish (leader only)')
-    .argument('<version>', 'its number, or the hash of a set-aside one, as `history` shows them', versionName)
+    .description('publish the values of an earlier version again (leader only)')
+    .argument(
+      '<version>',
+      'the version, or the hash of a set-aside one, as `history` shows them',
+      versionName,
+    )
     .argument('[param...]', 'only these (default: all; params that came later are unset)')
-    .option('--groups', 'put back the lists of the groups too')
+    .option('--groups', 'put back the members of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
     .addHelpText(
@@ -70,7 +74,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .description(
       'accept a loss: the changes and revocations of a version, or what a healed member lost (leader only)',
     )
-    .argument('<hash>', 'of the version or the loss, as `status` shows it')
+    .argument('<hash>', 'the hash of the version or of the loss, as `status` shows it')
     .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
     .action(run(dismiss));
 }

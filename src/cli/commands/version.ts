@@ -1,4 +1,4 @@
-/** `version`: of this program, of the node's program, and of the grove's settings. */
+/** `version`: of this program, of the node's program, and of the grove. */
 import type { Command } from 'commander';
 import { OperatorError, packageVersion } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -9,7 +9,7 @@ export function addVersionCommand(program: Command, run: Run): void {
   program
     .command('version')
     .description(
-      "the release of this program; with a running node also the node's release, and the version of the grove's settings",
+      "the release of this program; with a running node also the node's release, and the grove's version",
     )
     .addHelpText('after', example('seedling-ctl version'))
     .action(run(version));

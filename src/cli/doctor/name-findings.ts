@@ -26,7 +26,7 @@ async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
     const message = `this node advertises ${name}, and this machine finds no address of that name (${code})`;
     return {
-      ...bad('names', message, 'correct the name in DNS, or the setting advertise, and restart the node'),
+      ...bad('names', message, 'correct the name in DNS, or the option advertise, and restart the node'),
       node: 'restart',
     };
   }

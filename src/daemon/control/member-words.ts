@@ -143,7 +143,7 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       return {
         text: 'not known',
         reason: 'it is not linked with this node, and its program sends no reports',
-        next: say`update its program, or ${runOn(machine, 'status')}`,
+        next: say`upgrade its program, or ${runOn(machine, 'status')}`,
       };
     case 'revoked':
       return { text: `revoked${since}`, reason: 'it was removed from the grove', next: null };
@@ -279,7 +279,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   const isOfNode = problems.some((code) => causesOfTroubles.includes(code));
   if (first === undefined || isOfNode) {
     const otherwise = {
-      reason: 'an app does not follow it',
+      reason: 'an app does not run with it',
       next: say`${runOn(machine, 'apps list')}, which says why`,
     };
     const words = reportedWords('failing', problems)?.(machine) ?? otherwise;
@@ -324,11 +324,7 @@ function adviceWithoutRetry(
   return null;
 }
 
-function adviceWithRetry(
-  trouble: AppTrouble,
-  member: Described,
-  machine: Machine,
-): Wording | null {
+function adviceWithRetry(trouble: AppTrouble, member: Described, machine: Machine): Wording | null {
   const { app, code } = trouble;
   const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', member));
   const { told = null } = member;

@@ -38,6 +38,6 @@ export function chooseTrialMembers(
         ? 'only 1 reachable member has'
         : `only ${found} reachable members have`;
   const remedy = found === 0 ? run(step('grove rollout'), 'see') : `use --try-on ${found}`;
-  const wording = say`${who} an app that follows a param which this changes for it: ${remedy}, or name the members`;
+  const wording = say`${who} an app that follows a changed param: ${remedy}, or name the members`;
   return refuseWithSteps('requirements_invalid', wording, { field: 'try_on', found });
 }

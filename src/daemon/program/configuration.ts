@@ -84,7 +84,7 @@ export function readConfiguration(
     throw new ConfigurationError('quic and tcp are both switched off: links need one of them');
   if (!tcp && settings.proxy !== undefined)
     throw new ConfigurationError(
-      'proxy carries links over TCP, and tcp is switched off: remove one of the two settings',
+      'proxy carries links over TCP, and tcp is switched off: remove one of the two options',
     );
   return {
     dataDir,
@@ -129,7 +129,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
 /** The options of `seedlingd`, also for programs that write its manual and completions. */
 export function daemonCommand(): Command {
   const command = new Command('seedlingd')
-    .description('Runs a Grove node: it shares signed settings with the other members of its grove.')
+    .description('Runs a Grove node: it shares signed params with the other members of its grove.')
     .version(packageVersion())
     .option('--data-dir <dir>', 'where the node keeps its key and its database [SEEDLING_DATA_DIR]')
     .option(
@@ -141,13 +141,13 @@ export function daemonCommand(): Command {
     .addOption(
       new Option(
         '--check',
-        'test the settings and start nothing: exit code 0, or 2 with the mistake',
+        'test the options and start nothing: exit code 0, or 2 with the mistake',
       ).conflicts('newIdentity'),
     )
     .addOption(new Option('--new-identity', 'give a stopped node that was copied a key of its own, and end'))
     .addHelpText(
       'after',
-      '\nWith the package, systemd runs the node, and its settings are in /etc/seedling/seedling.yaml:\n  systemctl restart seedlingd\n  journalctl -u seedlingd\n\nExample:\n  seedlingd --data-dir ~/grove --listen "[::]:7891"',
+      '\nWith the package, systemd runs the node, and its options are in /etc/seedling/seedling.yaml:\n  systemctl restart seedlingd\n  journalctl -u seedlingd\n\nExample:\n  seedlingd --data-dir ~/grove --listen "[::]:7891"',
     )
     .allowExcessArguments(false);
 }
@@ -211,7 +211,7 @@ function asSettings(value: Json): unknown {
 
 function noSuchSetting([key = '']: readonly string[]): string {
   const names = settingRows.map(({ name }) => name);
-  return `is no setting: ${didYouMean(key, names) ?? `there are ${names.join(', ')}`}`;
+  return `is no option: ${didYouMean(key, names) ?? `there are ${names.join(', ')}`}`;
 }
 
 const shownCharactersMax = 60;

@@ -44,7 +44,7 @@ export class ConfigurationReload {
       return await this.#reload(node);
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
-      const message = `${error.message}. The node goes on with the configuration it had`;
+      const message = `${error.message}. The node keeps the options that it had`;
       this.#options.log.warn({}, message);
       return refuse('requirements_invalid', message);
     } finally {

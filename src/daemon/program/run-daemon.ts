@@ -112,7 +112,7 @@ async function check(configuration: Configuration): Promise<void> {
   const { startProblem } = await import('./check-settings.ts');
   for (const warning of configuration.warnings) process.stderr.write(`warning: ${warning}\n`);
   const problem = await startProblem(configuration);
-  if (problem === null) process.stdout.write('the settings are valid\n');
+  if (problem === null) process.stdout.write('the options are valid\n');
   else {
     writeRefusal(problem);
     process.exitCode = exitUsage;

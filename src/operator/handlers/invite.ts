@@ -55,7 +55,7 @@ const inviteMethod = implement(
     }
     const newLabel = label ?? (known.ok ? known.value.label : undefined);
     if (newLabel === undefined) {
-      return refuseField('label', 'say what members will call the new node');
+      return refuseField('label', 'give the new node a label');
     }
     const invited = { fp: fingerprint, label: newLabel };
     const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };

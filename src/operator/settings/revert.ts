@@ -65,7 +65,7 @@ export async function revertSettings(
   const known = new Set([...allValues(earlier.value), ...allValues(held.value)].map(({ name }) => name));
   const unknown = names?.find((name) => !known.has(name));
   if (unknown !== undefined)
-    return refuse('not_found', `the grove has no param ${unknown}, and had none at ${seq}`, {
+    return refuse('not_found', `the grove has no param ${unknown}, and had none at version ${seq}`, {
       name: unknown,
     });
 

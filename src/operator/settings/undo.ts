@@ -124,7 +124,7 @@ async function undo(call: Caller, held: Payload, seq: number, options: UndoReque
     const hint =
       last === undefined
         ? ''
-        : `. The newest change of settings is taken back by \`seedling-ctl undo ${last.seq}\``;
+        : `. The newest change of values or groups is taken back by \`seedling-ctl undo ${last.seq}\``;
     return refuse(
       'requirements_invalid',
       `version ${seq} is no change of values or groups, and undo changes no members or leaders${hint}`,
@@ -158,7 +158,7 @@ async function undoTrial(call: Caller, held: Payload, id: number, options: UndoR
 function nothingToUndo(why: string): Refused {
   return refuseWithSteps(
     'requirements_invalid',
-    say`nothing was taken back: ${why}. Find the version that you mean in ${step('grove history')}, and give its number`,
+    say`nothing was taken back: ${why}. Name the version that you mean, as ${step('grove history')} shows it`,
   );
 }
 

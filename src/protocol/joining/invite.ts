@@ -97,10 +97,10 @@ function withoutInvite(compact: string): InviteVerdict {
   if (/grovetoken\d+:/i.test(compact))
     return refuse(
       'not_an_invite',
-      'this is a token, not an invite: a node of the same version takes it with `seedling-ctl join TOKEN` or `seedlingd --join TOKEN`',
+      'this is a token, not an invite: a node of the same release takes it with `seedling-ctl join TOKEN` or `seedlingd --join TOKEN`',
     );
   return /grove\d+:/i.test(compact)
-    ? refuse('other_version', 'the invite was made by another version of the program: upgrade this node')
+    ? refuse('other_version', 'the invite was made by another release of Grove: upgrade this node')
     : refuse(
         'not_an_invite',
         `no invite is in this text. Copy what \`invite\` printed: it holds ${invitePrefix} and many letters`,

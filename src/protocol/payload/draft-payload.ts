@@ -392,7 +392,7 @@ function withoutHolder(
     );
   }
   if (!replace) {
-    const remedy = 'use another, or --replace to revoke that machine in the same publish';
+    const remedy = 'use another, or --replace to revoke that machine in the same version';
     return refuse('already_installed', `${taken}: ${remedy}`, details);
   }
   const gone = holders.map((member) => member.fp);
@@ -409,7 +409,7 @@ function isSameLabel(one: string, other: string): boolean {
 
 function revoke(current: Payload, fp: string, signer: TermsSigner | undefined): ContentVerdict {
   if (fp === current.leader_fp) {
-    return refuse('requirements_invalid', 'the leader cannot be revoked: it is the one who signs');
+    return refuse('requirements_invalid', 'the leader cannot be revoked: it signs every version');
   }
   if (!current.members.some((member) => member.fp === fp)) return refusalOf('no-member', fp);
   return { ok: true, value: withoutMembers(current, [fp], signer) };

@@ -117,7 +117,7 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
   const isJoining = holding.version.seq === 0;
   if (terms === undefined) {
     const expected = isJoining ? holding.leaderFingerprint : founder;
-    return leader === expected ? null : 'the version names another leader than the one this node follows';
+    return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
   // A node that joins by address knows no recovery key: the leader that it was told has to be in the chain.

@@ -291,7 +291,7 @@ function readParam(entry: JsonObject, field: string): Verdict<Param, PayloadRefu
   if (typeof kind !== 'string' || !isKindWord(kind)) return malformed(`${field}.kind`, 'is not a kind');
   const isKnown = isParamKind(kind);
   if (isKnown && isSecretKind(kind))
-    return malformed(`${field}.kind`, 'is secret, and grove params never are');
+    return malformed(`${field}.kind`, 'is secret, and plain params never are');
   const text = isKnown || typeof value === 'string' ? value : textOf(value);
   if (typeof text !== 'string' || !isWellFormed(text)) return malformed(`${field}.value`, 'is not text');
   if (exceedsBytes(text, paramValueBytesMax)) {

@@ -43,7 +43,7 @@ export const guardTable = {
   },
   'unknown-app': {
     words: ({ app, hint }: { app: string; hint: string }) => say`no member reports an app ${app}: ${hint}`,
-    risk: 'a version is published that may concern nobody',
+    risk: 'a version is published that may concern no member',
     button: 'Retry anyway',
     error: 'not_found',
   },
@@ -58,14 +58,14 @@ export const guardTable = {
   'unheard-members': {
     words: ({ labels, after }: { labels: string; after: string }) =>
       say`new secrets wait for ${labels}: a member that was not heard since the ${after} may know of a removal that this leader lacks. Try again later, or check that ${step('grove members')} and \`group list\` show nobody that was removed`,
-    risk: 'the wait ends for good, and a removed machine that is still listed gets the secret',
+    risk: 'the wait ends for good, and a revoked machine that is still listed gets the secret',
     button: 'Stop waiting for them',
     error: 'operation_in_progress',
     isNoteInPreview: true,
   },
   'stand-in': {
     words: ({ name, problem }: { name: string; problem: string }) => say`the value of ${name} ${problem}`,
-    risk: 'apps get this very text as the secret',
+    risk: 'apps get exactly this text as the secret',
     button: 'Use this very text',
   },
   'exposed-secret': {

@@ -64,7 +64,7 @@ type Following = { readonly app: string; readonly appParam: string };
 
 /** Names of one kind in a message. */
 const namedMax = 10;
-const emptyDefault = 'A param that needs no value gets default_value: "" in its definition';
+const emptyDefault = 'An app param that needs no value gets default_value: "" in its definition';
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
 /** The entry for one reason why a member does not take a signed definition. */
@@ -86,7 +86,7 @@ export const problemTable = {
     gravity: 'grave',
     title: 'The disk takes no writes',
     words: (error: string | null) =>
-      say`the disk is read-only: the node follows its grove in memory, and its apps wait. It goes on by itself when the disk takes writes: ${error ?? ''}`,
+      say`the disk is read-only: the node keeps new versions in memory only, and its apps wait. It goes on by itself when the disk takes writes: ${error ?? ''}`,
     memberIs: 'failing',
     ofMember: () => ({
       reason: 'its disk is read-only, so it stores nothing and its apps wait',
@@ -98,8 +98,8 @@ export const problemTable = {
     title: 'The disk is full',
     words: (error: string | null) =>
       error === null
-        ? say`the disk of the data directory is full, and the node lives on its reserve: make room`
-        : say`the disk is full: the node follows its grove in memory, and its apps wait. It goes on by itself when there is room: ${error}`,
+        ? say`the disk of the data directory is full, and the node uses its reserved space: make room`
+        : say`the disk is full: the node keeps new versions in memory only, and its apps wait. It goes on by itself when there is room: ${error}`,
     memberIs: 'failing',
     ofMember: () => ({
       reason: 'its disk is full',
@@ -139,18 +139,19 @@ export const problemTable = {
         : say`${facts.differences}. Set the clock that is wrong, and let a time server keep it`,
     memberIs: 'behind',
     ofMember: () => ({
-      reason: 'it set the new version aside, which is dated more than five minutes ahead of its clock',
-      next: say`set the clocks of this node and of that one`,
+      reason:
+        'it holds the new version back, because that is dated more than five minutes ahead of its clock',
+      next: say`set the clocks of this node and of that member`,
     }),
   },
   'seq-jump': {
     gravity: 'warning',
     title: 'A version is far ahead',
     words: (seq: number) =>
-      say`version ${seq} waits: it is more than a million ahead. If the leader's operator confirms that number, ${run(step('grove accept-jump', String(seq)))}`,
+      say`version ${seq} waits: it is more than a million ahead. If the leader's operator confirms that version, ${run(step('grove accept-jump', String(seq)))}`,
     memberIs: 'behind',
     ofMember: (member) => ({
-      reason: 'it set the new version aside, whose number is far ahead of its own',
+      reason: 'it holds the new version back, because that is far ahead of its own',
       next: say`${runOn(member, 'grove status')}, which names the command that takes the version`,
     }),
   },
@@ -174,11 +175,11 @@ export const problemTable = {
       const way = mayHaveRecoveryKey
         ? say`It may have the recovery key, or make one: on a member that you trust, ${foundAgain}`
         : say`On a member that you trust, ${run(step('grove take-over', '--recovery-key', 'FILE', '--from', String(seq)))}`;
-      return say`${name} was revoked in version ${seq}, and its key has taken the grove since: the settings may be a thief's. ${way}`;
+      return say`${name} was revoked in version ${seq}, and its key has taken the grove since: the params may be a thief's. ${way}`;
     },
     memberIs: 'failing',
     ofMember: (member) => ({
-      reason: 'it follows a key that was revoked',
+      reason: 'its leader is a key that was revoked',
       next: runOn(member, 'grove status'),
     }),
   },
@@ -188,7 +189,7 @@ export const problemTable = {
     words: ({ part, error }: { part: string; error: string }) => say`${part} could not be read: ${error}`,
     memberIs: 'failing',
     ofMember: (member) => ({
-      reason: 'it cannot read its database, and so cannot say how its apps stand',
+      reason: 'it cannot read its database, and so cannot report its apps',
       next: runOn(member, 'doctor'),
     }),
   },
@@ -213,7 +214,7 @@ export const problemTable = {
     },
     memberIs: 'failing',
     ofMember: (member) => ({
-      reason: 'its program does not understand all of it',
+      reason: 'its program does not understand all parts of the version',
       next: onIt(member, say`upgrade the program`),
     }),
   },
@@ -336,7 +337,7 @@ export const problemTable = {
     memberIs: 'failing',
     ofApp: ({ app, names }) => ({
       reason: `${app} follows ${names}, which the grove does not have for this member`,
-      next: say`set the param on the leader, correct the name that ${app} follows, or give an optional param default_value: ""`,
+      next: say`set the param on the leader, correct the name that ${app} follows, or give an optional app param default_value: ""`,
     }),
   },
   'file-shared': {
@@ -417,7 +418,7 @@ export const problemTable = {
     gravity: 'warning',
     title: 'A param does not fit its kind',
     words: ({ name, flaw }: { name: string; flaw: string }) =>
-      say`the value of the param ${name} ${flaw}: apps of that kind leave it aside. Set it again with ${step('grove param set', name)}`,
+      say`the value of the param ${name} ${flaw}: apps do not take it. Set it again with ${step('grove param set', name)}`,
   },
 
   // Membership and keys
@@ -432,7 +433,7 @@ export const problemTable = {
     title: 'This node was perhaps revoked',
     words: ({ leads }: { leads: boolean }) =>
       leads
-        ? say`this node takes itself for the leader, but a member says that another leader revoked it: what it publishes may reach nobody. Look at ${at({ on: 'member' }, step('grove status'))} on a member`
+        ? say`this node acts as the leader, but a member says that another leader revoked it: what it publishes may reach nobody. Look at ${at({ on: 'member' }, step('grove status'))} on a member`
         : say`other members say that this node was revoked, but it has not seen the proof: ask the operator of the leader`,
   },
   'key-mismatch': {
@@ -450,7 +451,7 @@ export const problemTable = {
   'not-enrolled': {
     gravity: 'warning',
     title: 'This node could not join its grove yet',
-    words: (why: string) => say`this node is to join a grove with its token, and asks again: ${why}`,
+    words: (why: string) => say`this node could not join with its token yet, and keeps trying: ${why}`,
   },
   'keys-file': {
     gravity: 'warning',
@@ -461,7 +462,7 @@ export const problemTable = {
     gravity: 'warning',
     title: 'A restore brought operator keys back',
     words: (labels: readonly string[]) =>
-      say`this node was restored from a backup, and its operator keys work, also any that was revoked after the backup was made: ${listed(labels)}. Read ${step('keys list')}, run ${step('keys revoke')} for each key that is out, then ${step('keys confirm')}`,
+      say`this node was restored from a backup, and its operator keys work, also any that was revoked after the backup was made: ${listed(labels)}. Read ${step('keys list')}, run ${step('keys revoke')} for each key that should not work, then ${step('keys confirm')}`,
   },
 
   // The leader
@@ -469,7 +470,7 @@ export const problemTable = {
     gravity: 'grave',
     title: 'The leader signed one version twice',
     words: () =>
-      say`the leader signed two different versions with one number: its key is used twice, or it was restored from a backup. See ${ctlStep('events')}`,
+      say`the leader signed two different contents as one version: its key is used twice, or it was restored from a backup. See ${ctlStep('events')}`,
   },
   'removed-key-can-lead': {
     gravity: 'warning',
@@ -563,7 +564,7 @@ export const problemTable = {
     title: 'Part of the database cannot be read',
     words: ({ table, rows }: { table: string; rows: number }) =>
       table === 'grove_versions'
-        ? say`${rows} earlier ${rows === 1 ? 'version is' : 'versions are'} damaged on this disk and left out of ${step('grove history')}. The settings in force are not affected. ${lookAtDisk}`
+        ? say`${rows} earlier ${rows === 1 ? 'version is' : 'versions are'} damaged on this disk and left out of ${step('grove history')}. The params in force are not affected. ${lookAtDisk}`
         : say`${rows} ${rows === 1 ? 'row' : 'rows'} of ${table} cannot be read and ${rows === 1 ? 'is' : 'are'} left out: the disk, or whoever wrote to the database, damaged it. The node serves on; restore the database from a backup, or let this node leave and join again`,
   },
   'store-repaired': {
@@ -626,7 +627,7 @@ export const problemTable = {
     gravity: 'warning',
     title: 'A hub takes no more members',
     words: (hub: string) =>
-      say`${hub} has as many inbound links as its inbound_links_max allows, and refuses further members. Raise or remove that setting and restart the node, or add a second member that others can dial`,
+      say`${hub} has as many inbound links as its inbound_links_max allows, and refuses further members. Raise or remove that option and restart the node, or add a second member that others can dial`,
   },
   'no-ipv4': {
     gravity: 'warning',
@@ -678,7 +679,7 @@ export const problemTable = {
     gravity: 'advice',
     title: 'Versions of this node are set aside',
     words: (leader: string, count: number) =>
-      say`${leader} took over, and ${count} of the versions that only this node had published are set aside: ${step('grove history')} shows them. What is still wanted has to be published again on ${leader}`,
+      say`${leader} took over, and ${count} of the versions that only this node had published are set aside: ${step('grove history')} shows them. Publish the changes that you still want again on ${leader}`,
   },
   'secrets-exposed': {
     gravity: 'advice',
@@ -708,9 +709,9 @@ export const problemTable = {
   },
   'single-hub': {
     gravity: 'advice',
-    title: 'The grove hangs on one hub',
+    title: 'The grove depends on one hub',
     words: (hub: string) =>
-      say`the grove hangs on one hub: ${hub} is the only member that is known to take dials, and while it is off no change reaches the members behind NAT. Add a second member with a public address${unquoted(step('grove peers'))}`,
+      say`the grove depends on one hub: ${hub} is the only member that is known to take dials, and while it is off no change reaches the members behind NAT. Add a second member with a public address${unquoted(step('grove peers'))}`,
   },
   'room-low': {
     gravity: 'advice',

@@ -16,7 +16,7 @@ const refusalTable = {
   }),
   'came-first': ({ current, expected }: { current: number; expected: number }) => ({
     code: 'requirements_invalid',
-    message: `another change came first: the grove is at ${current}, not at ${expected}`,
+    message: `another change came first: the grove is at version ${current}, not ${expected}`,
     details: { current_seq: current },
   }),
   'no-member': (fingerprint: string) => ({
@@ -35,7 +35,7 @@ const refusalTable = {
   'no-reports': () => ({ code: 'not_found', message: 'this node has no reports of members' }),
   'follows-events': () => ({
     code: 'requirements_invalid',
-    message: 'this connection follows the events already: open another connection',
+    message: 'this connection streams the events already: open another connection',
   }),
   stopping: () => ({ code: 'operation_in_progress', message: 'the node is stopping' }),
   failed: (failure: string) => ({

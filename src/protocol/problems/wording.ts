@@ -90,7 +90,9 @@ function typedWord(argument: Argument): string {
   if (typeof argument === 'string') return argument;
   const { fingerprint, label = '' } = argument;
   if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]*$/u.test(label)) return label;
-  return /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._ ,:'()/&#-]*$/u.test(label) ? `"${label}"` : shortFingerprint(fingerprint);
+  return /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._ ,:'()/&#-]*$/u.test(label)
+    ? `"${label}"`
+    : shortFingerprint(fingerprint);
 }
 
 /** A command of another program. */

@@ -113,7 +113,7 @@ function failureText(
     `${scenario ?? 'plan'}, seed ${seed}: ${first === undefined ? '' : violationLine(first)}`,
     `Smallest plan that still fails (${runs} runs): ${nodes} nodes`,
     ...plan.map((action) => `  ${JSON.stringify(action)}`),
-    'The last of what happened before:',
+    'The last events before the violation:',
     ...trace.map((line) => `  ${line}`),
     '',
   ].join('\n');

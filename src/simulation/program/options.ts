@@ -85,28 +85,28 @@ interface RawOptions {
 export function simulationCommand(): Command {
   return new Command('grove-sim')
     .description(
-      'Plays a grove of many nodes in one process: the daemon’s own actors, on a made-up clock, network and disk.',
+      'Plays a grove of many nodes in one process: the daemon’s own actors, on a virtual clock, network and disk.',
     )
     .option(
       '--nodes <count>',
-      'nodes, the leader included (default: 100, or what the scenario says)',
+      'nodes, the leader included (default: 100, or the size of the scenario)',
       whole(1, nodesMax),
     )
-    .option('--seed <number>', 'the same seed is the same run', whole(0, 2 ** 32 - 1), 1)
+    .option('--seed <number>', 'the same seed gives the same run', whole(0, 2 ** 32 - 1), 1)
     .option(
       '--seeds <count>',
-      'so many runs, from --seed on; without --scenario the scenarios take turns',
+      'the number of runs, from --seed on; without --scenario the scenarios take turns',
       whole(1, runsMax),
       1,
     )
     .option('--publishes <count>', 'changes the leader publishes', whole(0, 10_000), 10)
-    .option('--payload-bytes <bytes>', 'bytes of settings beside the list of members', whole(0, 60_000), 0)
+    .option('--payload-bytes <bytes>', 'bytes of params beside the list of members', whole(0, 60_000), 0)
     .option('--latency <ms>', 'mean time from one node to another', number(0.1, 10_000), 40)
     .option('--loss <share>', 'probability that a datagram is lost', number(0, 0.9), 0)
     .option('--break-links <share>', 'share of the links that breaks at each publish', number(0, 1), 0)
     .option('--crash <count>', 'nodes that die and start again', whole(0, 10_000), 0)
     .option('--power-cut <count>', 'nodes that lose power at once and start again', whole(0, 10_000), 0)
-    .option('--partition <parts>', 'the grove falls apart into so many parts for a while', whole(0, 100), 0)
+    .option('--partition <parts>', 'split the grove into this many parts for a while', whole(0, 100), 0)
     .option('--scenario <name>', 'play one of --scenarios, or `all`', scenarioName)
     .option('--scenarios', 'list the scenarios')
     .option('--plan <file>', 'play the actions of a JSON file, as a failing run prints them', planFile)
@@ -116,14 +116,18 @@ export function simulationCommand(): Command {
     .option('--mermaid <file>', 'write a sequence diagram', newFile)
     .option(
       '--window <from..to>',
-      'of the diagram, seconds since the world began (default: after the first publish)',
+      'the part of the run that the diagram shows, in seconds of virtual time (default: after the first publish)',
       windowOf,
     )
-    .option('--plot <file>', 'write an SVG: who had which number when, or with --growth the curve', newFile)
+    .option(
+      '--plot <file>',
+      'write an SVG: when each node got each version, or with --growth the curve',
+      newFile,
+    )
     .option('--inspect [addr:port]', "show the run in the inspector's page (default: a free port)", addressOf)
     .option('--json', 'print one JSON object')
     .addOption(
-      new Option('--jobs <count>', 'runs at once')
+      new Option('--jobs <count>', 'runs to play in parallel')
         .argParser(whole(1, 64))
         .default(availableParallelism(), 'as many as there are processors'),
     )

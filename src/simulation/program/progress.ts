@@ -18,7 +18,7 @@ export class Progress {
   }
 
   tell({ phase, virtualMs, steps }: JobProgress): void {
-    const time = `${(virtualMs / 1_000).toFixed(0)} s of the world's time, ${steps} steps`;
+    const time = `${(virtualMs / 1_000).toFixed(0)} s of virtual time, ${steps} steps`;
     this.#show(this.#jobs === 1 ? `${phase}: ${time}` : `${this.#count()}  ${phase}: ${time}`);
   }
 

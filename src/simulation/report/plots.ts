@@ -10,7 +10,7 @@ const curvesMax = 12;
 /** Points of one curve: enough for any screen. */
 const pointsMax = 200;
 
-/** For each publish, how many nodes have it, over the time since the leader stored it. */
+/** For each publish, how many nodes have it, over the time since the leader stored the version. */
 export function spreadPlot({ world, settledAt }: Played): string {
   const spreads = world.spreads.all.filter(({ publishedAt }) => publishedAt >= settledAt).slice(-curvesMax);
   const series = spreads.map(({ seq, appliedAt, publishedAt }): Series => {
@@ -25,10 +25,10 @@ export function spreadPlot({ world, settledAt }: Played): string {
     return { name: `number ${seq}`, points };
   });
   return plotSvg({
-    title: `Who has it when: ${world.nodes.length} nodes, seed ${world.seed}`,
+    title: `When each node has the version: ${world.nodes.length} nodes, seed ${world.seed}`,
     subtitle: `Links take ${world.network.conditions.latencyMs} ms on average`,
-    x: { label: 'milliseconds since the leader stored it' },
-    y: { label: 'nodes that have it in force' },
+    x: { label: 'milliseconds since the leader stored the version' },
+    y: { label: 'nodes that have the version' },
     series,
   });
 }

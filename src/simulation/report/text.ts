@@ -30,15 +30,15 @@ export function runText(result: RunResult): string {
   return [
     head,
     '',
-    ...(publishes.length === 0 ? ['no publish was followed'] : table),
+    ...(publishes.length === 0 ? ['no publish was measured'] : table),
     ...(more > 0 ? [`  … and ${more} more`] : []),
     '',
     ...summaryLines(result),
     ...(violations.length === 0 ? ['No violation.'] : violations.map(violationLine)),
     '',
-    `${result.steps} steps, ${(result.virtual_ms / 1_000).toFixed(0)} s of the world's time in ${(result.wall_ms / 1_000).toFixed(1)} s, ${result.rss_mb} MiB`,
+    `${result.steps} steps, ${(result.virtual_ms / 1_000).toFixed(0)} s of virtual time in ${(result.wall_ms / 1_000).toFixed(1)} s, ${result.rss_mb} MiB`,
     `trace ${result.trace_hash}`,
-    ...(summary.all_ms_max === null && publishes.length > 0 ? ['No publish reached everybody.'] : []),
+    ...(summary.all_ms_max === null && publishes.length > 0 ? ['No publish reached every node.'] : []),
   ].join('\n');
 }
 

@@ -84,7 +84,7 @@ export class ProxyTunnel extends Duplex {
     });
     socket.on('error', (error) => {
       if (this.#answer === null) this.destroy(error);
-      else this.#fail(`cannot be reached (${errorCode(error)}): check the setting proxy`);
+      else this.#fail(`cannot be reached (${errorCode(error)}): check the option proxy`);
     });
   }
 
@@ -130,7 +130,7 @@ export class ProxyTunnel extends Duplex {
     if (end === -1 && answer.length <= answerBytesMax) return;
     const head = answer.toString('latin1', this.#headAt, end);
     const [, code, words = ''] = /^HTTP\/1\.[01] (\d{3})([^\r\n]*)/.exec(head) ?? [];
-    if (end === -1 || code === undefined) this.#fail('does not answer in HTTP: check the setting proxy');
+    if (end === -1 || code === undefined) this.#fail('does not answer in HTTP: check the option proxy');
     else if (code.startsWith('1')) {
       // An interim response, such as `100 Continue`, precedes the real one (RFC 9110, section 15.2).
       this.#headAt = end + endOfHeaders.length;
@@ -154,7 +154,7 @@ export class ProxyTunnel extends Duplex {
 
 function adviceOn(code: string, hasCredentials: boolean): string {
   if (code === '407' && hasCredentials)
-    return 'check the user and password in the setting proxy, and that the proxy takes Basic authentication';
+    return 'check the user and password in the option proxy, and that the proxy takes Basic authentication';
   if (code === '407') return 'it wants a password: set proxy to http://USER:PASSWORD@HOST:PORT';
   if (code.startsWith('5')) return 'check that the proxy can reach that address';
   return 'it has to allow CONNECT to that port, or the member can also listen on port 443';

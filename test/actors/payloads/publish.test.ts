@@ -145,7 +145,7 @@ describe('a leader', () => {
       ok: false,
       reason: {
         code: 'requirements_invalid',
-        message: 'another change came first: the grove is at 3, not at 2',
+        message: 'another change came first: the grove is at version 3, not 2',
         details: { current_seq: 3 },
       },
     });

@@ -211,7 +211,7 @@ describe('a config file', () => {
   // i[verify daemon.config-file]
   it.each([
     ['listen: 7891', '1: listen[0] must be IP:PORT or [IP]:PORT, such as 0.0.0.0:7891 (it is `7891`)'],
-    ['log_level: info\nport: 7891', '2: port is no setting: there are listen, '],
+    ['log_level: info\nport: 7891', '2: port is no option: there are listen, '],
     ['inspect: 7892', '1: inspect must be true, false, or IP:PORT'],
     ['listen:\n  - [::]:7891', '2:9: file has `:7891` where a new line was expected'],
     ['listen', '1: file must be a map of fields'],

@@ -50,14 +50,14 @@ it.each([
     'close',
     { by: 'us', code: 3, aborted: 'leader_mismatch' },
     'requirements_invalid',
-    'the node reached follows another leader than the invite names: ask for a new invite',
+    'the node reached has another leader than the invite names: ask for a new invite',
   ],
   [
     'another leader, by its payload',
     'verdict',
     { kind: 'refused', reason: 'leader_mismatch', detail: 'x' },
     'requirements_invalid',
-    'the node reached follows another leader than the invite names: ask for a new invite',
+    'the node reached has another leader than the invite names: ask for a new invite',
   ],
   [
     'another grove, by its greeting',
