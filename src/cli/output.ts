@@ -87,7 +87,7 @@ const terminalWords = new Map([
   ['follower', 'member'],
   ['following', 'joined'],
   ['followed', 'up to date'],
-  ['bound', 'began to follow'],
+  ['bound', 'following'],
 ]);
 
 // i[impl ctl.words]

@@ -80,7 +80,7 @@ function notFound(label: string, known: readonly Named[]): Found<never> {
 function list(candidates: readonly Named[], conjunction: string): string {
   const named = candidates
     .slice(0, candidatesMax)
-    .map(({ fingerprint, label }) => `${fingerprint.slice(0, 16)}… (${label})`);
+    .map(({ fingerprint, label }) => `${label} (${fingerprint.slice(0, 16)}…)`);
   const more = candidates.length - named.length;
   const all = more > 0 ? [...named, `${more} more`] : named;
   return all.length === 1 ? all.join('') : `${all.slice(0, -1).join(', ')} ${conjunction} ${all.at(-1)}`;

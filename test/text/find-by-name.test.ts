@@ -34,7 +34,7 @@ describe('a member', () => {
   it('is not guessed when a fingerprint’s beginning fits two: both are named', () => {
     expect(findByName('AB12:ff', known)).toEqual({ ok: true, value: ben });
     expect(findByName('ab12', known)).toMatchObject({ ok: false, isUnclear: true });
-    expect(problem('ab12')).toMatch(/^ab12 can be ab12ab12ab12ab12… \(Ana\) or .*\(Ben\): give more digits$/);
+    expect(problem('ab12')).toMatch(/^ab12 can be Ana \(ab12ab12ab12ab12…\) or Ben \(.*\): give more digits$/);
   });
 
   // i[verify text.names]
@@ -63,7 +63,7 @@ describe('a member', () => {
   // i[verify text.names]
   it('is not found by half a label or by three digits, and the refusal names what comes close', () => {
     expect(findByName('van', known)).toMatchObject({ ok: false, isUnclear: false });
-    expect(problem('van')).toContain('there is 0c11111111111111… (Mobile van)');
+    expect(problem('van')).toContain('there is Mobile van (0c11111111111111…)');
     expect(problem('0c1')).toBe('no label here is "0c1", and of a fingerprint at least 4 digits are needed');
     expect(findByName('', known)).toMatchObject({ ok: false });
   });

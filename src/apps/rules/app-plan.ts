@@ -250,7 +250,7 @@ function judgeRequest(
   }
   // g[impl mapping.bound]
   if (bound !== undefined) {
-    const wording = say`${name} of ${appName} follows the param ${bound.groveParam}: change it there, or ${run(step('grove unmap', appName, name))} first`;
+    const wording = say`${name} of ${appName} follows the param ${bound.groveParam}: change that param on the leader, or ${run(step('grove unmap', appName, name))} first`;
     return refuseWithSteps('requirements_invalid', wording, { name, grove_param: bound.groveParam });
   }
   if (request.kind === 'unset') {

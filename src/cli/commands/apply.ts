@@ -60,7 +60,7 @@ The file is YAML or JSON, as \`export\` writes it:
   members:
     clinic-7: { set: { greeting: hello } }
 
-A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the level of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line, and a map in it a JSON object. New values that look like passwords become secrets. --prune unsets the other values of that level only.
+A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the member or group of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line, and a map in it a JSON object. New values that look like passwords become secrets. --prune unsets only the other values that are set there.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {

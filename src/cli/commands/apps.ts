@@ -33,8 +33,8 @@ interface CreateOptions {
 }
 
 const createHelp = `
-A param is NAME, NAME:KIND, NAME=DEFAULT or NAME:KIND=DEFAULT; kinds are ${paramKinds.join(', ')}.
-CMD is a program and its arguments, with quotes as in a shell; none reads it. To have one, name it: "sh -c '…'".
+An app param is NAME, NAME:KIND, NAME=DEFAULT or NAME:KIND=DEFAULT; kinds are ${paramKinds.join(', ')}.
+CMD is a program and its arguments, with quotes as in a shell. No shell runs it, unless you name one: "sh -c '…'".
 `;
 
 export function addAppsCommands(program: Command, run: Run): void {
@@ -225,7 +225,7 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
     app.app,
     app.state,
     String(app.generation),
-    `${app.params_count} (${app.bound_count} bound)`,
+    `${app.params_count} (${app.bound_count} ${shownWord(output.style, 'bound')})`,
     app.last_error ?? (app.health === 'unhealthy' ? app.health : ''),
   ]);
   output.line(table(output.style, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows));

@@ -25,7 +25,7 @@ export function addGroupCommands(grove: Command, run: Run): void {
   const remove = group
     .command('remove')
     .description('take members out of a group, or remove the whole group (leader only)')
-    .argument('<group>', 'its name')
+    .argument('<group>', 'the name of the group')
     .argument('[member...]', `${memberHelp} (default: the group itself)`)
     .addHelpText(
       'after',
@@ -43,8 +43,8 @@ export function addGroupCommands(grove: Command, run: Run): void {
   const rename = group
     .command('rename')
     .description('give a group another name, with its values and tokens, in one version (leader only)')
-    .argument('<group>', 'its name')
-    .argument('<name>', 'its new name')
+    .argument('<group>', 'the name of the group')
+    .argument('<name>', 'the new name')
     .addHelpText('after', example('seedling-ctl group rename north northland'));
   addGroupOptions(rename).action(run(renameGroup));
 }

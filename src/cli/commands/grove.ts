@@ -145,7 +145,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .command('rename')
     .description('give a member another label (leader only)')
     .argument('<member>', memberHelp)
-    .argument('<label>', 'its new label')
+    .argument('<label>', 'the new label')
     .option('--replace', 'revoke the member that has this label now, in the same version')
     .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member joined with')
     .addHelpText('after', example('seedling-ctl rename clinic-7 "Clinic 7, Nelson"'));
@@ -156,7 +156,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .description('join the grove that a token or an invite names')
     .argument(
       '<token|invite...>',
-      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or the address of a member, its fingerprint and that of the leader. A node that is in this grove already only takes the new addresses',
+      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or three words: the address of a member, its fingerprint, and the leader\'s fingerprint. A node that is in this grove already only takes the new addresses',
     )
     .option('--instead', 'leave the present grove first; when the join fails, the node goes back')
     .option(

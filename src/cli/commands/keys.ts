@@ -26,7 +26,7 @@ export function addKeysCommands(program: Command, run: Run): void {
     .addOption(
       new Option(
         '--role <role>',
-        'read changes nothing, publish changes params and trials, admin (the default) everything',
+        'read may change nothing; publish may change params and trials; admin, the default, may change everything',
       ).choices(roles),
     )
     .addHelpText(

@@ -14,7 +14,7 @@ export function addMachinesCommand(program: Command, run: Run): void {
   program
     .command('machines')
     .description('the state machines of a node: a list, or one of them drawn')
-    .argument('[name]', 'of one machine, such as peer')
+    .argument('[name]', 'the state machine to draw, such as peer')
     .addOption(new Option('--mermaid', 'as a Mermaid state diagram').conflicts('svg'))
     .addOption(new Option('--svg', 'as a picture').conflicts('mermaid'))
     .addHelpText(
@@ -52,7 +52,7 @@ async function machines(
   const names = all.map((one) => one.name);
   if (first === undefined) {
     throw usageError(
-      `there is no machine ${name}: ${didYouMean(name ?? '', names) ?? `there are ${names.join(', ')}`}`,
+      `there is no state machine ${name}: ${didYouMean(name ?? '', names) ?? `there are ${names.join(', ')}`}`,
     );
   }
   if (svg === true || mermaid === true) {

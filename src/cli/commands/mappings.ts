@@ -9,9 +9,9 @@ export function addMappingCommands(grove: Command, run: Run): void {
   grove
     .command('map')
     .description('let an app param on this node follow a param')
-    .argument('<app>')
-    .argument('<app_param>', 'the app param that is to follow')
-    .argument('<param>', 'the param of the grove')
+    .argument('<app>', 'an app on this node')
+    .argument('<app_param>', 'one of its app params')
+    .argument('<param>', 'the param to follow')
     .addHelpText('after', example('seedling-ctl map web greeting greeting'))
     .action(run(map));
   grove

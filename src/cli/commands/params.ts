@@ -40,8 +40,8 @@ import { type VersionName, versionName, versionParams } from '../version-name.ts
 import { answerWarnings, finishPublish } from './rollout.ts';
 
 /** Help text on values, shared by `grove param set` and `apps param set`. */
-export const valueHelp = `A value is kept as it is, blanks too. CRLF becomes LF; a value of one line is kept without its line end, except
-of kind multiline. After the name a word that begins with a dash is the value; before one that looks like an option, write --.
+export const valueHelp = `A value is kept as it is, with its blanks. CRLF becomes LF, and a value of one line loses its line end unless its kind is multiline.
+A value may begin with a dash. If it looks like an option, write -- before it.
 `;
 
 /** Enough for 256 labels. */

@@ -14,11 +14,11 @@ export function addTokenCommands(grove: Command, run: Run): void {
   const token = grove.command('token').description('let new machines join by themselves (leader only)');
   addAcceptOptions(token.command('create'))
     .description('print a token: a machine that starts with it becomes a member')
-    .addOption(new Option('--uses <n>', 'for how many machines (default 1)').argParser(wholeNumber))
+    .addOption(new Option('--uses <n>', 'how many machines may join with the token (default: 1)').argParser(wholeNumber))
     .addOption(
       new Option(
         '--expires <time>',
-        'how long the token is valid: 90s, 30m, 2h or 7d (default 2h)',
+        'how long the token is valid: 90s, 30m, 2h or 7d (default: 2h)',
       ).argParser(secondsOf),
     )
     .option('--label-prefix <text>', 'label the machines TEXT1, TEXT2, … (default: the name of each machine)')

@@ -12,7 +12,7 @@ import { addWaitOptions, answerWarnings, finishPublish, finishTrial, type WaitOp
 
 const steps = {
   promote: {
-    description: 'give the tried change to every member when it has passed',
+    description: 'give the change of a passed trial to every member',
     done: 'promoted',
     needless: 'is promoted already',
     shown: '--wait',

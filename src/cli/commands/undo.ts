@@ -51,7 +51,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
       'the version, or the hash of a set-aside one, as `history` shows them',
       versionName,
     )
-    .argument('[param...]', 'only these (default: all; params that came later are unset)')
+    .argument('[param...]', 'only these params (default: all; params that came later are unset)')
     .option('--groups', 'put back the members of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')

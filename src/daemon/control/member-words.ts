@@ -137,7 +137,7 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       return {
         text: `invited, has not joined${since && `,${since}`}`,
         reason: 'it was never linked with a member',
-        next: asOneStep(say`run on it what ${ctlStep('grove invite', member)} prints`),
+        next: asOneStep(say`run ${ctlStep('grove invite', member)} here, and the command that it prints on that machine`),
       };
     case 'unknown':
       return {

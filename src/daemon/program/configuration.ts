@@ -130,7 +130,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
 export function daemonCommand(): Command {
   const command = new Command('seedlingd')
     .description('Runs a Grove node: it shares signed params with the other members of its grove.')
-    .version(packageVersion())
+    .version(packageVersion(), '-V, --version', 'print the release of Grove and end')
     .option('--data-dir <dir>', 'where the node keeps its key and its database [SEEDLING_DATA_DIR]')
     .option(
       '--config <file>',

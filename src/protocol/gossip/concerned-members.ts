@@ -64,6 +64,6 @@ function concernText({ name, following, not_following, unknown }: Omit<Concern, 
   return [
     `${following} ${following === 1 ? 'member follows' : 'members follow'} ${name}`,
     ...(not_following === 0 ? [] : [`${have(not_following)} no app that does`]),
-    ...(unknown === 0 ? [] : [`${have(unknown)} not said`]),
+    ...(unknown === 0 ? [] : [`${have(unknown)} not reported`]),
   ].join(', ');
 }

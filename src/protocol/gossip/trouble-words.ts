@@ -30,7 +30,7 @@ const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
     next: runOn(member, 'apps install', app),
   }),
   'value-missing': ({ app }, member) => ({
-    reason: `${app} waits for a required value that only its own operator can set`,
+    reason: `${app} waits for a required value that must be set on its machine`,
     next: runOn(member, 'apps show', app),
   }),
 };

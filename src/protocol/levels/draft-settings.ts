@@ -250,7 +250,7 @@ function triedProblem(current: Payload, next: Payload): Refused | null {
 }
 
 export function underTrial(name: string, { id }: Trial): Refused {
-  const wording = say`${name} is under trial: end the trial first with ${step('grove trial promote')} or ${step('grove trial abort')}`;
+  const wording = say`${name} is on trial: end the trial first with ${step('grove trial promote')} or ${step('grove trial abort')}`;
   return refuseWithSteps('operation_in_progress', wording, { name, trial: id });
 }
 
