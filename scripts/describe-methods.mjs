@@ -24,34 +24,78 @@ Written from \`src/operator/contract\` by \`npm run docs\`; a test fails when th
 
 A request is \`{"method": …, "params": {…}}\`, and its answer is \`{"result": …}\` or an [error](errors.md). The role is the least
 that [the operator's key](../operating/keys.md) needs. A parameter or field with \`?\` may be absent. A paged method also takes \`limit\`
-and \`offset\`. Later releases may add fields to a result. [The specification](../spec/operator.md) has the rules of each method.
+and \`offset\`. Later releases may add fields to a result, and [earlier ones](../upgrading.md) lack some. [The specification](../spec/operator.md)
+has the rules of each method.
 `;
+
+/** Parameters that many methods share, by a method that takes them and the first and last of them there. */
+const sharedGroups = [
+  { name: 'trial', method: '/grove/undo', first: 'try_on', last: 'waves' },
+  { name: 'change', method: '/grove/undo', first: 'expect_seq', last: 'message' },
+];
 
 /** @param {ReadonlyMap<string, Entry>} entries */
 export function describeMethods(entries) {
   const source = sourceOf(join(root, 'src/operator/contract/methods.ts'));
   const types = new Types();
+  const groups = sharedGroups.map((group) => paramGroup(group, entries));
   const methods = [...entries].flatMap(([name, entry]) => {
-    const { heading, summary, result, later } = writtenOf(source, name);
+    const { heading, summary, result } = writtenOf(source, name);
     const { role, dryRunRole, paged } = entry;
-    const params = paramsOf(entry.params());
-    const links = types.linksIn({ source, text: result });
+    const params = groups.reduce(
+      (text, group) => text.replace(group.params, group.name),
+      listOf(paramsOf(entry.params())),
+    );
+    const roles = `\`${role}\`${dryRunRole === undefined ? '' : `; \`${dryRunRole}\` with \`dry_run: true\``}`;
+    const paging = paged === undefined ? '' : paged === true ? ', paged' : `, with \`${paged}\` paged`;
     return [
       ...(heading === undefined ? [] : [`## ${heading}\n`]),
       `### \`${name}\`\n\n${summary}\n`,
-      `- Role: \`${role}\`${dryRunRole === undefined ? '' : `; \`${dryRunRole}\` with \`dry_run: true\``}`,
-      ...(paged === undefined ? [] : [`- Paged: ${paged === true ? 'the result' : `\`${paged}\``}`]),
-      `- Parameters: ${params.map((param) => `\`${param}\``).join(', ') || 'none'}`,
-      `- Result: \`${result}\`${links === '' ? '' : `, see ${links}`}`,
-      ...(later === undefined ? [] : [`- Earlier releases lack: \`${later}\``]),
-      '',
+      ...(params === '' ? [] : [`Parameters: ${params}.\n`]),
+      `Role: ${roles}. Result${paging}: ${linked(result, types.linksIn({ source, text: result }))}.\n`,
     ];
   });
-  return [opening, ...methods, '## Types\n', ...types.sections()].join('\n');
+  const shared = [
+    'Many methods share these parameters:\n',
+    ...groups.map(({ name, params }) => `- ${name}: ${params}`),
+    '',
+  ];
+  return [opening, ...shared, ...methods, '## Types\n', ...types.sections()].join('\n');
 }
 
 /**
- * The comments before an entry, and the type arguments of its `result`.
+ * @param {(typeof sharedGroups)[number]} group
+ * @param {ReadonlyMap<string, Entry>} entries
+ */
+function paramGroup({ name, method, first, last }, entries) {
+  const entry = entries.get(method);
+  const all = entry === undefined ? [] : paramsOf(entry.params());
+  const [from = -1, to = -1] = [first, last].map((field) =>
+    all.findIndex((one) => one?.startsWith(`${field}?`)),
+  );
+  if (from === -1 || to < from) throw new Error(`${method} must take the parameters ${first} to ${last}`);
+  return { name: `*${name} parameters*`, params: listOf(all.slice(from, to + 1)) };
+}
+
+/**
+ * A result that is one type, or a list of one, is its own link.
+ * @param {string} result
+ * @param {string} links
+ */
+function linked(result, links) {
+  if (links === '') return `\`${result}\``;
+  return /^\w+(?:\[\])?$/.test(result)
+    ? links.replace(/\w+/, `\`${result}\``)
+    : `\`${result}\`, see ${links}`;
+}
+
+/** @param {readonly (string | undefined)[]} params */
+function listOf(params) {
+  return params.map((param) => `\`${param}\``).join(', ');
+}
+
+/**
+ * The comments before an entry, and the first type argument of its `result`.
  * @param {Source} source
  * @param {string} name
  */
@@ -63,10 +107,10 @@ function writtenOf({ text }, name) {
   if (summary === undefined || written === undefined)
     throw new Error(`${name} needs a comment and a result in the contract`);
   // The second argument follows the last comma that is outside all brackets.
-  const [result = '', later] = oneLine(written)
+  const [result = ''] = oneLine(written)
     .replaceAll('readonly ', '')
     .split(/, (?=[^>}]*$)/);
-  return { heading, summary: oneLine(summary.replace(/^ *\*/gm, '')), result, later };
+  return { heading, summary: oneLine(summary.replace(/^ *\*/gm, '')), result };
 }
 
 /** @param {string} text */

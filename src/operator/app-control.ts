@@ -31,7 +31,7 @@ export interface AppSummary {
   readonly last_error: string | null;
 }
 
-/** A param that follows a value of the grove also has the source of that value. */
+/** An app param that follows a param also has the source of its value. */
 export interface AppParamView extends Partial<ValueSource> {
   readonly name: string;
   readonly kind: ParamKind;
@@ -44,7 +44,7 @@ export interface AppParamView extends Partial<ValueSource> {
   /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */
   readonly value: string | null;
   readonly is_set: boolean;
-  /** The grove param it follows. */
+  /** The param that it follows. */
   readonly grove_param: string | null;
 }
 
@@ -91,7 +91,7 @@ export interface AppView {
   readonly health?: AppHealth;
   readonly generation: number;
   readonly created_at: string;
-  /** Operations begun since the app was last told of its values. */
+  /** Operations begun since the last one that succeeded. */
   readonly failures: number;
   readonly last_error: string | null;
   /** The files that differ from their expected content, as of the last comparison; null when none does. */
@@ -139,7 +139,7 @@ export interface OverwrittenView {
 
 export type MappingState = 'in-sync' | 'pending' | 'applying' | 'failed' | 'incompatible' | 'rolled-back';
 
-/** The source is absent while this node has no value of the grove param. */
+/** The source is absent while this node has no value of the param. */
 export interface MappingView extends Partial<ValueSource> {
   readonly app: string;
   readonly app_param: string;

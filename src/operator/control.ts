@@ -98,7 +98,7 @@ export type { ProblemCode };
 
 export type Problem = Described<ProblemCode>;
 
-/** A recommendation for a healthy node. Monitoring needs no alert for it. `no-standby` comes from earlier releases. */
+/** A recommendation for a healthy node. Only earlier releases send `no-standby`. */
 export interface Advice extends Described<AdviceCode | 'no-standby'> {
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
@@ -126,11 +126,10 @@ export type GroveStatus =
       readonly members_count: number;
       readonly params_count: number;
       readonly connected_peers: number;
-      /** A member has dialled this node since its start. Absent from earlier versions. */
+      /** A member has dialled this node since its start. */
       readonly was_dialled?: boolean;
       readonly problems: readonly Problem[];
       readonly advice?: readonly Advice[];
-      /** Absent from earlier versions. */
       readonly room?: Room;
     };
 
@@ -147,7 +146,7 @@ export interface PeerStatus {
   readonly label: string | null;
   readonly connected: boolean;
   readonly direction: 'inbound' | 'outbound' | null;
-  /** What carries the link; null without one. Absent from earlier versions. */
+  /** What carries the link; null without one. */
   readonly carrier?: 'quic' | 'tcp' | null;
   readonly seq: number | null;
   readonly addresses: readonly string[];
@@ -164,13 +163,13 @@ export interface PeerStatus {
   readonly protocol_version?: number | null;
 }
 
-/** How a member stands towards the newest version, as far as this node knows. */
+/** The state of a member, as far as this node knows. */
 export interface MemberStanding extends NextSteps {
   readonly fingerprint: string;
   readonly label: string;
   readonly is_leader: boolean;
   readonly is_self: boolean;
-  /** `revoked`: a payload removed it within the last day. */
+  /** `revoked`: a version removed it within the last day. */
   readonly state: MemberState | 'revoked';
   /** The state in words, without the label: "off since 19:35". */
   readonly text: string;
@@ -186,7 +185,7 @@ export interface MemberStanding extends NextSteps {
   readonly reason: string | null;
   /** Problem codes, see `ProblemCode`. A newer release may send others. */
   readonly problems: readonly string[];
-  /** The state of its apps that follow the grove; null without a report. */
+  /** The state of its apps that follow a param; null without a report. */
   readonly apps: ReportedApps | null;
   /** The member was heard when the newest version was published, and vanished before it confirmed that version. */
   readonly lost?: boolean;
@@ -196,7 +195,7 @@ export interface MemberStanding extends NextSteps {
   readonly cause_seq?: number | null;
   /** Why apps of the member are not up to date, each with a sentence. */
   readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
-  /** The version and the features of its program; null for an older program and without a report. */
+  /** The release and the features of its program; null for an older program and without a report. */
   readonly program?: string | null;
   readonly features?: readonly string[] | null;
   /** Its program is Grove 0.1.0 or earlier. */
@@ -243,7 +242,7 @@ export interface Rollout {
   /** False on a member that is not the leader: the leader knows more. */
   readonly is_complete: boolean;
   readonly up_to_date: number;
-  /** In the order of the payload; those removed lately last. */
+  /** By fingerprint; recently revoked members come last. */
   readonly members: readonly MemberStanding[];
   /** On the leader, while a trial runs. `is_through` does not say whether the trial passed. */
   readonly trial?: { readonly id: number; readonly state: TrialState };
@@ -268,9 +267,9 @@ export interface HistoryEntry {
   readonly changes: readonly HistoryChange[];
   /** What the operator said of the version; absent on a node that did not publish it. */
   readonly message?: string;
-  /** The number from which another leader's history replaced this version. */
+  /** The version from which another leader's history replaced this version. */
   readonly set_aside_by?: number;
-  /** Of a set-aside version, whose number may be that of another one too. */
+  /** Of a set-aside version, whose `seq` another version may share. */
   readonly hash?: string;
   /** Who leads from this version on, when that changed. */
   readonly leader?: NamedMember;
@@ -293,15 +292,15 @@ export interface UndoneVersion {
   readonly noticed_at: string;
   /** The peer that reported the version; null when this node had it. */
   readonly heard_from: NamedMember | null;
-  /** False: a member's word, without the signed payload. The lists are empty then. */
+  /** False: a member claims the version, and has not shown it. The lists are empty then. */
   readonly is_verified: boolean;
-  /** It had removed them. */
+  /** The version had revoked them. */
   readonly members_back: readonly NamedMember[];
-  /** It had invited or renamed them. */
+  /** The version had invited or renamed them. */
   readonly members_lost: readonly NamedMember[];
-  /** It had removed them as standbys, and they are standbys again or lead. */
+  /** The version had removed them as standbys, and they are standbys again or lead. */
   readonly standbys_back: readonly NamedMember[];
-  /** It had added them as standbys. */
+  /** The version had added them as standbys. */
   readonly standbys_lost: readonly NamedMember[];
   /** Names, on whatever level. */
   readonly params: readonly string[];

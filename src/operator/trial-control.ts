@@ -4,7 +4,7 @@ import type { FailedValue, FirstWave, NextSteps } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
 import type { HistoryChange, Payload, Place, Refusal, Verdict, Wave, Widening } from '../protocol/types.ts';
 
-/** Stable: operators' programs read it. */
+/** These words are stable. */
 export type TrialState =
   /** The members take the tried values. */
   | 'confirming'

@@ -255,10 +255,9 @@ export interface PeersMessage {
   readonly entries: readonly PeerEntry[];
 }
 
-/** Apps of a node that follow the grove, by how they stand towards its newest values. */
+/** Counts the apps that follow a param. `followed`: up to date. `waiting`: still applying. */
 export interface ReportedApps {
   readonly followed: number;
-  /** Still being told. */
   readonly waiting: number;
   readonly failing: number;
 }

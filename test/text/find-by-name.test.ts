@@ -34,7 +34,9 @@ describe('a member', () => {
   it('is not guessed when a fingerprint’s beginning fits two: both are named', () => {
     expect(findByName('AB12:ff', known)).toEqual({ ok: true, value: ben });
     expect(findByName('ab12', known)).toMatchObject({ ok: false, isUnclear: true });
-    expect(problem('ab12')).toMatch(/^ab12 can be Ana \(ab12ab12ab12ab12…\) or Ben \(.*\): give more digits$/);
+    expect(problem('ab12')).toMatch(
+      /^ab12 can be Ana \(ab12ab12ab12ab12…\) or Ben \(.*\): give more digits$/,
+    );
   });
 
   // i[verify text.names]

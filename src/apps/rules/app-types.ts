@@ -6,7 +6,7 @@
 import type { ParamKind } from '../../protocol/types.ts';
 
 export interface AppParam {
-  /** As names of grove params; unique within the app, also as `PARAM_<NAME>` (upper case, `-` as `_`). */
+  /** Spelt like the name of a param; unique within the app, also as `PARAM_<NAME>` (upper case, `-` as `_`). */
   readonly name: string;
   readonly kind: ParamKind;
   /** Without a value and a default the app has nothing to run with. */
@@ -89,7 +89,7 @@ export interface AppDefinition {
   /** `signal` and `restart` exclude each other: at least one of them is null. */
   readonly signal: AppSignal | null;
   readonly restart: AppRestart | null;
-  /** Grove params that params of the app follow, by the app's. Absent in definitions stored by the first version. */
+  /** The param that each app param follows. */
   readonly follow?: { readonly [appParam: string]: string };
   /** Absent: repair. */
   readonly on_drift?: DriftManner;

@@ -156,7 +156,7 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .description('join the grove that a token or an invite names')
     .argument(
       '<token|invite...>',
-      'what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or three words: the address of a member, its fingerprint, and the leader\'s fingerprint. A node that is in this grove already only takes the new addresses',
+      "what `token create` or `invite` printed, with whatever was copied around it; - reads it from standard input. Or three words: the address of a member, its fingerprint, and the leader's fingerprint. A node that is in this grove already only takes the new addresses",
     )
     .option('--instead', 'leave the present grove first; when the join fails, the node goes back')
     .option(

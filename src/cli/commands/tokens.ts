@@ -14,7 +14,11 @@ export function addTokenCommands(grove: Command, run: Run): void {
   const token = grove.command('token').description('let new machines join by themselves (leader only)');
   addAcceptOptions(token.command('create'))
     .description('print a token: a machine that starts with it becomes a member')
-    .addOption(new Option('--uses <n>', 'how many machines may join with the token (default: 1)').argParser(wholeNumber))
+    .addOption(
+      new Option('--uses <n>', 'how many machines may join with the token (default: 1)').argParser(
+        wholeNumber,
+      ),
+    )
     .addOption(
       new Option(
         '--expires <time>',

@@ -137,7 +137,9 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       return {
         text: `invited, has not joined${since && `,${since}`}`,
         reason: 'it was never linked with a member',
-        next: asOneStep(say`run ${ctlStep('grove invite', member)} here, and the command that it prints on that machine`),
+        next: asOneStep(
+          say`run ${ctlStep('grove invite', member)} here, and the command that it prints on that machine`,
+        ),
       };
     case 'unknown':
       return {

@@ -158,7 +158,7 @@ export const contract = {
     params: () => z.strictObject({ seconds: countSchema(0, debugSecondsMax).default(2) }),
     result: result<DebugReport>(),
   },
-  /** Reads the configuration again. */
+  /** Reads the config file and the apps directory again. */
   '/server/reload': { role: 'admin', storesNothing: true, params: none, result: result<Reloaded>() },
   /** Opens a stream of the events after the id `since`. An empty id asks for all stored events. */
   '/events/subscribe': {
@@ -254,7 +254,7 @@ export const contract = {
       }),
     result: result<readonly ListedVersion[], 'actor' | 'user'>(),
   },
-  /** A signed payload. Default: the one in force. */
+  /** A version as it was signed. Default: the one in force. */
   '/grove/payload': {
     role: 'read',
     params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
@@ -267,7 +267,7 @@ export const contract = {
     params: () => z.strictObject({ request_id: requestIdSchema }),
     result: result<{ readonly withdrawn: boolean }>(),
   },
-  /** Takes a parked payload whose number is far ahead. */
+  /** Accepts a version that waits because it is far ahead. */
   '/grove/accept-jump': {
     role: 'admin',
     params: () => z.strictObject({ seq: seqSchema }),
@@ -277,7 +277,7 @@ export const contract = {
   // Members
   /** The members of the version in force. */
   '/grove/members': { role: 'read', paged: true, params: none, result: result<readonly ListedMember[]>() },
-  /** One member: how it stands, its apps, its addresses and its host name. */
+  /** One member: its state, its apps, its addresses and its host name. */
   '/grove/members/show': {
     role: 'read',
     params: () => z.strictObject({ member: nameSchema }),
@@ -339,7 +339,7 @@ export const contract = {
       }),
     result: result<Renamed>(),
   },
-  /** Removes a member. */
+  /** Revokes a member. */
   '/grove/revoke': {
     role: 'admin',
     params: () =>
@@ -408,7 +408,7 @@ export const contract = {
     params: applyParams,
     result: result<Published, 'changes'>(),
   },
-  /** Applies the text of a settings file. Changing groups needs `admin`. */
+  /** Applies the text of a params file. Changing groups needs `admin`. */
   '/grove/apply-file': {
     role: 'publish',
     params: () =>
@@ -423,7 +423,7 @@ export const contract = {
       }),
     result: result<FileApplied>(),
   },
-  /** A version as the text of a settings file. */
+  /** A version as the text of a params file. */
   '/grove/export': {
     role: 'read',
     params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
@@ -433,7 +433,7 @@ export const contract = {
       readonly filled_by_tokens?: readonly string[];
     }>(),
   },
-  /** Publishes the settings of an earlier version again. Changing groups needs `admin`. */
+  /** Publishes the values of an earlier version again. Changing groups needs `admin`. */
   '/grove/revert': {
     role: 'publish',
     params: revertParams,
@@ -642,7 +642,7 @@ export const contract = {
     params: () => z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
     result: result<Scheduled>(),
   },
-  /** Lets an app param follow a param of the grove. */
+  /** Lets an app param follow a param. */
   '/grove/map': {
     role: 'admin',
     params: () =>
@@ -655,7 +655,7 @@ export const contract = {
     params: () => z.strictObject({ app: paramNameSchema, app_param: paramNameSchema }),
     result: result<Empty>(),
   },
-  /** The app params that follow the grove, and their state. */
+  /** The app params that follow a param, and their state. */
   '/grove/mappings': { role: 'read', paged: true, params: none, result: result<readonly MappingView[]>() },
 } as const satisfies { readonly [name: string]: Entry };
 

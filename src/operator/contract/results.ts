@@ -67,7 +67,7 @@ export type DebugReport = {
 };
 
 export type Reloaded = {
-  /** Changed settings that are in force now. */
+  /** Changed options that are in force now. */
   readonly applied: readonly string[];
   readonly after_restart: readonly string[];
   /** The apps whose definitions were applied. */
@@ -137,7 +137,7 @@ export interface Joined extends Membership {
   readonly members_back?: readonly NamedMember[];
 }
 
-/** The state of a member towards the newest version, in the lists of members and of peers. */
+/** A member's state in the lists of members and of peers. */
 export interface MemberProgress
   extends Pick<MemberStanding, 'state' | 'since' | 'text' | 'lost' | 'program' | 'is_older'> {
   /** The newest version that the member is known to have. */

@@ -20,9 +20,9 @@ import { detailsOf, knowsLevels } from './report-details.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
 
-/** Stable: operators' programs read it. */
+/** These words are stable. */
 export type MemberState =
-  /** Reported this very payload, and that its apps follow it. */
+  /** Has reported that it has the newest version, and that its apps run with it. */
   | 'up-to-date'
   /** The member is receiving the newest version, or its apps are taking over the new values. */
   | 'applying'

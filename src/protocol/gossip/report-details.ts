@@ -27,7 +27,7 @@ export interface AppTrouble {
   readonly exit?: number;
   /** Failed attempts in a row. */
   readonly count?: number;
-  /** Names of the grove params concerned. */
+  /** Names of the params concerned. */
   readonly params?: readonly string[];
 }
 

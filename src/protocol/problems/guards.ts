@@ -18,7 +18,8 @@ export interface Accepting {
   readonly force?: boolean | undefined;
 }
 
-/** One entry of a refusal's `details.guards`. A type and no interface, so that it counts as JSON. */
+// A type and no interface, so that it counts as JSON.
+/** One entry of a refusal's `details.guards`. */
 export type ShownGuard = {
   readonly code: string;
   readonly message: string;

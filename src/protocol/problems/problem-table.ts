@@ -23,9 +23,11 @@ import {
   type Wording,
 } from './wording.ts';
 
+/** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
+export type Gravity = 'grave' | 'warning' | 'advice';
+
 export interface ProblemEntry {
-  /** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
-  readonly gravity: 'grave' | 'warning' | 'advice';
+  readonly gravity: Gravity;
   readonly title: string;
   /** The message on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;

@@ -1,5 +1,5 @@
 /** Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members report. */
-import { type ProblemEntry, problemTable } from './problem-table.ts';
+import { type Gravity, type ProblemEntry, problemTable } from './problem-table.ts';
 import type { Action, Wording } from './wording.ts';
 
 type Table = typeof problemTable;
@@ -9,12 +9,11 @@ export type AdviceCode = {
 }[keyof Table];
 export type ProblemCode = Exclude<keyof Table, AdviceCode>;
 
-/** The optional fields are absent from earlier versions. */
 export type Described<Code> = {
   readonly code: Code;
   /** In plain words, with the next steps. */
   readonly message: string;
-  readonly gravity?: ProblemEntry['gravity'];
+  readonly gravity?: Gravity;
   readonly title?: string;
   /** The commands of `message`. */
   readonly actions?: readonly Action[];

@@ -142,7 +142,7 @@ export function runOn(machine: Machine, command: string, ...args: readonly strin
 export interface NextSteps {
   /** Advice for the operator; null if no action is needed. */
   readonly next: string | null;
-  /** The commands of `next`. Absent without `next`, and from earlier versions. */
+  /** The commands of `next`. Absent without `next`. */
   readonly actions?: readonly Action[];
 }
 

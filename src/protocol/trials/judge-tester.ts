@@ -7,7 +7,7 @@ import { troubleReason } from '../gossip/trouble-words.ts';
 import type { Trial } from '../types.ts';
 import { needsOperator } from './choose-members.ts';
 
-/** Stable: operators' programs read it. */
+/** These words are stable. */
 export type TrialMemberState = 'waiting' | 'confirmed' | 'failed' | 'silent' | 'no-evidence';
 
 export interface TrialMember {
