@@ -28,7 +28,7 @@ and \`offset\`. Later releases may add fields to a result, and [earlier ones](..
 has the rules of each method.
 `;
 
-/** Parameters that many methods share, by a method that takes them and the first and last of them there. */
+/** Groups of parameters that many methods share. Each group is read from `method`, from its parameter `first` up to `last`. */
 const sharedGroups = [
   { name: 'trial', method: '/grove/undo', first: 'try_on', last: 'waves' },
   { name: 'change', method: '/grove/undo', first: 'expect_seq', last: 'message' },
@@ -78,7 +78,7 @@ function paramGroup({ name, method, first, last }, entries) {
 }
 
 /**
- * A result that is one type, or a list of one, is its own link.
+ * A plain result such as `Empty` or `ListedKey[]` becomes a link. Other results get their links after them.
  * @param {string} result
  * @param {string} links
  */

@@ -85,7 +85,7 @@ export function shortSpelling(command: string): string {
   return command.replace(/^(seedling-ctl )?grove (?:param )?/, '$1');
 }
 
-/** Advice gets pasted into a shell. So a label that a shell would act on, or that would be read as an option, gives way to the fingerprint. */
+/** Advice gets pasted into a shell. If a label has shell syntax or looks like an option, the fingerprint names the member instead. */
 function typedWord(argument: Argument): string {
   if (typeof argument === 'string') return argument;
   const { fingerprint, label = '' } = argument;
