@@ -36,7 +36,7 @@ export interface CommandContext {
   /** Connects on first use; the same connection afterwards. */
   client(): Promise<OperatorClient>;
   /** Connects anew, to the same node. Throws as the first connection does. */
-  reconnect(): Promise<OperatorClient>;
+  reconnect(): Promise<Required<OperatorClient>>;
   /** One request. A refusal of the node ends the command with exit code 1. */
   request<Name extends string>(method: Name, params?: ParamsFor<Name>): Promise<AnswerFor<Name>>;
   /** No call resolves to this overload. It lets a function that answers any JSON implement `request`, as in 0.2.0. */

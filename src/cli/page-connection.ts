@@ -2,14 +2,8 @@
  * The connection of `seedling-ctl page` to its node. A lost connection is made again when a browser next needs it, and an open page
  * asks every few seconds, so the page outlasts a restart of the node. A request is never repeated: it may have changed something.
  */
-import {
-  type LineStream,
-  type OperatorClient,
-  OperatorError,
-  operatorLimits,
-  refuse,
-} from '../operator/index.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import { type OperatorClient, OperatorError, operatorLimits } from '../operator/index.ts';
+import type { Refusal } from '../protocol/types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { safe } from './output.ts';
@@ -18,7 +12,7 @@ import { safe } from './output.ts';
 export class PageConnection {
   readonly #context: CommandContext;
   readonly #refused: (error: Error) => void;
-  #client: Promise<OperatorClient> | null = null;
+  #client: Promise<Required<OperatorClient>> | null = null;
   #isLost = false;
   #isClosed = false;
 
@@ -29,7 +23,7 @@ export class PageConnection {
   }
 
   /** Throws `OperatorError` or `CtlError`. */
-  client(): Promise<OperatorClient> {
+  client(): Promise<Required<OperatorClient>> {
     if (this.#isClosed) return Promise.reject(new OperatorError('lost', 'seedling-ctl page has ended'));
     this.#client ??= this.#connect().catch((error: Error) => {
       this.#client = null;
@@ -44,10 +38,10 @@ export class PageConnection {
     this.#isClosed = true;
   }
 
-  async #connect(): Promise<OperatorClient> {
+  async #connect(): Promise<Required<OperatorClient>> {
     const client = await this.#context.reconnect();
     // The node records its actors only while a feed is open. This idle feed lets a later browser see the last publish.
-    const feed = await openFeed(client);
+    const feed = await client.openFeed();
     if (!feed.ok) throw refusalOf(feed.reason);
     feed.value.open({ lineBytesMax: operatorLimits.answerBytesMax, line: () => true, closed: () => {} });
     if (this.#isLost) this.#context.output.note('The node answers again.');
@@ -64,10 +58,6 @@ export class PageConnection {
     if (isLasting(error)) this.#refused(error);
     else output.note(`${safe(error.message)}\nThe page goes on when the node is back.`);
   }
-}
-
-export async function openFeed(client: OperatorClient): Promise<Verdict<LineStream, Refusal>> {
-  return (await client.openFeed?.()) ?? refuse('requirements_invalid', 'this connection carries no feeds');
 }
 
 function isLasting(error: Error): boolean {

@@ -76,7 +76,9 @@ const connectTimeoutMsDefault = 5_000;
 const answerTimeoutMsDefault = 90_000;
 
 /** Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has answered. */
-export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Promise<OperatorClient> {
+export function connectOver(
+  options: ConnectOptions | ConnectToAnyOptions,
+): Promise<Required<OperatorClient>> {
   const { endpoint, address, fingerprint } = options;
   return new Promise((resolve, reject) => {
     endpoint.dial(
@@ -94,7 +96,7 @@ export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Prom
   });
 }
 
-function clientOn(connection: Connection, options: Connected): OperatorClient {
+function clientOn(connection: Connection, options: Connected): Required<OperatorClient> {
   let reader: LineReader | null = null;
   let over: OperatorError | null = null;
   /** Takes the stream of the feed that is being opened; null for a stream when the connection has closed. */

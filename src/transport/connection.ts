@@ -6,7 +6,7 @@
  * to the program, and only repeats the close message for a peer that missed it.
  */
 import type { LinkClosed } from '../ports/transport.ts';
-import { closeCodes } from '../protocol/index.ts';
+import { closeCodes, completed } from '../protocol/index.ts';
 import { encodeReason, longPacketsReason, printableReason } from './close-reasons.ts';
 import { inboundKeepAliveFactor, type TransportLimits } from './limits.ts';
 import type { SharedTimer } from './shared-timer.ts';
@@ -52,7 +52,7 @@ export class CarriedConnection implements Connection {
   readonly direction: 'inbound' | 'outbound';
   readonly #options: ConnectionOptions;
   readonly #keepAliveMs: number;
-  #wire: Wire | null;
+  #wire: (Wire & Required<Pick<Wire, 'keepNextDatagram'>>) | null;
   #phase: Phase = 'handshaking';
   #alpn = '';
   #key: ProvenKey = { fingerprint: '', publicKey: '' };
@@ -80,7 +80,7 @@ export class CarriedConnection implements Connection {
     this.id = options.id;
     this.direction = options.direction;
     this.#options = options;
-    this.#wire = wire;
+    this.#wire = completed(wire, { keepNextDatagram: () => null });
     this.#keepAliveMs = limits.keepAliveMs * (options.direction === 'inbound' ? inboundKeepAliveFactor : 1);
     this.#heardAt = timers.monotonicMs();
     this.#deadline = this.#heardAt + options.handshakeTimeoutMs;
@@ -155,8 +155,8 @@ export class CarriedConnection implements Connection {
 
   // t[impl flow.repeated-version]
   repeatNextDatagram(): void {
-    const repeat = this.#wire?.keepNextDatagram?.();
-    if (repeat !== undefined) this.#options.unacknowledged.add(repeat);
+    const repeat = this.#wire?.keepNextDatagram() ?? null;
+    if (repeat !== null) this.#options.unacknowledged.add(repeat);
   }
 
   // t[impl close.flush]

@@ -1,6 +1,6 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import { closeCodes, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
+import { closeCodes, completed, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -37,7 +37,7 @@ export class GroveLink implements Link {
   readonly fingerprint: string;
   readonly publicKey: string;
   readonly address: string;
-  readonly #connection: Connection;
+  readonly #connection: Required<Connection>;
   readonly #stream: Stream;
   readonly #settings: LinkSettings;
   readonly #lines = new LineSplitter();
@@ -64,7 +64,7 @@ export class GroveLink implements Link {
     this.fingerprint = connection.fingerprint;
     this.publicKey = connection.publicKey;
     this.address = connection.address;
-    this.#connection = connection;
+    this.#connection = completed(connection, { repeatNextDatagram: () => {} });
     this.#stream = stream;
     this.#settings = settings;
     this.#over = over;
@@ -111,7 +111,7 @@ export class GroveLink implements Link {
     const fits = this.#stream.bufferedBytes + bytes.length <= linkBufferedBytesMax;
     // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a time-out.
     if (line.length <= repeatedLineBytesMax && peekType(line) === 'version')
-      this.#connection.repeatNextDatagram?.();
+      this.#connection.repeatNextDatagram();
     // A flush to disk may follow in the same turn of the event loop.
     if (!fits || !this.#stream.writeNow(bytes)) {
       this.#closing = true;

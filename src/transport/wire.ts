@@ -94,8 +94,8 @@ export interface Wire extends StreamWire {
   /** Milliseconds until `timeoutOver` has to be called; null for never. */
   timeoutMs(): number | null;
   timeoutOver(): void;
-  /** Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Absent without datagrams. */
-  keepNextDatagram?(): () => void;
+  /** Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Null without datagrams. */
+  keepNextDatagram?(): (() => void) | null;
   /** Makes the peer answer. */
   askForLife(): void;
   /** Releases all resources without a message to the peer. */

@@ -6,7 +6,7 @@ import { type CommandContext, endingWithReader } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { safe } from '../output.ts';
-import { openFeed, PageConnection } from '../page-connection.ts';
+import { PageConnection } from '../page-connection.ts';
 import { collectBundle } from './debug.ts';
 
 export function addPageCommand(program: Command, run: Run): void {
@@ -64,7 +64,7 @@ async function serve(context: CommandContext, connection: PageConnection, port: 
       log: { warn: note, error: note },
       node: {
         request: async (method, params) => (await connection.client()).request(method, params),
-        openFeed: async () => openFeed(await connection.client()),
+        openFeed: async () => (await connection.client()).openFeed(),
         bundle: async () => {
           await connection.client();
           return (await collectBundle(context)).bytes;

@@ -1,16 +1,34 @@
 /** The parts of a node that operator requests read from. */
-import type { GroveSystem, NodeSystem } from '../../../actors/index.ts';
+import { completeStore, type GroveSystem, type NodeSystem, nodeSystemOf } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
 
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
 import type { Clock, CompleteStore, GroveStore, LinkTransport } from '../../ports/index.ts';
-
+import { completed } from '../../protocol/index.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
 /** Inside the control, the system and the store have every member. */
 export interface ControlSources extends GivenSources {
   readonly system: NodeSystem;
   readonly store: CompleteStore;
+}
+
+export type CompleteSources = ControlSources & Required<Pick<GivenSources, keyof typeof absentParts>>;
+
+/** A node whose links are simulated, or that serves no operators, has no such part that could fail or refuse. */
+const absentParts = {
+  invitedDials: { repeat: () => {} },
+  carrierOf: () => null,
+  refusedMachines: () => [],
+  partProblems: () => [],
+};
+
+/** For the functions that programs call. The result is no copy, because a join can move the node off loopback. */
+export function completeSources(given: GivenSources): CompleteSources {
+  return completed(given, absentParts, {
+    system: nodeSystemOf(given.system),
+    store: completeStore(given.store),
+  });
 }
 
 export interface GivenSources {
@@ -25,7 +43,7 @@ export interface GivenSources {
   /** Copies of what people had written into files of apps. */
   readonly kept?: KeptFiles;
   /** Repeats the dial of `grove invite --at`. */
-  readonly invitedDials?: InvitedDials;
+  readonly invitedDials?: Pick<InvitedDials, 'repeat'>;
   /** The node listens on loopback only. */
   readonly loopbackOnly: boolean;
   /** The carrier of an open link. Absent where links are simulated. */

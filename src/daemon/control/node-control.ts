@@ -1,13 +1,7 @@
 /** Implements the operator interface of this node with its store and its running actors. */
 
 import { nanoid } from 'nanoid';
-import {
-  completeStore,
-  type GroveSystem,
-  namedVersion,
-  nodeSystemOf,
-  type SettledRequest,
-} from '../../../actors/index.ts';
+import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
 import type {
   CompleteControl,
   GroveCommand,
@@ -40,7 +34,12 @@ import { createAppsControl } from './apps-control.ts';
 import { awaitMembers } from './await-members.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
-import type { ControlSources, GivenSources } from './control-sources.ts';
+import {
+  type CompleteSources,
+  type ControlSources,
+  completeSources,
+  type GivenSources,
+} from './control-sources.ts';
 import { fleetControl } from './fleet-control.ts';
 import { groveSigners } from './grove-signers.ts';
 import {
@@ -62,15 +61,7 @@ import { createTrialControl } from './trial-control.ts';
 const notMember = refusalOf('no-grove');
 
 export function createNodeControl(given: GivenSources): CompleteControl {
-  const parts = {
-    ...given,
-    system: nodeSystemOf(given.system),
-    store: completeStore(given.store),
-    // A join can move the node off loopback, so a copy of this value would become stale.
-    get loopbackOnly() {
-      return given.loopbackOnly;
-    },
-  };
+  const parts = completeSources(given);
   const { system, store, clock } = parts;
   const named = new NamedRequests(system);
 
@@ -182,7 +173,7 @@ class NamedRequests {
 }
 
 async function execute(
-  parts: ControlSources,
+  parts: CompleteSources,
   command: Exclude<GroveCommand, { readonly type: 'withdraw' }>,
   requestId: string,
   actor: RequestActor,
@@ -221,7 +212,7 @@ async function execute(
     case 'add-address': {
       const { fingerprint, address } = command;
       const targets = [{ address, fingerprint }];
-      if (command.repeats === true) parts.invitedDials?.repeat({ address, fingerprint }, actor);
+      if (command.repeats === true) parts.invitedDials.repeat({ address, fingerprint }, actor);
       return audited('add-address', `reach ${shortFingerprint(fingerprint)} at ${address}`, () =>
         system.request({ type: 'addresses.learn', requestId, actor, targets }),
       );
@@ -286,7 +277,7 @@ function statusOf(parts: ControlSources): GroveStatus {
   };
 }
 
-function peersOf(parts: ControlSources, payload: Payload): readonly PeerStatus[] {
+function peersOf(parts: CompleteSources, payload: Payload): readonly PeerStatus[] {
   const book = knownAddresses(parts);
   const spread = knownLinks(parts);
   const connected = connectedPeers(parts);
@@ -300,7 +291,7 @@ function peersOf(parts: ControlSources, payload: Payload): readonly PeerStatus[]
         label,
         connected: link !== undefined,
         direction: link?.direction ?? null,
-        carrier: link === undefined ? null : (parts.carrierOf?.(link.linkId) ?? null),
+        carrier: link === undefined ? null : parts.carrierOf(link.linkId),
         seq: linkOf(spread, link?.linkId ?? null)?.theirs.seq ?? null,
         addresses: row?.addresses.map(({ address }: { readonly address: string }) => address) ?? [],
         ...reachOf(row),

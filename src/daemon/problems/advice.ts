@@ -7,7 +7,7 @@ import {
   problemOf,
   shortFingerprint,
 } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
+import { type CompleteSources, type ControlSources, completeSources } from '../control/control-sources.ts';
 import { emptyValuesAdvice } from './empty-values.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
@@ -16,7 +16,8 @@ import { roomAdvice } from './room.ts';
 import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
 
 // i[impl daemon.advice]
-export function findAdvice(parts: ControlSources): readonly Advice[] {
+export function findAdvice(given: ControlSources): readonly Advice[] {
+  const parts = completeSources(given);
   const { system, store, clock } = parts;
   const { standing } = system.supervisor.getSnapshot().context;
   const payload = standing === null ? undefined : system.shelf.get(standing.version)?.payload;
@@ -51,8 +52,8 @@ export function findAdvice(parts: ControlSources): readonly Advice[] {
 
 // g[impl enrolment.refused]
 /** No problem, because a stranger could then raise an alarm that no operator can end. */
-function refusedAdvice({ refusedMachines }: ControlSources): readonly Advice[] {
-  const machines = refusedMachines?.() ?? [];
+function refusedAdvice({ refusedMachines }: CompleteSources): readonly Advice[] {
+  const machines = refusedMachines();
   return machines.length === 0 ? [] : [problemOf('machines-refused', machines)];
 }
 

@@ -16,7 +16,7 @@ import {
   valuesOf,
 } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
+import { type ControlSources, completeSources } from '../control/control-sources.ts';
 import { signersProblems } from '../control/grove-signers.ts';
 import { currentPayload } from '../control/grove-view.ts';
 import { wayBackProblem } from '../way-back.ts';
@@ -30,7 +30,8 @@ import { reportedProblems } from './reported-problems.ts';
 import { storageProblems } from './storage.ts';
 
 // i[impl daemon.problems]
-export function findProblems(parts: ControlSources): readonly Problem[] {
+export function findProblems(given: ControlSources): readonly Problem[] {
+  const parts = completeSources(given);
   const { system, loopbackOnly } = parts;
   const snapshot = system.supervisor.getSnapshot();
   const { standing, degraded } = snapshot.context;
@@ -47,7 +48,7 @@ export function findProblems(parts: ControlSources): readonly Problem[] {
   // The payload does not list this node's key, so members refuse it: the key file was lost or replaced.
   if (standing !== null && snapshot.matches('member') && !isListed(standing.members, parts.ownFingerprint))
     problems.push(problemOf('key-mismatch'));
-  problems.push(...(parts.partProblems?.() ?? []));
+  problems.push(...parts.partProblems());
   const wayBack = wayBackProblem(parts);
   if (wayBack !== null) problems.push(wayBack);
   problems.push(...damage(parts));

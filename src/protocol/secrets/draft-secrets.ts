@@ -3,6 +3,7 @@
  * when a member leaves, so that a removed member cannot read what is set later.
  */
 import { assert } from '../assert.ts';
+import { completed } from '../completed.ts';
 import { pureSealing } from '../crypto/hpke.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
@@ -48,6 +49,11 @@ export interface SecretSealer {
   withheldFrom?(secret: SealedValue): readonly string[];
   /** Keys that were wrapped before the change, see `planKeys`. */
   readonly prepared?: PreparedKeys | undefined;
+}
+
+/** The sealer of a new grove, and one that was written for 0.2.0, know of no undone change. */
+function completeSealer(sealer: SecretSealer): SecretSealer & Required<Pick<SecretSealer, 'withheldFrom'>> {
+  return completed(sealer, { withheldFrom: () => [] });
 }
 
 /** A grove key, wrapped for members in advance. It serves one change. */
@@ -228,10 +234,11 @@ class SecretDraft {
 export function servable(
   lacking: readonly string[],
   secret: SealedValue,
-  sealer: SecretSealer,
+  given: SecretSealer,
 ): readonly string[] {
+  const sealer = completeSealer(given);
   const known = lacking.filter((fp) => sealer.keyOf(fp) !== null);
-  const withheld = new Set(known.length === 0 ? [] : sealer.withheldFrom?.(secret));
+  const withheld = new Set(known.length === 0 ? [] : sealer.withheldFrom(secret));
   return known.filter((fp) => !withheld.has(fp));
 }
 
@@ -275,7 +282,7 @@ export function planKeys(
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
-  const withheld = new Set(shared && sealer.withheldFrom?.(shared));
+  const withheld = new Set(shared && completeSealer(sealer).withheldFrom(shared));
   const lacking = current.members.filter(
     ({ fp }, index) =>
       (isNew || keys?.keys[index] === null) &&

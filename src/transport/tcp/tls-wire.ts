@@ -192,6 +192,10 @@ export class TlsWire implements Wire {
   }
 
   // t[impl idle.keep-alive]
+  keepNextDatagram(): null {
+    return null;
+  }
+
   askForLife(): void {
     this.#write(frame(frameKinds.ask, 0));
   }
