@@ -180,7 +180,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   const reporter: Reporter = new Reporter({
     ports,
     shelf,
-    triedApps: (trial) => triedApps({ ports, health: apps.health }, trial),
+    triedApps: (trial) => triedApps({ ...apps, ports }, trial),
     healthRecords: apps.healthRecords,
     leftFiles: () => apps.files.leftFiles(),
     sealReason: reasonSeals(ports),

@@ -5,6 +5,7 @@ import type { ChangeOutcome } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
+import { Bystanders } from '../trial/bystanders.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
 import { AppPace } from './app-pace.ts';
 import { FileWatch } from './file-watch.ts';
@@ -43,6 +44,7 @@ export type OperationOutcomes = Map<number, OperationOutcome>;
 export interface AppResources {
   readonly asks: AppAsks;
   readonly outcomes: OperationOutcomes;
+  readonly bystanders: Bystanders;
   readonly files: FileWatch;
   readonly health: HealthWatch;
   readonly healthRecords: HealthRecords;
@@ -57,6 +59,7 @@ export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkT
     healthRecords,
     asks: new Map(),
     outcomes: new Map(),
+    bystanders: new Bystanders({ ports, log, healthRecords }),
     files: new FileWatch({ ports, log }),
     health: new HealthWatch({ ports, log, healthRecords }),
     pace,

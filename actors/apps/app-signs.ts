@@ -3,7 +3,7 @@
  * definitions of few apps. `appStatus` says what the signs mean.
  */
 import { type AppSigns, type FailureCode, failureCode, missingValues } from '../../src/apps/rules/index.ts';
-import type { Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
+import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
 import { isAwaited, isMoveDue } from './assigned-change.ts';
 import type { LiveApps } from './live-apps.ts';
@@ -18,14 +18,14 @@ export interface SeenApps {
 }
 
 // g[impl actuation.touched-only]
-export function seeApps(apps: CompleteAppStore, live?: LiveApps): SeenApps {
+export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   const signs = new Map<string, AppSigns>();
   const mark = (app: string, more: AppSigns) => signs.set(app, { ...signs.get(app), ...more });
   const [followers, assigned, safety] = [apps.followingApps(), apps.assignments.all(), apps.safety()];
   const following = new Set([...followers, ...assigned].map(({ app }) => app));
   // g[impl signed.waiting]
   const awaited = new Set(
-    assigned.flatMap((one) => (isAwaited(one) || isMoveDue(one, live?.tried) ? [one.app] : [])),
+    assigned.flatMap((one) => (isAwaited(one) || isMoveDue(one, live.tried) ? [one.app] : [])),
   );
   // What does not suit the present definition may suit the one that is about to replace it.
   const ofPresent = (mappings: readonly MappingRow[]) =>
@@ -34,7 +34,7 @@ export function seeApps(apps: CompleteAppStore, live?: LiveApps): SeenApps {
   for (const { app, isHeldByOperator: isHeld, isOnProbation } of safety)
     if (isHeld || isOnProbation) mark(app, { isHeld, isOnProbation });
   for (const one of assigned) if (one.is === 'refused') mark(one.app, { refusal: refusalOf(one) });
-  for (const { app } of live?.refusedFiles ?? []) mark(app, { isFileRefused: true });
+  for (const { app } of live.refusedFiles) mark(app, { isFileRefused: true });
   for (const [app, missing] of ofPresent(apps.missingFollows()))
     if (following.has(app)) mark(app, { missing });
   for (const { app, ...failure } of failedApps(apps, safety)) mark(app, { failure });
@@ -48,7 +48,7 @@ export function seeApps(apps: CompleteAppStore, live?: LiveApps): SeenApps {
       isUntold: true,
       lacksValue: mayLackValue.has(app) && !awaited.has(app) && lacksOwnValue(apps, app),
     });
-  if (live !== undefined) for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
+  for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
   return { signs, following, assigned, safety };
 }
 
@@ -111,10 +111,22 @@ export function failedApps(
     };
     if (code === 'app-held') return how;
     if (code === 'app-rolled-back' && undone !== null)
-      return { ...how, step: undone.step, params: withDefinition(apps, app, undone.params) };
+      return {
+        ...how,
+        step: undone.step,
+        params: withDefinition(apps, app, undone.params),
+        ...triesOf(apps.app(app)),
+      };
     // An attempt that runs now has not failed yet.
     return { ...how, count: Math.max(1, attempts - Number(running.has(app))), ...untoldParams(apps, app) };
   });
+}
+
+// g[impl report.undone]
+/** Only for an app that has never worked and is tried again. Each try is two operations, a change and its undo. */
+function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
+  const isTriedAgain = row?.phase.is === 'undone' && !row.hasGoodValues && row.phase.retry !== 'never';
+  return isTriedAgain ? { count: Math.ceil(row.attempts / 2) } : {};
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */

@@ -13,6 +13,7 @@ import type { ReportFacts } from '../../src/protocol/types.ts';
 import { listApps } from './app-list.ts';
 import { seeApps } from './app-signs.ts';
 import { checkedAssignments, takesMsOf } from './assigned-summary.ts';
+import { HealthRecords } from './health-records.ts';
 import type { LiveApps, RefusedFile } from './live-apps.ts';
 
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
@@ -29,12 +30,22 @@ export const withoutApps: AppsSummary = {
   takesSeconds: 0,
 };
 
+/** For a program that passes only a store, as in 0.2.0. Its summary has no list of apps, and so says nothing about health. */
+const storeOnly: LiveApps = {
+  seq: 0,
+  refusedFiles: [],
+  checks: new HealthRecords(),
+  nowMs: 0,
+  takenBetween: () => [],
+  seal: () => null,
+};
+
 // g[impl report.apps]
 export function reportedApps(
   { apps, parked }: Pick<CompleteStore, 'apps' | 'parked'>,
-  live?: LiveApps,
+  live: LiveApps = storeOnly,
 ): AppsSummary {
-  const refusedFiles = live?.refusedFiles ?? [];
+  const { refusedFiles } = live;
   const setAside = parked().map(({ reason }) => (reason === 'seq_jump' ? 'seq-jump' : 'created-in-future'));
   if (apps.appsCount() === 0 && !apps.assignments.hasAssigned() && refusedFiles.length === 0)
     return { ...withoutApps, problems: unique(setAside) };
@@ -65,7 +76,7 @@ export function reportedApps(
     apps: { followed, waiting: waiting.length, failing: failing.length },
     problems: unique([...setAside, ...named.flatMap(({ problem }) => problem ?? [])]),
     troubles: troubles.slice(0, troublesMax),
-    ...(live && { list: listApps(apps, { troubles, statuses, assigned }, live) }),
+    ...(live !== storeOnly && { list: listApps(apps, { troubles, statuses, assigned }, live) }),
     follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
     ...(checked.length === 0 ? {} : { checked }),
     ...(required.length > 0 && { required }),

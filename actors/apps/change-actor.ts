@@ -7,7 +7,7 @@ import { type AnyActorRef, fromCallback } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
 import type { AppOperation, OffersDue } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { actuatorName, sendFrom } from '../../machines/index.ts';
+import { actuatorName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
   type AppPlan,
@@ -60,7 +60,7 @@ type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
-  Pick<NodeResources, 'reporter' | 'healthRecords'>;
+  Pick<NodeResources, 'reporter' | 'healthRecords' | 'bystanders'>;
 
 export function changeAppActor(parts: ChangeNeeds) {
   return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
@@ -82,6 +82,10 @@ export function changeAppActor(parts: ChangeNeeds) {
     if (done.type === 'app.removed') return sendBack(done);
     if (input.request?.what === 'apply') offerAgain(parts, self);
     const runs = done.type === 'change.made' && done.operation !== null;
+    // g[impl report.apps]
+    // A value that changes nothing, such as a secret that is sealed anew, ends the app's wait without any event.
+    if (done.type === 'change.made' && !runs)
+      sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
     sendBack(
       whenStoreFails<ChangeDone>(
         () => (runs ? done : { ...done, course: courseOf(parts, input.app) }),
@@ -122,7 +126,10 @@ function change(
   // Values that waited for the end of a hold have waited long enough.
   const isPaced = waitsFor !== undefined && hold === row.hold;
   const waitMs = isPaced ? parts.pace.waitMs(wanted.definition, waitsFor === 'spread') : 0;
-  if (waitMs > 0) return postpone(parts, app, plan, waitMs);
+  if (waitMs > 0)
+    return postpone(parts, app, plan, waitMs, `for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`);
+  if (awaitsBystanders(parts, decided.value))
+    return postpone(parts, app, plan, bystandersLookMs, 'for the first health checks of the other apps');
   const refusal = run === 'install' ? installProblem(row, wanted, plan) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
   const lost = run === 'install' ? lostSecret(wanted) : null;
@@ -293,9 +300,25 @@ function triedParamsAfter(
   return [...params, ...triedDefinition(assignment, row, names)];
 }
 
-function postpone({ pace }: ChangeNeeds, app: string, { values }: AppPlan, waitMs: number): ChangeDone {
+const bystandersLookMs = 1_000;
+
+// g[impl trial.bystanders]
+function awaitsBystanders({ reporter, bystanders }: ChangeNeeds, { decision, request }: Decided): boolean {
+  const { run, triedParams = [], phase } = decision;
+  if (run === null || triedParams.length === 0 || isGoingBack(phase) || request !== undefined) return false;
+  const trial = reporter.ownTrial();
+  return trial !== null && bystanders.of(trial) === null;
+}
+
+function postpone(
+  { pace }: ChangeNeeds,
+  app: string,
+  { values }: AppPlan,
+  waitMs: number,
+  why: string,
+): ChangeDone {
   const notes = pace.of(app);
-  const reason = `waiting: for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`;
+  const reason = `waiting: ${why}`;
   const told = notes.isWaiting === true ? [] : values;
   notes.isWaiting ||= values.length > 0;
   const events = told.map(

@@ -123,6 +123,11 @@ export class FileWatch {
     this.#stateChanged?.();
   }
 
+  /** A file that one app has left may have moved to `app`, whose operation has just deleted it. */
+  lookAtLeftAfter(app: string): void {
+    for (const other of [...this.#left.keys()]) if (other !== app) this.look(other);
+  }
+
   #lookAtAll(): void {
     this.#noted.clear();
     const apps = this.#appsWithFiles();

@@ -22,6 +22,7 @@ import {
   checkPauseMs,
   type FailedCheck,
   type HealthRecord,
+  healthCheckName,
   isGoingBack,
   isOnProbation,
   probationPauseMs,
@@ -241,10 +242,7 @@ export class AppHealth {
     const probed = (failure: AppFailure | null) =>
       this.#probed(probation, confirm ?? { for_ms: 0, within_ms: 0 }, failure);
     const state = checkedState(this.#needs, row);
-    if (state === null) {
-      probed(null);
-      return;
-    }
+    if (state === null) return;
     // An undo needs no working link: the link that is down may have another cause than the undone change.
     const link = confirm?.link === true && row.phase.is === 'probation' ? row.phase.change.link : null;
     probation.probes += 1;
@@ -430,6 +428,7 @@ function overdue(limitMs: number): ChangeOutcome {
     isTouched: false,
     remarks: [],
     output: '',
+    checks: [{ name: healthCheckName, passed: false, exitCode: null, output: '' }],
     exitCode: null,
     signal: null,
   };

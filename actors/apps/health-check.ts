@@ -12,11 +12,15 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../src/ports/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
-import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { knownSecrets, readApp } from './app-values.ts';
-import { lastGoodOf, undoTargetOf } from './last-good.ts';
+import { knownLastGood, undoTargetOf } from './last-good.ts';
+
+export interface CheckNeeds {
+  readonly ports: Pick<NodePorts, 'store' | 'secrets'>;
+  readonly log: GroveLog;
+}
 
 export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
 
@@ -27,7 +31,7 @@ export function checkedConfirm(row: AppRow): AppConfirm | null {
 }
 
 /** The definition, values and secrets that are in force. Null for an app that has yet to run, and for one whose first change is undone. */
-export function checkedState(needs: Needs<never, 'store' | 'secrets'>, row: AppRow): CheckedState | null {
+export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): CheckedState | null {
   const { definition, hasGoodValues } = row;
   const phase = resumed(row.phase);
   const held = readApp(needs, row);
@@ -37,7 +41,7 @@ export function checkedState(needs: Needs<never, 'store' | 'secrets'>, row: AppR
   const state =
     phase.is === 'probation' || (isAtRest(row) && isReady)
       ? { definition, isEarlierDefinition: false, values: effectiveValues(definition, held.values) }
-      : (isGoingBack(phase) ? undoTargetOf : lastGoodOf)(needs, row);
+      : (undoTargetOf(needs, row) ?? knownLastGood(needs, row));
   if (
     state === null ||
     (phase.is !== 'probation' && !isGoingBack(phase) && !state.definition.confirm?.command)
@@ -67,11 +71,6 @@ export function sharesUnit(row: AppRow, all: readonly AppRow[]): boolean {
   return all.some((other) => other.definition.name !== row.definition.name && unitOf(other) === unitOf(row));
 }
 
-export interface CheckNeeds {
-  readonly ports: Pick<NodePorts, 'store'>;
-  readonly log?: GroveLog;
-}
-
 // i[impl app.checks-shown]
 /** The list is only for people to read, so a full disk does not keep a change from being judged. */
 export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: ChangeOutcome): void {
@@ -81,6 +80,6 @@ export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: 
       const [operation] = apps.operations(app, 1);
       if (operation !== undefined && checks !== undefined) apps.noteChecks(operation.id, checks);
     },
-    (detail) => log?.warn('the result of a health check could not be stored', { app, detail }),
+    (detail) => log.warn('the result of a health check could not be stored', { app, detail }),
   );
 }

@@ -17,7 +17,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
-import { goodStampOf, goodValues, isSecret, readApp, stampOf } from './app-values.ts';
+import { goodStampOf, isSecret, readApp, stampOf } from './app-values.ts';
 
 type GoodNeeds = { readonly ports: Pick<NodePorts, 'store' | 'secrets'> };
 
@@ -30,25 +30,30 @@ export interface LastGood {
   readonly stamp: string;
 }
 
-// g[impl change.last-good]
-/** Null for an app that has never worked. */
+/** Null for an app that has never worked, and when a required value of its last good state is lost. */
 export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
+  const good = knownLastGood(needs, row);
+  const values = good && mapValues(good.values, (value) => ({ value }));
+  return good !== null && values !== null && missingValues(good.definition, values).length === 0
+    ? good
+    : null;
+}
+
+// g[impl change.last-good]
+/** As much of the last good state as is known: enough to check the service, though perhaps not to render its files. */
+export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
   const copy = row.lastGood;
-  if (copy === null) {
-    const values = goodValues(readApp(needs, row), row);
-    return (
-      values && { definition: row.definition, isEarlierDefinition: false, values, stamp: goodStampOf(row) }
-    );
-  }
+  if (copy === null && !row.hasGoodValues) return null;
   const definition = lastGoodDefinition(row);
-  const isEarlierDefinition = definition !== row.definition;
-  const values = mapValues(openCopy(needs, row, copy), (value) => ({ value }));
-  if (missingValues(definition, values).length > 0) return null;
+  const values =
+    copy === null
+      ? mapValues(readApp(needs, row).values, ({ toldValue }) => ({ value: toldValue }))
+      : mapValues(openCopy(needs, row, copy), (value) => ({ value }));
   return {
     definition,
-    isEarlierDefinition,
+    isEarlierDefinition: definition !== row.definition,
     values: effectiveValues(definition, values),
-    stamp: stampOf(copy),
+    stamp: copy === null ? goodStampOf(row) : stampOf(copy),
   };
 }
 

@@ -17,11 +17,12 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
+import type { GroveLog } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { courseOf, readApp, storedApp } from './app-values.ts';
 import { AppHealth } from './health-actor.ts';
-import { type CheckNeeds, lateFailure } from './health-check.ts';
+import { lateFailure } from './health-check.ts';
 import { HealthRecords } from './health-records.ts';
 import { paramsApplied, rolledBack } from './operator-events.ts';
 import { Slots } from './slots.ts';
@@ -29,6 +30,10 @@ import { Slots } from './slots.ts';
 type NoEvent = { type: string };
 type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 'changes' | 'secrets'>;
 
+/** A program that was written for 0.2.0 passes no log. */
+type OptionalLog = { readonly log?: GroveLog };
+
+const noLog: GroveLog = { warn: () => {} };
 const linkLookMs = 5_000;
 
 // g[impl change.verdict]
@@ -102,8 +107,8 @@ function passedEvents({ ports }: VerdictNeeds, row: AppRow, after: AppPhase): re
 export function awaitLinkActor({
   ports,
   probes,
-  log,
-}: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock'>) {
+  log = noLog,
+}: OptionalLog & Needs<'pace' | 'probes', 'store' | 'clock'>) {
   const { store, clock } = ports;
   return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
     const { phase, attempts } = storedApp(ports, app);
@@ -117,7 +122,7 @@ export function awaitLinkActor({
           sendBack({ type: 'link.back' } satisfies LinkBack);
         },
         (detail) => {
-          log?.warn('an undone change cannot be tried again yet', { app, detail });
+          log.warn('an undone change cannot be tried again yet', { app, detail });
           timer = clock.setTimeout(look, appDelays.storeRetry);
         },
       );
@@ -139,9 +144,9 @@ export function awaitLinkActor({
 
 /** @deprecated The probes of one probation in the form of version 0.2.0. A node has a health actor for each app instead. */
 export function probeChangeActor(
-  needs: CheckNeeds & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
+  needs: OptionalLog & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
 ) {
-  const { log = { info: () => {}, warn: () => {}, error: () => {}, debug: () => {} } } = needs;
+  const { log = noLog } = needs;
   const completed = {
     ...needs,
     log,

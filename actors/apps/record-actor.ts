@@ -79,6 +79,7 @@ function record(needs: RecordNeeds, { app, operation }: RunInput, outcome: Opera
   // A successful change or undo has written every file of the app.
   if (failure === null && run !== 'prepare') apps.noteFiles(app, 'same', null);
   files.noteLeft(app, outcome.leftFiles);
+  if (outcome.leftFiles !== undefined) files.lookAtLeftAfter(app);
   if (outcome.isTouched) pace.ran(before.definition, operation.isUndo === true);
   pace.of(app).probation = undefined;
   if (run === 'undo' || run === 'prepare') files.look(app);

@@ -146,7 +146,7 @@ export function registryActor(parts: RegistryNeeds) {
     return () => {
       clock.clearTimeout(timer);
       clock.clearTimeout(wakeTimer);
-      unwatchSigners?.();
+      unwatchSigners();
       // The registry of a failed actuator may stop after its replacement has taken the watches over.
       if (newest !== self) return;
       parts.files.end();
@@ -218,8 +218,13 @@ function continuePhase(apps: AppStore, row: AppRow, ended: readonly OperationRow
   const done = cut?.state === 'succeeded' ? cut : undefined;
   // The store has finished a plain run that counts as done.
   const isPlain = row.phase.is === 'settled' && row.triedParams.length === 0;
-  if (isPlain && cut === done) return [];
-  const step = afterNodeStart(row, cut === undefined ? null : { run: runKindOf(cut), isDone: cut === done });
+  if (isPlain && (cut === undefined ? row.lastError === null : cut === done)) return [];
+  const [last] = apps.operations(app, 1);
+  const step = afterNodeStart(
+    row,
+    cut === undefined ? null : { run: runKindOf(cut), isDone: cut === done },
+    last === undefined ? null : runKindOf(last),
+  );
   if (step.phase !== row.phase || step.endings !== undefined) apps.changeSafety(app, step);
   return done === undefined ? [] : rolledBack(row, step.phase, done);
 }

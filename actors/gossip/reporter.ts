@@ -52,8 +52,6 @@ export interface ReporterSources {
 export type OwnAccount = Omit<ReportFacts, 'lost'> & { readonly details: OwnDetails };
 
 const versionsMax = 128;
-/** Params that a sentence about a version names. */
-const changedMax = 3;
 
 export class Reporter {
   readonly startedMs: number;
@@ -111,7 +109,7 @@ export class Reporter {
     } else if (before.leaderFingerprint !== standing.leaderFingerprint) {
       this.newTerm = { seq: standing.version.seq, sinceMs: now };
     }
-    this.#note(standing, now, changed.slice(0, changedMax));
+    this.#note(standing, now, changed);
   }
 
   #note(standing: Standing, publishedMs: number, changed: readonly string[]): void {

@@ -1,41 +1,49 @@
 /**
  * On a member of a trial: the apps that were healthy when the trial reached it. A tried port can suit the database and break the shop
  * beside it, so these apps have to stay healthy. The list is stored, because no verdict outlives a restart of the node.
+ *
+ * Just after a boot the shop has no verdict yet. Leaving it out would let the trial break it unseen, and counting it would blame the
+ * trial for a service that never came up. So the tried values wait for that verdict, which the app's own times bound.
  */
 import type { GroveNotes } from '../../src/ports/index.ts';
+import { type CheckNeeds, checkedState } from '../apps/health-check.ts';
 import type { HealthReader } from '../apps/health-records.ts';
-import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
 
-interface BystanderParts {
-  readonly ports: Pick<NodePorts, 'store'>;
-  readonly log: GroveLog;
-}
+type BystanderNeeds = CheckNeeds & { readonly healthRecords: HealthReader };
 
 // g[impl trial.bystanders]
 export class Bystanders {
-  readonly #parts: BystanderParts;
-  readonly #records: HealthReader;
+  readonly #needs: BystanderNeeds;
   #known: GroveNotes['healthyBeforeTrial'];
 
-  constructor(parts: BystanderParts, records: HealthReader) {
-    this.#parts = parts;
-    this.#records = records;
+  constructor(needs: BystanderNeeds) {
+    this.#needs = needs;
   }
 
-  /** The first call for a trial makes the list, so it has to come when the trial arrives. */
-  of(trial: number): readonly string[] {
-    const { ports, log } = this.#parts;
-    if (this.#known?.trial !== trial) this.#known = ports.store.notes().healthyBeforeTrial;
-    if (this.#known?.trial === trial) return this.#known.apps;
-    const apps = [...this.#records.all().keys()].filter((app) => this.#records.healthOf(app) === 'healthy');
-    const healthyBeforeTrial = { trial, apps };
+  /** Null while an app awaits its first verdict. The first call after that makes the list, so ask before a tried value runs. */
+  of(trial: OwnTrial): readonly string[] | null {
+    const { ports, healthRecords, log } = this.#needs;
+    if (this.#known?.trial !== trial.id) this.#known = ports.store.notes().healthyBeforeTrial;
+    if (this.#known?.trial === trial.id) return this.#known.apps;
+    const having = (health: string) =>
+      [...healthRecords.all().keys()].filter((app) => healthRecords.healthOf(app) === health);
+    const tried = triedMappings(ports.store.apps, trial);
+    if (having('unchecked').some((app) => !tried.has(app) && this.#isBeingChecked(app))) return null;
+    const healthyBeforeTrial = { trial: trial.id, apps: having('healthy') };
     this.#known = healthyBeforeTrial;
-    if (apps.length > 0)
+    if (healthyBeforeTrial.apps.length > 0)
       whenStoreFails(
         () => ports.store.keepNotes({ healthyBeforeTrial }),
         (detail) => log.warn('the apps that were healthy before a trial could not be stored', { detail }),
       );
-    return apps;
+    return healthyBeforeTrial.apps;
+  }
+
+  /** An app that is held, is changing or lacks a value may stay without a verdict for days. */
+  #isBeingChecked(app: string): boolean {
+    const row = this.#needs.ports.store.apps.app(app);
+    return row !== null && isAtRest(row) && checkedState(this.#needs, row) !== null;
   }
 }

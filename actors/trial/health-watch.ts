@@ -4,10 +4,10 @@
  */
 
 import { definitionParam } from '../../src/apps/rules/index.ts';
+import { completed } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { Bystanders } from './bystanders.ts';
 import { type OwnTrial, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
@@ -29,15 +29,17 @@ interface HealthListener {
   readonly trialEnded?: () => void;
 }
 
+type CompleteListener = Required<Omit<HealthListener, 'report'>>;
+
 const lookAgainMs = 500;
+const nothing = () => {};
 
 // g[impl trial.health]
 export class HealthWatch {
   readonly records: HealthReader;
-  readonly bystanders: Bystanders;
   readonly #parts: HealthParts;
   /** Null while the registry of apps does not run. */
-  #listener: HealthListener | null = null;
+  #listener: CompleteListener | null = null;
   #timer: unknown = null;
   /** The trial that the apps know of. */
   #known: OwnTrial | null = null;
@@ -47,11 +49,10 @@ export class HealthWatch {
   constructor(parts: HealthParts) {
     this.#parts = parts;
     this.records = parts.healthRecords ?? new HealthRecords();
-    this.bystanders = new Bystanders(parts, this.records);
   }
 
   begin(listener: HealthListener): void {
-    this.#listener = listener;
+    this.#listener = completed(listener, { wakeApp: nothing, wakeHealth: nothing, trialEnded: nothing });
     this.wake();
   }
 
@@ -64,7 +65,8 @@ export class HealthWatch {
   wake(): void {
     if (this.#listener === null) return;
     const trial = this.#listener.ownTrial();
-    if (trial?.id !== this.#known?.id || trial?.asked !== this.#known?.asked) this.#lookAfter(0);
+    if (trial?.id !== this.#known?.id || trial?.asked !== this.#known?.asked)
+      this.#lookAfter(this.#listener, 0);
   }
 
   /** The number of failed checks of the tried apps. A count lets the leader restart the bake time also for a failure that it hears of late. */
@@ -76,44 +78,43 @@ export class HealthWatch {
     return tried.reduce((sum, app) => sum + Math.max(0, since(app)), 0);
   }
 
-  #lookAfter(ms: number): void {
+  #lookAfter(listener: CompleteListener, ms: number): void {
     const { ports, log } = this.#parts;
     const look = () =>
       whenStoreFails(
-        () => this.#look(),
+        () => this.#look(listener),
         (detail) => {
           log.warn('the apps of a trial could not be read', { detail });
-          this.#lookAfter(lookAgainMs);
+          this.#lookAfter(listener, lookAgainMs);
         },
       );
     ports.clock.clearTimeout(this.#timer);
     this.#timer = ports.clock.setTimeout(look, ms);
   }
 
-  #look(): void {
-    const trial = this.#listener?.ownTrial() ?? null;
+  #look(listener: CompleteListener): void {
+    const trial = listener.ownTrial();
     const records = [...this.records.all()];
     if (trial?.id !== this.#known?.id) {
-      if (trial !== null) this.bystanders.of(trial.id);
-      this.#announce(trial);
+      this.#announce(listener, trial);
       this.#failedBefore = new Map(records.map(([app, { failedCount }]) => [app, failedCount]));
     }
     this.#known = trial;
-    for (const [app] of records) this.#listener?.wakeHealth?.(app);
+    for (const [app] of records) listener.wakeHealth(app);
   }
 
   // g[impl change.tried]
   /** A promotion changes no value of the trial's members, so nothing else would wake their apps. */
-  #announce(trial: OwnTrial | null): void {
+  #announce(listener: CompleteListener, trial: OwnTrial | null): void {
     const { apps } = this.#parts.ports.store;
-    if (this.#known !== null) this.#listener?.trialEnded?.();
+    if (this.#known !== null) listener.trialEnded();
     const following = trial === null ? null : triedMappings(apps, trial);
     for (const { definition, triedParams } of apps.apps()) {
       const isUnaware = following
         ?.get(definition.name)
         ?.some(({ appParam }) => !triedParams.includes(appParam));
       const isRedefined = trial?.apps?.includes(definition.name) || triedParams.includes(definitionParam);
-      if (isRedefined || (isUnaware ?? triedParams.length > 0)) this.#listener?.wakeApp?.(definition.name);
+      if (isRedefined || (isUnaware ?? triedParams.length > 0)) listener.wakeApp(definition.name);
     }
   }
 }

@@ -12,7 +12,7 @@ import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs } from '../node-resources.ts';
 import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
 
-type TriedNeeds = Needs<'health', 'store' | 'signer'>;
+type TriedNeeds = Needs<'health' | 'bystanders', 'store' | 'signer'>;
 
 /** Other codes of waiting apps need an operator of the member, and come first so that the leader hears of them. */
 const passingCodes: readonly string[] = ['changing', 'on-probation', 'health-awaited'];
@@ -29,7 +29,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
     return signs === null ? [] : [standingOf(app, signs)];
   });
   // g[impl trial.bystanders]
-  const bystanders = (tried.length === 0 ? [] : needs.health.bystanders.of(trial.id))
+  const bystanders = (tried.length === 0 ? [] : (needs.bystanders.of(trial) ?? []))
     .filter((app) => !mappings.has(app))
     .map((app) => standingOf(app, bystanderSigns(needs, trial, app)));
   const troublesOf = (word: string) =>

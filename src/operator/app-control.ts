@@ -87,8 +87,12 @@ export interface AppView {
   readonly definition: AppDefinition;
   readonly params: readonly AppParamView[];
   readonly state: AppState;
+  /** When the app's state began. Absent when the node does not know. */
+  readonly since?: string;
   /** By the checks of `confirm.every`. */
   readonly health?: AppHealth;
+  /** When that verdict began, at the earliest with the node's start. Absent for an app that is not watched. */
+  readonly health_since?: string;
   readonly generation: number;
   readonly created_at: string;
   /** Operations begun since the last one that succeeded. */

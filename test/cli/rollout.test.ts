@@ -164,6 +164,35 @@ it('an undo ends the wait at once', async () => {
   expect((await waiting).exitCode).toBe(4);
 });
 
+// i[verify ctl.wait-retried]
+it.each([
+  [1, 0],
+  [Number.POSITIVE_INFINITY, 4],
+])(
+  'a new app whose first %d tries fail ends the wait with %d, which prints the failure',
+  async (failures, exitCode) => {
+    const more = {
+      params: [{ name: 'value', required: true }],
+      confirm: { command: ['/bin/healthy'], within: '1s' },
+    };
+    await follow(westport, 'shop', more);
+    const tries = () => westport.hooks.runs.filter(({ input }) => input.operation === 'on_change').length;
+    westport.hooks.manner = ({ command }) => ({
+      exitCode: Number(command[0] === '/bin/healthy' && tries() <= failures),
+    });
+    // The members' time passes while the command looks at them.
+    const { rollout } = node.control;
+    vi.spyOn(node.control, 'rollout').mockImplementation((timeZone) => {
+      setImmediate(() => node.grove.advance(2_000));
+      return rollout(timeZone);
+    });
+    expect(await run('set shop open --timeout 3600')).toMatchObject({
+      exitCode,
+      stderr: expect.stringContaining('Westport: undid shop'),
+    });
+  },
+);
+
 // g[verify report.change]
 it('an app that undid or still tries other params neither ends nor holds up the wait of a change', async () => {
   const confirm = (time: string) => ({ confirm: { command: ['/bin/healthy'], for: time, within: '10m' } });

@@ -452,6 +452,17 @@ describe('one version', () => {
     expect(texts()).toEqual(['', '']);
   });
 
+  it('stops naming a moved file as left by its earlier owner when the new one has deleted it', async () => {
+    const { publish, assign, node } = await startWithTwoApps();
+    const left = () => oncePerNode(({ files }) => files)(node.system.supervisor.system).leftFiles();
+    await publish(app('web', []), app('shop', ['left']));
+    const slow = app('shop', [], { prepare: shell('until [ -e go ]; do sleep 0.05; done') });
+    await assign(app('web', ['other']), { 'app-shop': { kind: 'app', value: slow } });
+    await soon(left).toMatchObject([{ app: 'web' }]);
+    writeFileSync(path('go'), '');
+    await soon(left).toEqual([]);
+  });
+
   it('leaves a moved file to its new owner when the earlier one undoes its change', async () => {
     const { publish } = await startWithTwoApps();
     const failsLate = shell('until grep -q shop left; do sleep 0.05; done; exit 1');

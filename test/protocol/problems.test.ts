@@ -1,7 +1,7 @@
 /** Problems carry their next steps as data. */
 import { expect, it } from 'vitest';
 import { type Described, describeMember } from '../../src/daemon/control/member-words.ts';
-import { problemOf, troubleWords } from '../../src/protocol/index.ts';
+import { problemOf, troubleWords, withOwnReason } from '../../src/protocol/index.ts';
 
 // i[verify daemon.actions]
 it('gives a problem the actions of its own steps, and none for a command in the output of an app', () => {
@@ -49,6 +49,12 @@ it.for<[Partial<Described>, RegExp]>([
   const member = { state: 'failing', fingerprint: 'ab', problems: [], sinceText: null } as const;
   const able = { canRetry: true, listsApps: true, runsSignedApps: true };
   expect(describeMember({ ...member, ...able, ...facts }).next).toMatch(advice);
+});
+
+it("does not repeat the failed step in the member's own reason", () => {
+  expect(withOwnReason('undid port: the check failed', 'the check failed: no such file')).toBe(
+    'undid port: the check failed (no such file)',
+  );
 });
 
 it.for(['of-a-newer-program', 'constructor'])('names the unknown code %s of a report as it is', (code) => {

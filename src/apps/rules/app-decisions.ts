@@ -26,10 +26,8 @@ import type { Refusal, Verdict } from '../../protocol/types.ts';
 import {
   afterGoodFilesDrifted,
   cancelledDetail,
-  causeIn,
   changeOf,
   isRetryBeforeUndo,
-  stopped,
   undoing,
 } from './app-outcomes.ts';
 import {
@@ -39,6 +37,7 @@ import {
   type AppPhase,
   type AppRunKind,
   type ChangeSubject,
+  causeIn,
   definitionParam,
   isAbout,
   isFirstWayBack,
@@ -49,11 +48,13 @@ import {
   type PhaseChange,
   resumed,
   settledPhase,
+  stopped,
   type WayBack,
 } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
 import { hasSameDigest } from './definition-change.ts';
+import { endingsAfterBegin } from './node-endings.ts';
 
 /** Failed undos of its first change after which a withdrawn app ends all the same. */
 const firstUndoFailuresMax = 3;
@@ -94,13 +95,10 @@ export interface Decision
 /** What is stored and what runs now. `app` has the definition that the request brings. */
 export function decide(app: AppFacts, occasion: Occasion): Decision {
   const decision = decideWithRetry(app, occasion);
-  const { endings } = app;
-  if (endings === undefined || decision.run === null) return decision;
-  // g[impl actuation.held]
-  const beginsAnew =
-    isAsked(occasion) || decision.isRetryDue === false || (decision.plan !== null && bringsNews(occasion));
-  const isRepeated = endings.includesNewest && endings.run === decision.run && !beginsAnew;
-  return { ...decision, endings: isRepeated ? { ...endings, includesNewest: false } : null };
+  const { run, phase, plan, isRetryDue } = decision;
+  if (app.endings === undefined || run === null) return decision;
+  const beginsAnew = isAsked(occasion) || isRetryDue === false || (plan !== null && bringsNews(occasion));
+  return { ...decision, endings: beginsAnew ? null : endingsAfterBegin({ ...app, phase }, run) };
 }
 
 // g[impl retry.apps]
@@ -350,7 +348,8 @@ export function applyBrake(
   if (ask?.what === 'hold') {
     // Timestamps have whole seconds, and a hold must not end early.
     const until = ask.forMs === null ? null : formatTimestamp(Math.ceil((nowMs + ask.forMs) / 1_000) * 1_000);
-    return { ok: true, value: { hold: { until }, phase: ask.lastGood ? backToLastGood(app) : phase } };
+    const since = app.hold?.since ?? formatTimestamp(nowMs);
+    return { ok: true, value: { hold: { until, since }, phase: ask.lastGood ? backToLastGood(app) : phase } };
   }
   if (ask?.what === 'resume') return { ok: true, value: { hold: null, phase: resumed(phase) } };
   const hold = app.hold === null || isOver(app.hold, nowMs) ? null : app.hold;

@@ -11,6 +11,7 @@ import {
   type AppFailure,
   type AppPhase,
   type AppRunKind,
+  causeIn,
   isAbout,
   isFirstWayBack,
   isGoingBack,
@@ -19,13 +20,14 @@ import {
   type LinkTarget,
   lacksGoodPrepare,
   lastGoodDefinition,
-  type NodeEndings,
   type PhaseChange,
   prepareMark,
   resumed,
   settledPhase,
+  stopped,
   targetDefinition,
 } from './app-phase.ts';
+import { endingsAfterStart, isPartOfChange, withinEndings } from './node-endings.ts';
 
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
@@ -33,10 +35,7 @@ export const cancelledDetail = 'cancelled by an operator';
 export const unknownsMax = 3;
 /** Starts of the node within one probation, or within one change, that make the change bad. */
 const startsMax = 2;
-/** After the node has ended in this many runs in a row, the run is considered the cause. */
-const endingsMax = 3;
 const failureCharactersMax = 1_024;
-const commandCharactersMax = 200;
 
 // g[impl change.newer-values] g[impl change.repair]
 /** Just before the first step of a change of an app with `confirm`. */
@@ -89,7 +88,7 @@ export function afterPassing(app: AppFacts): PhaseChange {
   if (phase.is === 'mending') return { ...over, phase: phase.resumes, ...(cause && { failure: cause }) };
   if (phase.is === 'undoing')
     return {
-      ...over,
+      ...(!isPartOfChange(app, 'undo') && over),
       phase: phase.isBad ? undone(app, phase) : settledPhase,
       failure: cause,
       runsWith: 'last-good',
@@ -251,14 +250,18 @@ export interface CutRun {
   readonly isDone: boolean;
 }
 
+/** These steps come before any command that could end the node. */
+const harmlessSteps: readonly AppFacts['failedStep'][] = [null, 'render', 'check', 'link'];
+
 // g[impl change.start] g[impl actuation.held]
-export function afterNodeStart(app: AppFacts, cut: CutRun | null): PhaseChange {
-  const run = cut?.run ?? (isOnProbation(app) ? (isGoingBack(app.phase) ? 'undo' : 'change') : null);
-  const isCounted = run !== null && app.endings?.includesNewest !== true;
-  const count = 1 + (app.endings?.run === run ? app.endings.count : 0);
-  const endings = isCounted ? { run, count, includesNewest: true } : undefined;
+/** `last`: the kind of the app's newest run, whether it has ended or not. */
+export function afterNodeStart(app: AppFacts, cut: CutRun | null, last: AppRunKind | null): PhaseChange {
+  const hasFailed = cut === null && !isOnProbation(app) && !harmlessSteps.includes(app.failedStep);
+  const isUnfinished = cut !== null || isOnProbation(app) || hasFailed;
+  const endings = isUnfinished && last !== null ? endingsAfterStart(app, last) : undefined;
   const next = { ...(endings && { endings }), ...phaseAfterStart(app, cut) };
-  const isRepeated = cut?.isDone === false && isGoingBack(next.phase) === isGoingBack(app.phase);
+  const isRepeated =
+    (hasFailed || cut?.isDone === false) && isGoingBack(next.phase) === isGoingBack(app.phase);
   return isRepeated ? withinEndings(app, next, endings) : next;
 }
 
@@ -278,19 +281,6 @@ function phaseAfterStart(app: AppFacts, cut: CutRun | null): PhaseChange {
   return { phase: undoing(app, cause, isAbout(phase.change, app)) };
 }
 
-// g[impl actuation.held]
-/** Stops the app in place of one more try of a run that keeps ending the node. */
-function withinEndings(app: AppFacts, next: PhaseChange, endings: NodeEndings | undefined): PhaseChange {
-  if (endings === undefined || endings.count < endingsMax) return next;
-  const { run } = endings;
-  const step = run === 'change' || run === 'undo' ? 'on_change' : run;
-  const command = targetDefinition(app)[step]?.command.join(' ');
-  const name = run === 'undo' ? 'the undo' : step;
-  const what = command === undefined ? name : `${name} (${printable(command, commandCharactersMax)})`;
-  const message = `the node ended ${endingsMax} times while ${what} ran`;
-  return { ...next, phase: stopped(next.phase, message), failure: { step: null, message, exitCode: null } };
-}
-
 // i[impl restore.apps]
 /** The database was restored, perhaps on a machine where nothing has run yet: the state that was in force is put in force again. */
 export function afterRestore(app: AppFacts): PhaseChange {
@@ -308,7 +298,7 @@ function restoredPhase(app: AppFacts, phase: AppPhase): AppPhase {
       return { is: 'changing', change: { ...phase.change, starts: 0 }, isInherited: true };
     // `prepare` comes first: no bad file stands in its way, and the steps need the package.
     case 'undone':
-      return { is: 'mending', resumes: phase, failures: 1, steps: 'failed' };
+      return app.hasGoodValues ? { is: 'mending', resumes: phase, failures: 1, steps: 'failed' } : phase;
     case 'undoing':
       return { ...phase, steps: undefined };
     case 'mending':
@@ -324,10 +314,6 @@ export function undoing(app: AppFacts, cause: AppFailure, isBad = true): AppPhas
   return { is: 'undoing', change: changeOf(app), cause, isBad, failures: 0 };
 }
 
-export function stopped(phase: AppPhase, why: string): AppPhase {
-  return { is: 'stopped', why, resumes: resumed(phase) };
-}
-
 /** The app's newest values and definition, with what the phase knows about their probes. */
 export function changeOf(app: AppFacts): JudgedChange {
   const { phase, generation, revision } = app;
@@ -336,10 +322,4 @@ export function changeOf(app: AppFacts): JudgedChange {
 
 function freshChange({ generation, revision }: AppFacts): JudgedChange {
   return { generation, revision, link: null, starts: 0, unknowns: 0 };
-}
-
-/** Why the app goes or went back to its last good state. This cause is the app's problem again once a later failure has ended. */
-export function causeIn(phase: AppPhase): AppFailure | null {
-  if ('resumes' in phase) return causeIn(phase.resumes);
-  return 'cause' in phase ? phase.cause : null;
 }

@@ -47,7 +47,7 @@ export interface WayBack {
 
 export type AppRunKind = 'prepare' | 'install' | 'change' | 'undo';
 
-/** Runs of one kind, in a row, in which the node ended: during their steps or their probation. */
+/** Runs of one kind, in a row, that the node ended in or after: see `node-endings.ts`. */
 export interface NodeEndings {
   readonly run: AppRunKind;
   readonly count: number;
@@ -63,6 +63,8 @@ export const definitionParam = '(definition)';
 /** An operator's brake, in any phase. `until`: RFC 3339 UTC; null for a hold that only an operator ends. */
 export interface AppHold {
   readonly until: string | null;
+  /** Absent in a hold of version 0.3.0 or earlier. */
+  readonly since?: string;
 }
 
 /** The input of every decision about an app. */
@@ -168,6 +170,16 @@ export function isAbout(known: ChangeSubject | null, { generation, revision }: C
 /** The phase in which a stopped app goes on. */
 export function resumed(phase: AppPhase): AppPhase {
   return phase.is === 'stopped' ? phase.resumes : phase;
+}
+
+export function stopped(phase: AppPhase, why: string): AppPhase {
+  return { is: 'stopped', why, resumes: resumed(phase) };
+}
+
+/** Why the app goes or went back to its last good state. This cause is the app's problem again once a later failure has ended. */
+export function causeIn(phase: AppPhase): AppFailure | null {
+  if ('resumes' in phase) return causeIn(phase.resumes);
+  return 'cause' in phase ? phase.cause : null;
 }
 
 /** The app has to run with its last good state, which is not the wanted one. */

@@ -254,6 +254,8 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
       ['generation', app.generation],
       ['created', app.created_at],
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
+      ...(app.since === undefined ? [] : [['state since', app.since] as const]),
+      ...(app.health_since === undefined ? [] : [['health since', app.health_since] as const]),
     ]),
   );
   if (app.params.length > 0) {

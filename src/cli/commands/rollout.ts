@@ -23,6 +23,7 @@ import {
   showWarnings,
   withWarnings,
 } from '../output.ts';
+import { RetriedApps } from '../retried-apps.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
 type AwaitedChange = RequestOf<'/grove/rollout/change'>;
@@ -185,6 +186,7 @@ export async function awaitRollout(
   let appsSeconds = 0;
   let told = '';
   const toldFailures = new Set<string>();
+  const retried = new RetriedApps();
   for (;;) {
     let answer: RolloutAnswer;
     let progress: ChangeProgress | null;
@@ -210,8 +212,9 @@ export async function awaitRollout(
       progress !== null && all !== true
         ? progress.state === 'rolled-back'
         : awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
+    const isHopeless = retried.isHopeless(awaited, isUndone);
     // The caller prints the last answer.
-    if (ended.isThrough || progress?.state === 'overtaken' || isOver || isUndone || isInterrupted())
+    if (ended.isThrough || progress?.state === 'overtaken' || isOver || isHopeless || isInterrupted())
       return ended;
     const headline = answer.sentences[0]?.text ?? '';
     if (headline !== told) context.output.note(safe(headline, 2_000));
@@ -306,7 +309,6 @@ function awaitedMembers(
   return awaited.length > 0 || is_through ? awaited : holding(true);
 }
 
-/** Values that an app has undone are not tried again, so waiting is of no use. */
 function hasUndone({ state, seq, problems = [] }: RolloutMember, wanted: number): boolean {
   return state === 'failing' && (seq ?? 0) >= wanted && problems.includes('app-rolled-back');
 }

@@ -4,9 +4,9 @@ import { nanoid } from 'nanoid';
 import type { NodeSystem, SettledRequest } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
-import { type AppValues, appStatus, storedSigns } from '../../apps/rules/index.ts';
+import { type AppValues, appStatus, type HealthRecord, storedSigns } from '../../apps/rules/index.ts';
 import type { AppParamView, AppSummary, AppsControl, AppView } from '../../operator/index.ts';
-import type { AppRow, Clock, CompleteStore, OperationKind } from '../../ports/index.ts';
+import type { AppRow, Clock, CompleteStore, OperationKind, OperationRow } from '../../ports/index.ts';
 import { formatTimestamp, refusalOf } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { mappingViews } from './mapping-views.ts';
@@ -19,7 +19,7 @@ export interface AppsControlParts {
   readonly clock: Clock;
   readonly ownFingerprint: string;
   /** Copies of what people had written into files of apps. Absent: there are none. */
-  readonly kept?: KeptFiles;
+  readonly kept?: Pick<KeptFiles, 'list' | 'read'>;
 }
 
 /**
@@ -41,8 +41,10 @@ const pauseMs = 200;
 /** Operations that are read back for one app. */
 const operationsMax = 64;
 
+const nothingKept: AppsControlParts['kept'] & object = { list: async () => [], read: async () => null };
+
 export function createAppsControl(parts: AppsControlParts): Required<AppsControl> {
-  const { system, store, clock, kept } = parts;
+  const { system, store, clock, kept = nothingKept } = parts;
   const { apps } = store;
 
   const healthOf = (app: string) => ({ health: system.healthRecords.healthOf(app) });
@@ -76,7 +78,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
     preview: (definition) => system.survey.preview(definition),
     overwritten: (app) =>
       ofApp(app, async ({ definition }) => {
-        const files = (await kept?.list(app)) ?? [];
+        const files = await kept.list(app);
         const value = files.map(({ mark, ...file }) => ({
           ...file,
           target: definition.render.find(({ target }) => markOf(target) === mark)?.target ?? null,
@@ -85,7 +87,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       }),
     overwrittenText: (app, name) =>
       ofApp(app, async (row) => {
-        const bytes = (await kept?.read(app, name)) ?? null;
+        const bytes = await kept.read(app, name);
         if (bytes !== null) return { ok: true, value: system.survey.withoutSecrets(row, bytes.toString()) };
         const message = `nothing of that name is kept for ${app}: see \`apps overwritten ${app}\``;
         return { ok: false, reason: { code: 'not_found', message, details: { app, name } } };
@@ -108,6 +110,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
             value: {
               ...viewOf(store, row, ownSources(parts), system.survey.runsWith(row)),
               ...healthOf(app),
+              ...healthSince(system.healthRecords.recordOf(app)),
             },
           };
     },
@@ -163,6 +166,9 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
   const values = new Map(apps.values(app).map(({ name, value }) => [name, value]));
   const bound = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const operations = apps.operations(app, operationsMax);
+  const running = operations[0]?.state === 'running' ? operations[0].kind : undefined;
+  const state = appStatus(storedSigns(row, running)).show;
+  const since = sinceOf(state, row, operations);
   return {
     definition,
     // g[impl apps.secret-hidden]
@@ -177,14 +183,30 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
         ...sources.get(bound.get(param.name) ?? ''),
       };
     }),
-    state: appStatus(storedSigns(row, operations[0]?.state === 'running' ? operations[0].kind : undefined))
-      .show,
+    state,
+    ...(since !== undefined && { since }),
     generation,
     created_at: createdAt,
     failures: attempts,
     last_error: lastError,
     difference,
-    ...(row.hold === null ? {} : { hold: row.hold }),
+    ...(row.hold === null ? {} : { hold: { until: row.hold.until } }),
     operations: operationViews(operations),
   };
+}
+
+// i[impl app.since]
+/** `operations`: newest first. Undefined for a hold that an earlier release has stored. */
+function sinceOf(
+  state: AppView['state'],
+  { hold, attempts, createdAt }: AppRow,
+  operations: readonly OperationRow[],
+): string | undefined {
+  if (state === 'held' && hold !== null) return hold.since;
+  const operation = state === 'retrying' ? operations.slice(0, attempts || 1).at(-1) : operations[0];
+  return operation === undefined ? createdAt : (operation.finishedAt ?? operation.startedAt);
+}
+
+function healthSince(record: HealthRecord | null): Pick<AppView, 'health_since'> {
+  return record?.isWatched === true ? { health_since: formatTimestamp(record.sinceMs) } : {};
 }

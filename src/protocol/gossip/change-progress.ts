@@ -41,7 +41,7 @@ export interface GroveNow {
 
 /** Members are named by their fingerprints. */
 export interface ChangeProgress {
-  /** `rolled-back`: every awaited member has undone or refused the values, and does not try them again. */
+  /** `rolled-back`: every awaited member has undone or refused the values. Only an app that has never worked tries them again. */
   readonly state: 'waiting' | 'confirmed' | 'overtaken' | 'rolled-back';
   /** The members that keep the change from being confirmed. */
   readonly awaited: readonly string[];

@@ -117,7 +117,7 @@ export interface PublishedVersion {
   readonly hash: string;
   /** When this node published or received it. */
   readonly publishedMs: number;
-  /** Some of the params that it changed. */
+  /** The params that it changed; empty for a version from before the node's start. */
   readonly changed: readonly string[];
 }
 

@@ -25,7 +25,7 @@ export interface AppTrouble {
   readonly step?: string;
   /** The exit code of the step's command. */
   readonly exit?: number;
-  /** Failed attempts in a row. */
+  /** Failed attempts in a row. An undone app has a count only while it is tried again by itself. */
   readonly count?: number;
   /** Names of the params concerned. */
   readonly params?: readonly string[];

@@ -50,9 +50,11 @@ export function troubleReason(
   };
 }
 
-/** Adds Grove's own reason from the member, unless the words say it already. */
+/** Adds Grove's own reason from the member, without what the words say already. */
 export function withOwnReason(words: string, own: string): string {
-  return words.includes(own) ? words : `${words} (${own})`;
+  const [lead = '', ...rest] = own.split(': ');
+  const news = rest.length > 0 && words.endsWith(lead) ? rest.join(': ') : own;
+  return words.includes(own) ? words : `${words} (${news})`;
 }
 
 /** Whether the leader lacks something that only `tell_leader` would send: a command's output, and from version 0.3.0 any reason. */

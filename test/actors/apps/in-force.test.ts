@@ -1,7 +1,10 @@
 /** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { storedApp } from '../../../actors/apps/app-values.ts';
 import { actuatorName } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
+import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
+import { formatTimestamp } from '../../../src/protocol/index.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
@@ -114,6 +117,18 @@ describe('an undo', () => {
     machine.isUp = () => true;
     grove.advance(6 * minuteMs);
     expect([phase(), stateOfMember()]).toEqual(['settled', 'up-to-date']);
+  });
+
+  it('is checked also when a required value of the last good state is unknown', async () => {
+    await begin({ user: 'www' });
+    await leader.set('zone', 'north');
+    machine.isUp = () => false;
+    const params = [paramOf('release'), paramOf('zone', { required: true })];
+    await apply({ user: 'web', params, follow: { release: 'release', zone: 'zone' } }, minuteMs);
+    expect([problems(), member.told('AppRolledBack')]).toEqual([['app-failing'], []]);
+    machine.isUp = () => true;
+    grove.advance(6 * minuteMs);
+    expect(phase()).toBe('undone');
   });
 
   it('is reported before its probation ends, and the good value waits for that without a restart', async () => {
@@ -282,6 +297,20 @@ describe('an app that has never worked', () => {
     expect([hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
   });
 
+  it('is tried again after a restore, although its undo would fail', async () => {
+    await apply({}, 7_000);
+    const { apps } = member.store;
+    apps.changeSafety('web', afterRestore(storedApp(member, 'web')));
+    await reboot();
+    const { hooks } = member;
+    const { manner } = hooks;
+    hooks.manner = (run) =>
+      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : manner(run);
+    machine.isUp = () => true;
+    grove.advance(minuteMs);
+    expect([phase(), stateOfMember()]).toEqual(['settled', 'up-to-date']);
+  });
+
   it('is tried three more times when it may cut the machine off', async () => {
     await apply({ confirm: { ...confirm, link: true } }, 60 * minuteMs);
     expect([tries(), phase()]).toEqual([4, 'undone']);
@@ -311,6 +340,7 @@ describe('a command that reboots the machine', () => {
   it.each([
     ['is still running', { ms: 10 * minuteMs }, 5],
     ['is ended by the shutdown', { exitCode: 143 }, 5],
+    ['fails before the shutdown', { exitCode: 1 }, 3],
     ['ends well before the shutdown', {}, 4],
   ])('and %s stops the app, also in its undo, until a retry', async (_how, manner, count) => {
     await begin();
@@ -336,6 +366,18 @@ describe('a command that reboots the machine', () => {
     expect([machine.ran, phase()]).toEqual([[], 'held']);
   });
 
+  const { confirm: _confirm, ...unjudged } = web();
+
+  it.each([
+    ['is not judged', unjudged],
+    ['is undone by its own command', web()],
+    ['is undone by another command', web({ on_first_undo: commandOf('apt', 'none') })],
+  ])('and then fails stops a new app that %s', async (_how, definition) => {
+    machine.manners.restart = { exitCode: 1 };
+    await ask({ what: 'apply', definition }, 0);
+    expect([(await boots()) <= 4, problems()]).toEqual([true, ['app-held']]);
+  });
+
   it('stops a repair too', async () => {
     await begin();
     machine.manners.restart = { ms: 10 * minuteMs };
@@ -355,6 +397,26 @@ describe('a command that reboots the machine', () => {
     grove.advance(6 * minuteMs);
     expect(phase()).toBe('undone');
   });
+});
+
+// i[verify app.since]
+it('`apps show` says since when the state and the health last', async () => {
+  const now = () => formatTimestamp(member.clock.now());
+  const shown = () => {
+    const view = createAppsControl({ ...member, ownFingerprint: member.fingerprint }).show('web');
+    return view.ok ? view.value : null;
+  };
+  await begin({ confirm: { ...confirm, every_ms: 1_000 } });
+  const healthySince = shown()?.health_since;
+  grove.advance(10 * minuteMs);
+  expect([healthySince, shown()?.health_since === now()]).toEqual([shown()?.health_since, false]);
+  machine.manners.restart = { exitCode: 1 };
+  const failedAt = now();
+  await ask({ what: 'run' }, 10 * minuteMs);
+  expect(shown()).toMatchObject({ state: 'retrying', since: failedAt, health_since: expect.any(String) });
+  const heldAt = now();
+  await ask({ what: 'hold', lastGood: false, forMs: null }, minuteMs);
+  expect(shown()).toMatchObject({ state: 'held', since: heldAt });
 });
 
 // g[verify report.health]
@@ -402,6 +464,7 @@ describe('the health of an app', () => {
     expect(problemsOf(member)).toMatchObject([
       { code: 'app-unhealthy', message: expect.stringContaining('longer than 3 s') },
     ]);
+    expect(member.store.apps.operations('web', 1)[0]?.checks?.at(-1)).toMatchObject({ passed: false });
     machine.manners.health = { ms: 20_000 };
     grove.advance(10 * minuteMs);
     expect([health(), member.told('AppUnhealthy').length]).toEqual(['healthy', 1]);

@@ -1,5 +1,5 @@
 /** Trials on whole nodes: what the apps of members run with, and what the leader does with their reports. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { trialName } from '../../../machines/index.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import type { ControlSources } from '../../../src/daemon/control/control-sources.ts';
@@ -203,6 +203,24 @@ describe('a change that is good', () => {
     await tryRelease('1.6');
     grove.advance(2 * bakeMs);
     expect(told()).toEqual(['started', 'passed', 'promoted']);
+  });
+
+  // g[verify report.apps]
+  it('leaves no member applying that is slow to note the promotion of a secret', async () => {
+    const secrets = [{ name: 'key', kind: 'password' as const }];
+    await leader.change({ kind: 'settings', secrets }, { secretValues: ['the key from before'] });
+    await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
+    const id = await tryEdit({ secrets }, false, ['the key that is tried']);
+    grove.advance(bakeMs + 20_000);
+    vi.spyOn(one.store.apps, 'changeSafety').mockImplementationOnce(() => {
+      throw new StoreError('disk_full', 'the disk is full');
+    });
+    await step('promote', id);
+    const state = () => rollout(leader).members.find(({ label }) => label === 'node-2')?.state;
+    grove.advance(5_000);
+    expect(state()).toBe('applying');
+    grove.advance(10_000);
+    expect(state()).toBe('up-to-date');
   });
 
   it('gives a secret to the members of the trial alone, until it is promoted', async () => {
@@ -1166,6 +1184,19 @@ describe('a member with a second app', () => {
     },
   );
 
+  // g[verify trial.bystanders]
+  it.each([
+    ['aborted', () => ranWith(one).includes('1.6')],
+    ['promoted', () => true],
+  ])('waits for the first verdict on that app after a boot, and the trial is %s', async (state, fails) => {
+    await one.crash();
+    await tryRelease('1.6');
+    one = started(one);
+    failTill(one, fails);
+    grove.advance(3 * bakeMs);
+    expect((await status()).state).toBe(state);
+  });
+
   // g[verify trial.bystanders] g[verify report.likely-cause]
   it('passes a trial when that app was unhealthy before, and blames no version that a check had passed', async () => {
     failTill(one, () => true);
@@ -1181,7 +1212,12 @@ describe('a member with a second app', () => {
   // g[verify report.likely-cause]
   it('blames the version after which no check of that app has passed', async () => {
     failTill(one, tries);
-    await leader.set('release', '1.6');
+    const set = ['banner', 'colour', 'motto', 'release'].map((name) => ({
+      name,
+      kind: 'text' as const,
+      value: '1.6',
+    }));
+    expect(await leader.change({ kind: 'settings', set })).toMatchObject({ ok: true });
     const { seq } = leader;
     await leader.set('zone', 'north');
     grove.advance(40 * bakeMs);

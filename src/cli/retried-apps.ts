@@ -1,0 +1,42 @@
+/**
+ * When `--wait` gives up on an undone change.
+ *
+ * An app that has worked before does not try undone values again, so the wait ends at once. An app that has never worked is tried
+ * again for ever, because it may only lack a database that is still being installed. The wait must not fail for such an app that
+ * is about to work, nor last for the time-out of a `prepare` when the app is simply broken. So it gives up when one more try has
+ * failed, which began after every other app of the awaited members had finished.
+ */
+import type { RolloutAnswer } from './answer-types.ts';
+
+type Member = RolloutAnswer['members'][number];
+
+// i[impl ctl.wait-retried]
+export class RetriedApps {
+  /** By member: its failed tries when it was first seen between two tries while no app was waiting. */
+  readonly #triesBefore = new Map<string, number>();
+  /** The members on which a further try has failed since. */
+  readonly #failedAgain = new Set<string>();
+
+  /** Call it with every answer. `isUndone`: each awaited member has undone or refused the change at this moment. */
+  isHopeless(awaited: readonly Member[], isUndone: boolean): boolean {
+    if (awaited.some(({ apps }) => (apps?.waiting ?? 0) > 0)) {
+      this.#triesBefore.clear();
+      this.#failedAgain.clear();
+      return isUndone && awaited.every((member) => triesOf(member) === 0);
+    }
+    for (const member of awaited.filter((one) => triesOf(one) > 0)) {
+      const before = this.#triesBefore.get(member.fingerprint) ?? triesOf(member);
+      this.#triesBefore.set(member.fingerprint, before);
+      if (triesOf(member) > before) this.#failedAgain.add(member.fingerprint);
+    }
+    // Members try at their own times, so many are never undone all at once.
+    const isLost = (member: Member) =>
+      this.#failedAgain.has(member.fingerprint) || (isUndone && triesOf(member) === 0);
+    return awaited.length > 0 && awaited.every(isLost);
+  }
+}
+
+/** The failed tries of the member's undone apps that are tried again. */
+function triesOf({ troubles = [] }: Member): number {
+  return troubles.reduce((sum, { code, count = 0 }) => sum + (code === 'app-rolled-back' ? count : 0), 0);
+}
