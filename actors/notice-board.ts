@@ -8,7 +8,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';
-import type { RelayState, TreeState } from '../src/protocol/index.ts';
+import type { RelayFacts, TreeState } from '../src/protocol/index.ts';
 
 type System = AnyActorRef['system'];
 
@@ -17,7 +17,7 @@ export interface Notices {
   supervisor: LifeNotice;
   links: LinksNotice;
   tree: Pick<TreeState, 'links'> | undefined;
-  reports: Pick<RelayState, 'fingerprint' | 'standing' | 'rank' | 'links' | 'known' | 'lost'> | undefined;
+  reports: RelayFacts | undefined;
 }
 
 const boards = new WeakMap<System, Notices>();

@@ -70,17 +70,17 @@ export const reportsActor = reducerActor<
   step: (relay, event, { system }) => {
     const taken = completed(event, relay, system);
     const { state, outputs } = handleInRelay(relay, taken);
-    const told: Output[] = [...outputs];
+    const all: Output[] = [...outputs];
     const isNews = state.known !== relay.known || state.lost !== relay.lost;
-    if (isNews && watchOfTrial(system) !== undefined) told.push({ do: 'tell-trial' });
+    if (isNews && watchOfTrial(system) !== undefined) all.push({ do: 'tell-trial' });
     if (taken.type === 'reports.verified' && state.standing?.leaderFingerprint === state.fingerprint) {
       const events = taken.reports.flatMap(({ fingerprint }) => healthNews(fingerprint, relay, state));
-      if (events.length > 0) told.push({ do: 'tell-operators', events });
+      if (events.length > 0) all.push({ do: 'tell-operators', events });
     }
     if (taken.type === 'reports.verified')
       for (const { fingerprint: author, report } of taken.reports)
-        if (detailsOf(report).recoveryKey !== undefined) told.push({ do: 'note-recovery-key', author });
-    return { state, outputs: told };
+        if (detailsOf(report).recoveryKey !== undefined) all.push({ do: 'note-recovery-key', author });
+    return { state, outputs: all };
   },
   share: ({ fingerprint, standing, rank, links, known, lost }, { system }) =>
     post(system, 'reports', { fingerprint, standing, rank, links, known, lost }),

@@ -106,7 +106,7 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     if (standing === null) return { type: 'report.made', report: null, now };
     const last = known.get(fingerprint)?.report;
     const { details: ofNode, ...facts } = reporter.account(standing.version, relay.isDegraded);
-    const details = { ...ofNode, witness: relay.witness };
+    const details = { ...ofNode, upstream: relay.evidence.upstream };
     const lost = lossesToTell(relay.lost);
     const said = JSON.stringify([facts, details, lost.map(({ isTold: _, ...link }) => link)]);
     if (!isForced && said === lastSaid) return { type: 'report.made', report: null, now };

@@ -106,7 +106,7 @@ it('notices the loss of a site that dies as soon as it is heard again after a re
   expect(seen(world, 4)).toBe('off');
 });
 
-// g[verify report.cut-off] g[verify report.witness]
+// g[verify report.cut-off] g[verify report.upstream]
 it('does not vouch for a site that died while its hub restarted, and hears the others again', () => {
   const world = started([1]);
   for (const node of [1, 4]) world.node(node).crash();

@@ -8,9 +8,13 @@ export function checkMachineEvents(tree: Tree): readonly Finding[] {
   const files = [...tree.keys()].filter(
     (path) => /^machines\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
   );
-  const protocol = ['types', 'gossip/broadcast-tree', 'gossip/report-relay', 'wire/probe-message'].map(
-    (name) => `src/protocol/${name}.ts`,
-  );
+  const protocol = [
+    'types',
+    'gossip/broadcast-tree',
+    'gossip/report-relay',
+    'gossip/relay-part',
+    'wire/probe-message',
+  ].map((name) => `src/protocol/${name}.ts`);
   const declared = [...protocol, ...files].flatMap((path) => eventTypes(tree, path));
   return compare(tree, {
     document: 'machines/README.md',

@@ -54,8 +54,8 @@ function forwarderOf(
   { members }: Payload,
   own: string,
 ): string | null {
-  const witness = heard === null || link !== null ? undefined : detailsOf(heard.report).witness;
-  return (witness && members.find(({ fp }) => fp !== own && fp.startsWith(witness.prefix))?.label) ?? null;
+  const upstream = heard === null || link !== null ? undefined : detailsOf(heard.report).upstream;
+  return (upstream && members.find(({ fp }) => fp !== own && fp.startsWith(upstream.prefix))?.label) ?? null;
 }
 
 // i[impl fleet.apps]

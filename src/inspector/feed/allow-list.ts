@@ -119,14 +119,14 @@ const treeLink = fields({
     'claimedSeq',
     'theyWant',
     'weWant',
-    'wishUnsaid',
+    'isModeUnsent',
     'beganLazy',
     'grafted',
   ),
   ...plain('lacksPush', 'readsPatches', 'needsWhole', 'isNew', 'retiring'),
   theirs: version,
   sent: version,
-  told: version,
+  announced: version,
 });
 
 const nextGrove = fields(plain('type', 'requestId'));
@@ -190,14 +190,13 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     ...plain('quietRounds', 'fullRounds', 'announcing', 'isInBurst', 'isRested', 'isRecovering'),
     claim: standing,
     newest: offer,
+    delivery: fields(plain('hash', 'fingerprint')),
     links: each(treeLink),
     search: fields({ wanted: version, announcers: each(announcer), asked: announcer }),
     refused: each('plain'),
   },
   reports: {
-    ...plain('fingerprint', 'rank', 'isDegraded', 'isSending', 'owes', 'isPaced', 'restMs', 'telling'),
-    ...plain('isWatching', 'askedCount', 'burst'),
-    told: reportOfMember,
+    ...plain('fingerprint', 'rank', 'isDegraded'),
     standing,
     links: each(
       fields({
@@ -205,8 +204,6 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
         ...plain('batches', 'unconfirmed', 'isSilent', 'askedCount'),
       }),
     ),
-    handed: each(fields({ ...plain('linkId', 'batch', 'age'), counts: each('plain') })),
-    ways: each('plain'),
     known: each(
       fields({
         ...plain('heardMs', 'sinceMs', 'isRelayed', 'clonedMs'),
@@ -216,8 +213,19 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
       }),
     ),
     lost: each(lostMember),
-    outbox: each('plain'),
-    unsaved: each('plain'),
+    pacing: fields(plain('due', 'isPaced', 'restMs', 'burst')),
+    routing: fields({
+      ...plain('isSending', 'isWatching', 'askedCount', 'flood'),
+      flooded: reportOfMember,
+      outbox: each('plain'),
+      handed: each(fields({ ...plain('linkId', 'batch', 'age'), counts: each('plain') })),
+      ways: each('plain'),
+    }),
+    evidence: fields({
+      ...plain('lackedRoute'),
+      upstream: fields(plain('prefix', 'boot')),
+      unsaved: each('plain'),
+    }),
   },
   dialLoop: {
     ...plain('fingerprint', 'leads', 'listensOnLoopback', 'roundMs', 'more', 'unverifiedLeft'),

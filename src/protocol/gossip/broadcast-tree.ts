@@ -13,7 +13,7 @@
  *
  * What must always hold:
  * - Only verified payloads are sent, and a hello claims only a payload that is stored.
- * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or told of it.
+ * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or an announcement of it.
  * - A missing payload is requested from one announcer at a time, so that a slow line carries one copy.
  * - A removed member is sent no payload but the one that removes it.
  *
@@ -52,11 +52,11 @@ export interface TreeLink {
    */
   readonly theyWant: PushMode;
   readonly weWant: PushMode;
-  /** We changed the push mode we want, and no hello has told the peer yet. */
-  readonly wishUnsaid: boolean;
+  /** We changed the push mode we want, and no hello has carried it yet. */
+  readonly isModeUnsent: boolean;
   /** The link was lazy for us from the start. */
   readonly beganLazy: boolean;
-  /** The peer grafted the link, which makes it a branch for payloads of any length. */
+  /** The peer grafted the link, which makes it eager for payloads of any length. */
   readonly grafted: boolean;
   /** The peer's program does not know lazy links: it is sent whole payloads. */
   readonly lacksPush: boolean;
@@ -66,7 +66,7 @@ export interface TreeLink {
   /** The last payload we sent. */
   readonly sent: Version | null;
   /** What our last hello claimed. */
-  readonly told: Version | null;
+  readonly announced: Version | null;
   /** No round has announced over this link yet. A new peer needs an announcement to request a long payload. */
   readonly isNew: boolean;
   /** The surplus link of two to one peer: it closes in a moment. */
@@ -100,7 +100,7 @@ export interface TreeState {
   readonly fingerprint: string;
   /** The process's boot number. */
   readonly boot: string;
-  /** Whole lines with more bytes are announced before they are sent, unless the link is a branch. */
+  /** Whole lines with more bytes are announced before they are sent, unless the link was grafted or has carried a payload. */
   readonly announceFirstBytes: number;
   /** Null while the node is in no grove. */
   readonly claim: Claim | null;
@@ -110,6 +110,8 @@ export interface TreeState {
   readonly links: readonly TreeLink[];
   /** The eager link that is expected to deliver the next payload; null when no open link delivered the newest one. */
   readonly source: string | null;
+  /** Which node delivered or published the newest payload. Only the inspector reads this. */
+  readonly delivery: { readonly hash: string; readonly fingerprint: string } | null;
   readonly search: Search | null;
   /** Hashes of payloads that were refused or parked: they are not asked for. */
   readonly refused: readonly string[];
@@ -121,7 +123,7 @@ export interface TreeState {
   readonly announcing: boolean;
   /** The last scheduled round belongs to a burst: its payload was stored before the tree had rested. */
   readonly isInBurst: boolean;
-  /** No payload was stored for some time, and every peer has been told which payload this node holds. */
+  /** No payload was stored for some time, and the stored payload has been announced to every peer. */
   readonly isRested: boolean;
   /** The process has just started after a crash, which may have taken its newest payload. */
   readonly isRecovering: boolean;
@@ -211,7 +213,7 @@ export const treeTimes = {
    * peers have it.
    */
   rest: 1_500,
-  /** After the rest and this time, peers that hold the payload are told that this node has it as well. */
+  /** After the rest and this time, the payload is announced even to the peers that hold it. */
   tellAll: 3_000,
   /** A payload is requested this long after its announcement if no eager link delivered it. */
   search: 18,
@@ -256,6 +258,7 @@ export function initialTree(input: {
     newest: { version: claim?.version ?? nothingHeld, lineBytes, patch: null },
     links: [],
     source: null,
+    delivery: null,
     search: null,
     refused: [],
     quietRounds: 0,
@@ -356,7 +359,7 @@ class Turn {
 
   // g[impl gossip.hello]
   #open({ linkId, fingerprint, isKnown }: Extract<TreeEvent, { type: 'link.opened' }>): void {
-    const weWant = this.#firstWish(fingerprint, isKnown);
+    const weWant = this.#firstMode(fingerprint, isKnown);
     const link: TreeLink = {
       linkId,
       fingerprint,
@@ -365,14 +368,14 @@ class Turn {
       claimedSeq: 0,
       theyWant: 'version',
       weWant,
-      wishUnsaid: false,
+      isModeUnsent: false,
       beganLazy: weWant === 'hello',
       grafted: false,
       lacksPush: false,
       readsPatches: false,
       needsWhole: false,
       sent: null,
-      told: null,
+      announced: null,
       isNew: true,
       retiring: false,
     };
@@ -383,7 +386,7 @@ class Turn {
 
   // g[impl gossip.fresh]
   /** Links to new peers start eager, since a new peer may be nearer to the leader. Links to known peers start lazy. */
-  #firstWish(fingerprint: string, isKnown: boolean): PushMode {
+  #firstMode(fingerprint: string, isKnown: boolean): PushMode {
     const source = this.#source()?.fingerprint;
     const mayBeNearer =
       source === undefined || [source, this.state.claim?.leaderFingerprint].includes(fingerprint);
@@ -393,9 +396,9 @@ class Turn {
   #greet(linkId: string, hello: HelloMessage): void {
     const link = this.#note(linkId, hello);
     if (link === null) return;
-    if (this.#owes(link, 'greeting')) this.#send(linkId);
+    if (this.#shouldSend(link, 'greeting')) this.#send(linkId);
     else if (this.#isBehind(link)) this.#hearAnnouncement(linkId, 'over-this-link');
-    else this.#tellHeld(linkId);
+    else this.#announceStored(linkId);
     // g[impl gossip.graft]
     // Every link that delivered payloads is closed, so the first new link is grafted.
     if (this.state.source === null && link.beganLazy && !link.retiring) this.#graft(linkId);
@@ -415,9 +418,9 @@ class Turn {
       // Its hello may have crossed the payload. The hello that answers this announcement has not.
       this.#sayHello(linkId);
       this.#update(linkId, { sent: null });
-    } else if (this.#owes(link, 'hello')) this.#send(linkId);
+    } else if (this.#shouldSend(link, 'hello')) this.#send(linkId);
     else if (this.#isBehind(link)) this.#hearAnnouncement(linkId, 'when-asked');
-    else if (this.#wasLeftOut(link)) this.#tellHeld(linkId);
+    else if (this.#wasLeftOut(link)) this.#announceStored(linkId);
   }
 
   // g[impl gossip.burst]
@@ -432,9 +435,9 @@ class Turn {
   /**
    * The peer wants whole payloads and claims an older one than we announced and sent, so it needs the payload again.
    */
-  #asksAgain({ sent, told, theirs }: TreeLink, hello: HelloMessage): boolean {
+  #asksAgain({ sent, announced, theirs }: TreeLink, hello: HelloMessage): boolean {
     const { version } = this.state.newest;
-    const isSent = sameVersion(told, sent) && sameVersion(version, sent);
+    const isSent = sameVersion(announced, sent) && sameVersion(version, sent);
     return isSent && hello.push === 'version' && isLater(version, theirs);
   }
 
@@ -443,7 +446,7 @@ class Turn {
     const link = this.#link(linkId);
     if (link === undefined) return null;
     const claimed = this.#claimOf(hello);
-    // A wish for payloads that claims nothing new asks for what was announced, or the peer lost the link that brought it.
+    // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the link that brought it.
     const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
     const noted = this.#edit(link);
     noted.boot = hello.nonce;
@@ -529,6 +532,7 @@ class Turn {
     const { linkId, offer } = event;
     const unlisted = [...new Set([...(this.state.newest.unlisted ?? []), ...event.membersRemoved])];
     if (!this.#takeOffer(offer)) return;
+    this.state.delivery = { hash: offer.version.hash, fingerprint: event.fingerprint };
     if (unlisted.length > 0) this.state.newest = { ...offer, unlisted };
     if (event.fingerprint !== this.state.fingerprint)
       this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
@@ -550,7 +554,7 @@ class Turn {
 
   #isPushedOver(link: TreeLink, event: PayloadVerified): boolean {
     if (isTakenBack(this.state, event)) return false;
-    return this.#owes(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
+    return this.#shouldSend(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
   }
 
   #store(claim: Claim, lineBytes: number): void {
@@ -594,7 +598,7 @@ class Turn {
     if (this.state.claim === null) return;
     if (linksMax !== 0) {
       const due = this.#due();
-      for (const { linkId } of linksMax === null ? due : longestUntold(due, linksMax))
+      for (const { linkId } of linksMax === null ? due : longestUnannounced(due, linksMax))
         this.#announceOver(linkId);
     }
     this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.rest });
@@ -606,23 +610,24 @@ class Turn {
    */
   #rest(): void {
     const { isRested } = this.state;
-    const told = isRested ? this.#untold() : this.#due();
-    for (const { linkId } of told) this.#announceOver(linkId);
-    if (!isRested) this.#probe(told);
-    if (this.#untold().length > 0) this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
+    const links = isRested ? this.#unannounced() : this.#due();
+    for (const { linkId } of links) this.#announceOver(linkId);
+    if (!isRested) this.#probe(links);
+    if (this.#unannounced().length > 0)
+      this.outputs.push({ do: 'wait', timer: 'rest', ms: treeTimes.tellAll });
     this.#change({ isRested: true });
   }
 
   // g[impl gossip.burst]
   /**
-   * Repeats the last announcement to one lazy peer, unless a lazy peer was just `told`. If the burst goes on and only this
+   * Repeats the last announcement to one lazy peer, unless one is among the links `justAnnounced`. If the burst goes on and only this
    * node's eager link has stopped, the peer answers with its newer version.
    */
-  #probe(told: readonly TreeLink[]): void {
+  #probe(justAnnounced: readonly TreeLink[]): void {
     const { links, newest, isInBurst } = this.state;
     const hasOtherSource = (link: TreeLink) =>
       isStaying(link) && link.weWant === 'hello' && !this.#feeds(link);
-    if (!isInBurst || told.some(hasOtherSource)) return;
+    if (!isInBurst || justAnnounced.some(hasOtherSource)) return;
     const lazy = links.filter(hasOtherSource);
     const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
     // In a calm tree even a peer that announced recently may skip this node for many seconds.
@@ -630,18 +635,18 @@ class Turn {
     if (probed !== undefined) this.#sayHello(probed.linkId);
   }
 
-  /** Untold links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */
+  /** Unannounced links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */
   #due(): readonly TreeLink[] {
     const { claim } = this.state;
     if (claim === null) return [];
-    const isDue = ({ wishUnsaid, theirs, fingerprint }: TreeLink) =>
-      wishUnsaid || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
-    return this.#untold().filter(isDue);
+    const isDue = ({ isModeUnsent, theirs, fingerprint }: TreeLink) =>
+      isModeUnsent || isLater(claim.version, theirs) || fingerprint === claim.leaderFingerprint;
+    return this.#unannounced().filter(isDue);
   }
 
-  /** Links of greeted peers that were not told what is stored here. */
-  #untold(): readonly TreeLink[] {
-    return this.state.links.filter((link) => link.boot !== null && !this.#isTold(link));
+  /** Links of greeted peers to which the stored payload was neither sent nor announced. */
+  #unannounced(): readonly TreeLink[] {
+    return this.state.links.filter((link) => link.boot !== null && !this.#isInformed(link));
   }
 
   /** A link was grafted, pruned or lost: until the tree has settled, announcements follow soon. */
@@ -657,19 +662,19 @@ class Turn {
     const link = this.#link(linkId);
     if (link === undefined) return;
     if (link.isNew) this.#edit(link).isNew = false;
-    if (this.#owes(link, 'verified')) this.#send(linkId);
-    this.#tellHeld(linkId);
+    if (this.#shouldSend(link, 'verified')) this.#send(linkId);
+    this.#announceStored(linkId);
   }
 
   /** Sends a hello with the stored payload and the push mode we want, unless the peer knows both. */
-  #tellHeld(linkId: string): void {
+  #announceStored(linkId: string): void {
     const link = this.#link(linkId);
-    if (link !== undefined && !this.#isTold(link)) this.#sayHello(linkId);
+    if (link !== undefined && !this.#isInformed(link)) this.#sayHello(linkId);
   }
 
-  #isTold({ told, sent, wishUnsaid }: TreeLink): boolean {
+  #isInformed({ announced, sent, isModeUnsent }: TreeLink): boolean {
     const version = this.state.claim?.version ?? nothingHeld;
-    return !wishUnsaid && (sameVersion(told, version) || sameVersion(sent, version));
+    return !isModeUnsent && (sameVersion(announced, version) || sameVersion(sent, version));
   }
 
   // g[impl gossip.prune]
@@ -693,7 +698,7 @@ class Turn {
   #settleFork(linkId: string, version: Version): void {
     this.#noteHeld(linkId, version);
     const link = this.#link(linkId);
-    if (link !== undefined && this.#owes(link, 'verified')) this.#send(linkId);
+    if (link !== undefined && this.#shouldSend(link, 'verified')) this.#send(linkId);
   }
 
   #askForWhole(linkId: string): void {
@@ -807,8 +812,8 @@ class Turn {
 
   // g[impl gossip.swap]
   /**
-   * The link that announced the payload before the eager link delivered it takes that one's place. The leader's link
-   * keeps its own: nobody is nearer.
+   * The link that announced the payload before the eager link delivered it becomes eager, and the slower link lazy. The
+   * leader's link is never demoted.
    */
   #swap(linkId: string): void {
     const { source, claim } = this.state;
@@ -831,7 +836,7 @@ class Turn {
 
   #wantAnnouncements(linkId: string): void {
     const link = this.#link(linkId);
-    if (link === undefined || link.lacksPush || (link.weWant === 'hello' && !link.wishUnsaid)) return;
+    if (link === undefined || link.lacksPush || (link.weWant === 'hello' && !link.isModeUnsent)) return;
     this.#update(linkId, { weWant: 'hello' });
     this.#sayHello(linkId);
   }
@@ -840,7 +845,7 @@ class Turn {
   #wantLater(linkId: string, push: PushMode): void {
     const link = this.#link(linkId);
     if (link === undefined || link.lacksPush || link.weWant === push) return;
-    this.#update(linkId, { weWant: push, wishUnsaid: true });
+    this.#update(linkId, { weWant: push, isModeUnsent: true });
   }
 
   #sayHello(linkId: string): void {
@@ -849,8 +854,8 @@ class Turn {
     const said = this.#edit(link);
     if (this.#wouldSendCopy(link)) said.weWant = 'hello';
     const hello = helloFrom(this.state, said.weWant, !link.needsWhole);
-    said.told = this.state.claim?.version ?? nothingHeld;
-    said.wishUnsaid = false;
+    said.announced = this.state.claim?.version ?? nothingHeld;
+    said.isModeUnsent = false;
     this.outputs.push({ do: 'say-hello', linkId, hello });
   }
 
@@ -891,9 +896,9 @@ class Turn {
    * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a graft,
    * or in answer to a hello that followed the announcement.
    */
-  #owes(link: TreeLink, occasion: 'verified' | 'greeting' | 'hello'): boolean {
+  #shouldSend(link: TreeLink, occasion: 'verified' | 'greeting' | 'hello'): boolean {
     const { version, lineBytes, patch } = this.state.newest;
-    const { theirs, sent, told } = link;
+    const { theirs, sent, announced } = link;
     if (version.seq === 0 || isLater(theirs, version) || sameVersion(version, theirs)) return false;
     // g[impl gossip.once]
     if (sameVersion(version, sent)) return false;
@@ -907,7 +912,7 @@ class Turn {
     const isPatchFirst = occasion === 'verified' && isFirstToHave(this.state);
     const isPatched = isPatchFirst && patch !== null && patch.base === this.#baseFor(link, version)?.hash;
     if ((isPatched ? patch.lineBytes : lineBytes) <= this.state.announceFirstBytes) return true;
-    if (occasion === 'hello') return link.grafted || (told !== null && isLater(told, theirs));
+    if (occasion === 'hello') return link.grafted || (announced !== null && isLater(announced, theirs));
     // g[impl gossip.branch]
     return occasion === 'verified' && (sent !== null || link.grafted);
   }
@@ -989,7 +994,7 @@ function announceDelay(state: TreeState, isInBurst: boolean): number {
 }
 
 /** Both sides use the link, and neither gives it up. */
-function isStaying({ boot, retiring }: TreeLink): boolean {
+export function isStaying({ boot, retiring }: TreeLink): boolean {
   return boot !== null && !retiring;
 }
 
@@ -1025,9 +1030,9 @@ function nearerThanBringer({ asked, announcers }: Search, arrived: Version): Ann
 }
 
 /** Selects at most `max` of the links: new ones, then those that went longest without an announcement. */
-function longestUntold(links: readonly TreeLink[], max: number): readonly TreeLink[] {
-  const toldSeq = ({ isNew, told }: TreeLink) => (isNew ? 0 : (told?.seq ?? 0));
-  return links.toSorted((left, right) => toldSeq(left) - toldSeq(right)).slice(0, max);
+function longestUnannounced(links: readonly TreeLink[], max: number): readonly TreeLink[] {
+  const announcedSeq = ({ isNew, announced }: TreeLink) => (isNew ? 0 : (announced?.seq ?? 0));
+  return links.toSorted((left, right) => announcedSeq(left) - announcedSeq(right)).slice(0, max);
 }
 
 function newerOf(newest: Version | null, { version }: Announcer): Version {

@@ -4,12 +4,12 @@
  * A quiet member reports once an hour. In between, the leader believes that it runs because a neighbour would report the loss of
  * its link. That belief is wrong when the neighbour is off or has restarted, and a site behind NAT often has no other neighbour.
  *
- * So each report names one linked process as its witness, and a member reports again when the link with its witness ends. The
- * witness has a witness in turn, up to a member that is linked with the leader. A member is cut off while one process in this
- * chain is gone. Only a new report that names a running witness ends that, and an old report that arrives late does not.
+ * So each report names one linked process as its upstream, and a member reports again when the link with that process ends. The
+ * upstream has an upstream in turn, up to a member that is linked with the leader. A member is cut off while one process in this
+ * chain is gone. Only a new report that names a running upstream ends that, and an old report that arrives late does not.
  */
 import type { CutOff, MemberEvidence, Wanted } from './member-standing.ts';
-import { detailsOf, type Witness, witnessPrefixOf } from './report-details.ts';
+import { detailsOf, type Upstream, upstreamPrefixOf } from './report-details.ts';
 import type { KnownReport, RelayState } from './report-relay.ts';
 
 interface LeaderKnowledge {
@@ -24,14 +24,14 @@ type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
 
 // g[impl report.cut-off]
 /**
- * Returns a function that says since when the leader knows a member's chain of witnesses to be broken; null while it is whole.
+ * Returns a function that says since when the leader knows a member's chain of upstream neighbours to be broken; null while it is whole.
  * `presences` has every member by its fingerprint.
  */
 export function findCutOffs(
   { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: LeaderKnowledge,
   presences: ReadonlyMap<string, Presence>,
 ): (fingerprint: string) => CutOff | null {
-  const byPrefix = new Map([...presences.keys()].map((fp) => [witnessPrefixOf(fp), fp]));
+  const byPrefix = new Map([...presences.keys()].map((fp) => [upstreamPrefixOf(fp), fp]));
   const found = new Map<string, CutOff | null>();
 
   function cutOffOf(fingerprint: string): CutOff | null {
@@ -40,25 +40,25 @@ export function findCutOffs(
     if (!found.has(fingerprint)) {
       // Reports of different ages can name each other's authors. This entry ends the walk around such a circle.
       found.set(fingerprint, null);
-      const witness = detailsOf(heard.report).witness ?? heard.bringer;
-      if (witness !== undefined) found.set(fingerprint, cutOffBy(witness, heard));
+      const upstream = detailsOf(heard.report).upstream ?? heard.bringer;
+      if (upstream !== undefined) found.set(fingerprint, cutOffBy(upstream, heard));
     }
     return found.get(fingerprint) ?? null;
   }
 
-  /** Since when the witness of this report is revoked, restarted, off or cut off itself. */
-  function cutOffBy({ prefix, boot }: Witness, { report, heardMs }: KnownReport): CutOff | null {
+  /** Since when the upstream of this report is revoked, restarted, off or cut off itself. */
+  function cutOffBy({ prefix, boot }: Upstream, { report, heardMs }: KnownReport): CutOff | null {
     const fingerprint = byPrefix.get(prefix) ?? '';
     const presence = presences.get(fingerprint);
     if (presence === undefined)
       return since(wanted.versions.find(({ seq }) => seq > report.seq)?.publishedMs ?? heardMs);
     const { link, loss, isAwaited } = presence;
-    const witness = known.get(fingerprint);
-    const reportedBoot = witness === undefined ? null : detailsOf(witness.report).boot;
+    const upstream = known.get(fingerprint);
+    const reportedBoot = upstream === undefined ? null : detailsOf(upstream.report).boot;
     if ((link?.boot ?? reportedBoot ?? boot) !== boot) {
       const isUnreported = reportedBoot === boot && fingerprint !== ownFingerprint;
       if (isUnreported) return since(nowMs);
-      const ended = witness?.ended?.findLast((process) => process.boot === boot);
+      const ended = upstream?.ended?.findLast((process) => process.boot === boot);
       return {
         knownMs: Math.max(heardMs, ended?.goneMs ?? heardMs),
         awaitedMs: Math.max(heardMs, ended?.replacedMs ?? startedMs),

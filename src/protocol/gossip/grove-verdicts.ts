@@ -20,9 +20,9 @@ import {
   type MemberVerdict,
   type Wanted,
 } from './member-standing.ts';
-import { isFailing } from './report-course.ts';
 import { detailsOf } from './report-details.ts';
 import { healingOf } from './report-healing.ts';
+import { isFailing } from './report-history.ts';
 import type { RelayState } from './report-relay.ts';
 
 /** Times are milliseconds by the node's monotonic clock. */
@@ -74,7 +74,7 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       fp === ownFingerprint ? ownPresence(grove) : presenceOf(grove, fp, losses.get(fp) ?? null);
     return { fp, label, presence };
   });
-  // Only the leader has the reports of all witnesses.
+  // Only the leader has the reports of all upstream neighbours.
   const cutOffOf =
     payload.leader_fp === ownFingerprint
       ? findCutOffs(grove, new Map(presences.map(({ fp, presence }) => [fp, presence])))

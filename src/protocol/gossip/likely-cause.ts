@@ -9,8 +9,8 @@
  */
 import type { JudgedMember } from './grove-verdicts.ts';
 import type { Wanted } from './member-standing.ts';
-import { hasPassed } from './report-course.ts';
 import { detailsOf } from './report-details.ts';
+import { hasPassed } from './report-history.ts';
 
 /** What a stored version did. */
 export interface VersionEffect {

@@ -15,8 +15,8 @@ import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
-import { isFailing, type ReportCourse } from './report-course.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
+import { isFailing, type ReportHistory } from './report-history.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
 
@@ -88,7 +88,7 @@ export interface CutOff {
 /** Everything that a node knows of one member. */
 export interface MemberEvidence {
   /** The newest report, its arrival, and since when the member's reports have had this content. */
-  readonly heard: ({ readonly report: Said; readonly heardMs: number } & ReportCourse) | null;
+  readonly heard: ({ readonly report: Said; readonly heardMs: number } & ReportHistory) | null;
   /** A link that is up: the version that the member claims over it, and the boot number of its process. */
   readonly link: {
     readonly holds: Version;

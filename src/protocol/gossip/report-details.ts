@@ -47,14 +47,14 @@ export interface TriedApps {
   readonly trouble?: AppTrouble;
 }
 
-/** A process that is linked with a member, and would report the member's loss. */
-export interface Witness {
+/** The linked process that takes a member's reports towards the leader, and would report its loss. The report's field is `witness`. */
+export interface Upstream {
   /** The beginning of its fingerprint. */
   readonly prefix: string;
   readonly boot: string;
 }
 
-export function witnessPrefixOf(fingerprint: string): string {
+export function upstreamPrefixOf(fingerprint: string): string {
   return fingerprint.slice(0, 12);
 }
 
@@ -67,7 +67,7 @@ export interface OwnDetails {
   readonly recoveryKey?: RecoveryKeyPlace | undefined;
   /** The boot number of the process. */
   readonly boot: string;
-  readonly witness?: Witness | undefined;
+  readonly upstream?: Upstream | undefined;
   /** Members whose key this node saw in two processes. */
   readonly conflicts: readonly string[];
   /** The most important first. */
@@ -96,7 +96,7 @@ export interface ReportDetails {
   readonly program: string | null;
   readonly features: readonly string[] | null;
   readonly boot: string | null;
-  readonly witness?: Witness;
+  readonly upstream?: Upstream;
   /** Absent when the author does not say where the recovery key is. */
   readonly recoveryKey?: RecoveryKeyPlace;
   /** Absent when the author trusts no key, or does not say which. */
@@ -166,7 +166,7 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { program, boot, takesSeconds } = own;
   const features = own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures;
   const fields: { [field: string]: Json } = { boot, features, program };
-  if (own.witness !== undefined) fields.witness = `${own.witness.prefix}:${own.witness.boot}`;
+  if (own.upstream !== undefined) fields.witness = `${own.upstream.prefix}:${own.upstream.boot}`;
   const { recoveryKey = 'unknown' } = own;
   if (recoveryKey !== 'unknown')
     fields['recovery_key'] = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
@@ -237,7 +237,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
     boot: typeof boot === 'string' && /^\d{1,20}$/.test(boot) ? boot : null,
-    ...readWitness(fields.witness),
+    ...readUpstream(fields.witness),
     ...(recoveryKey !== 'unknown' && { recoveryKey }),
     ...(signers !== null && { signers }),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
@@ -274,9 +274,9 @@ function readTriedApps(value: Json): TriedApps | null {
   };
 }
 
-function readWitness(value: Json | undefined): Pick<ReportDetails, 'witness'> {
+function readUpstream(value: Json | undefined): Pick<ReportDetails, 'upstream'> {
   const [, prefix, boot] = /^([0-9a-f]{12}):(\d{1,20})$/.exec(isText(value) ? value : '') ?? [];
-  return prefix === undefined || boot === undefined ? {} : { witness: { prefix, boot } };
+  return prefix === undefined || boot === undefined ? {} : { upstream: { prefix, boot } };
 }
 
 function readTrouble(value: Json): AppTrouble[] {

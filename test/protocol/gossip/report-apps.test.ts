@@ -58,7 +58,7 @@ describe('the list of apps in a report', () => {
         {
           program: '0.3.0',
           boot,
-          witness: { prefix: '0123456789ab', boot },
+          upstream: { prefix: '0123456789ab', boot },
           conflicts: [],
           troubles: apps.map(({ app }) => ({ app, code: 'app-rolled-back' })),
           follows: names(8),

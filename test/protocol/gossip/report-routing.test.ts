@@ -1,95 +1,31 @@
-/** How reports find their way to the leader: one function, given state and event. */
+/** How reports find their way to the leader. */
 import { describe, expect, it } from 'vitest';
-import { travelMsMax } from '../../../src/protocol/gossip/member-standing.ts';
 import {
   ByFingerprint,
-  conflictsOf,
-  createPureSigner,
   encodeMessage,
-  handleInRelay,
   initialRelay,
   type RelayEvent,
   type RelayOutput,
-  type RelayState,
   relayTimes,
   shortLineBytesMax,
-  signReport,
 } from '../../../src/protocol/index.ts';
-import type { Report } from '../../../src/protocol/types.ts';
-import { groveId, leader } from '../fixtures.ts';
-
-const signers = ['02', '03', '04', '05'].map((byte) => createPureSigner(byte.repeat(32)));
-const [own, one, other, far] = signers.map(({ fingerprint }) => fingerprint) as [
-  string,
-  string,
-  string,
-  string,
-];
-const everybody = [leader.fingerprint, own, one, other, far].sort();
-const standing = {
-  groveId,
-  leaderFingerprint: leader.fingerprint,
-  version: { seq: 7, hash: 'ab'.repeat(32) },
-  members: everybody,
-};
-const now = Date.UTC(2026, 4, 7, 12, 0, 0);
-
-function reportOf(fingerprint: string, count: number): Report {
-  const signer = [leader, ...signers].find((known) => known.fingerprint === fingerprint) ?? leader;
-  const apps = { followed: 0, waiting: 0, failing: 0 };
-  const facts = { ...standing.version, lost: [], apps, problems: [] };
-  return signReport(facts, { groveId, at: '2026-05-07T12:00:00Z', count }, signer);
-}
-
-function run(state: RelayState, ...events: readonly RelayEvent[]) {
-  const outputs: RelayOutput[] = [];
-  for (const event of events) {
-    const step = handleInRelay(state, event);
-    state = step.state;
-    outputs.push(...step.outputs);
-  }
-  return { state, outputs };
-}
-
-const greeted = (linkId: string, fingerprint: string, readsReports = true): RelayEvent => {
-  return { type: 'link.greeted', linkId, fingerprint, readsReports };
-};
-/** The peer of this link has the leader's report, so many links from the leader. */
-const leaderFrom = (linkId: string, rank: number, count = 10): RelayEvent => {
-  const reports = [{ fingerprint: leader.fingerprint, report: reportOf(leader.fingerprint, count) }];
-  return { type: 'reports.verified', linkId, rank, leaderCount: count, reports, repeated: [], now };
-};
-const reportsFrom = (linkId: string, ...authors: readonly string[]): RelayEvent => {
-  const reports = authors.map((fingerprint) => ({ fingerprint, report: reportOf(fingerprint, 5) }));
-  return { type: 'reports.verified', linkId, rank: 9, leaderCount: null, reports, repeated: [], now };
-};
-/** A message without new reports. */
-const numbersFrom = (
-  linkId: string,
-  numbers: Partial<Extract<RelayEvent, { type: 'reports.verified' }>>,
-): RelayEvent => {
-  return {
-    type: 'reports.verified',
-    ...{ linkId, rank: 1, leaderCount: null, reports: [], repeated: [], now },
-    ...numbers,
-  };
-};
-
-const member = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
-  type: 'standing.changed',
+import { leader } from '../fixtures.ts';
+import {
+  far,
+  greeted,
+  leaderFrom,
+  member,
+  now,
+  numbersFrom,
+  one,
+  other,
+  own,
+  reportOf,
+  reportsFrom,
+  run,
+  sent,
   standing,
-}).state;
-
-function sent(outputs: readonly RelayOutput[]) {
-  return outputs.flatMap((output) =>
-    output.do === 'send' ? [[output.linkId, output.message.entries.map(({ key }) => nameOf(key))]] : [],
-  );
-}
-
-function nameOf(key: string): string {
-  if (key === leader.publicKey) return 'leader';
-  return ['own', 'one', 'other', 'far'][signers.findIndex(({ publicKey }) => publicKey === key)] ?? '';
-}
+} from './relay-fixture.ts';
 
 // g[verify report.leader]
 it('the leader’s report goes on over every link but the one that brought it, and to links that come later', () => {
@@ -106,13 +42,13 @@ it('the leader sends new links the report of its last round, until the next roun
     return { type: 'report.made', report: reportOf(leader.fingerprint, count), now };
   };
   const alone = initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) });
-  const told = run(alone, { type: 'standing.changed', standing }, greeted('a', one), made(10), made(20));
-  const counts = ({ outputs }: Pick<typeof told, 'outputs'>) =>
+  const flooded = run(alone, { type: 'standing.changed', standing }, greeted('a', one), made(10), made(20));
+  const counts = ({ outputs }: Pick<typeof flooded, 'outputs'>) =>
     outputs.flatMap((output) =>
       output.do === 'send' ? [[output.linkId, ...output.message.entries.map(({ count }) => count)]] : [],
     );
-  expect(counts(told)).toEqual([['a', 10]]);
-  const later = run(told.state, greeted('b', other));
+  expect(counts(flooded)).toEqual([['a', 10]]);
+  const later = run(flooded.state, greeted('b', other));
   expect(counts(later)).toEqual([['b', 10]]);
   expect(counts(run(later.state, { type: 'telling.due' }, greeted('c', far)))).toEqual([
     ['a', 20],
@@ -445,119 +381,10 @@ describe('a neighbour that does not confirm what it was handed', () => {
     const due = run(state, { type: 'telling.due' });
     expect(due.outputs).toEqual([{ do: 'make-report', isForced: true }]);
     const next: RelayEvent = { type: 'report.made', report: reportOf(leader.fingerprint, 11), now };
-    const told = run(due.state, next);
-    expect(sent(told.outputs)).toEqual([['a', ['leader']]]);
-    expect(run(told.state, numbersFrom('a', asked)).outputs).toEqual([]);
+    const flooded = run(due.state, next);
+    expect(sent(flooded.outputs)).toEqual([['a', ['leader']]]);
+    expect(run(flooded.state, numbersFrom('a', asked)).outputs).toEqual([]);
   });
-});
-
-// g[verify report.when]
-describe('a node’s own report', () => {
-  const made = (count: number): RelayEvent => ({ type: 'report.made', report: reportOf(own, count), now });
-  const waits = (outputs: readonly RelayOutput[]) =>
-    outputs.flatMap((output) => (output.do === 'wait' && output.timer === 'report' ? [output.ms] : []));
-
-  it('comes a moment after a publish, and is made whether or not anything else changed', () => {
-    const begun = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
-      type: 'standing.changed',
-      standing,
-    });
-    expect(waits(begun.outputs)[0]).toBeLessThan(relayTimes.afterPublish + 10);
-    expect(run(begun.state, { type: 'report.due' }).outputs).toContainEqual({
-      do: 'make-report',
-      isForced: true,
-    });
-  });
-
-  // g[verify report.wave]
-  it('is delayed by rank: nodes near the leader report last, and add their report to those from farther away', () => {
-    const members = Array.from({ length: 200 }, (_, index) => index.toString(16).padStart(64, '0'));
-    const inLargeGrove = { ...standing, members: [...members, ...everybody].sort() };
-    const delayAt = (rank: number, ...before: readonly RelayEvent[]) => {
-      const linked = run(member, greeted('a', one), leaderFrom('a', rank - 1), ...before, {
-        type: 'report.due',
-      });
-      const rested = run(linked.state, made(1), { type: 'report.due' }).state;
-      return waits(run(rested, { type: 'standing.changed', standing: inLargeGrove }).outputs)[0];
-    };
-    const { afterPublish, perRank } = relayTimes;
-    expect([1, 2, 3, 4].map((rank) => delayAt(rank))).toEqual([
-      ...[afterPublish + 2 * perRank, afterPublish + perRank],
-      ...[afterPublish, afterPublish],
-    ]);
-    // A link with the leader may be younger than the leader's last report.
-    expect(delayAt(3, greeted('b', leader.fingerprint))).toBe(delayAt(1));
-  });
-
-  it('comes a second time soon after the start, later than a report from before the start could arrive', () => {
-    const begun = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
-      type: 'standing.changed',
-      standing,
-    });
-    expect(begun.outputs).toContainEqual({ do: 'wait', timer: 'pulse', ms: travelMsMax + 1_000 });
-    const { state } = run(begun.state, { type: 'report.due' }, made(1), { type: 'report.due' });
-    const again = run(state, { type: 'pulse.due' }, { type: 'report.due' });
-    expect(again.outputs).toContainEqual({ do: 'make-report', isForced: true });
-    expect(again.outputs).toContainEqual({ do: 'wait', timer: 'pulse', ms: relayTimes.pulse });
-  });
-
-  it('comes more and more seldom while things change all the time, and soon again after a publish', () => {
-    let { state } = run(member, { type: 'report.due' }, made(1));
-    const rests: (number | undefined)[] = [];
-    for (let count = 2; count < 10; count += 1) {
-      const next = run(state, { type: 'facts.changed' }, { type: 'report.due' }, made(count));
-      rests.push(waits(next.outputs).at(-1));
-      state = next.state;
-    }
-    expect(rests).toEqual([2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000, 60_000]);
-    const published = run(state, { type: 'standing.changed', standing });
-    expect(waits(published.outputs)[0]).toBeLessThan(1_000);
-  });
-});
-
-// g[verify report.lost-links]
-it('a member counts as lost when its last link broke, and not when the link ended in good order', () => {
-  const loss = { sinceMs: 30_000, hasLeft: false };
-  const { state } = run(member, greeted('a', one), greeted('b', one), greeted('c', other));
-  const broken = run(
-    state,
-    { type: 'link.gone', linkId: 'a', loss },
-    { type: 'link.gone', linkId: 'c', loss: null },
-  );
-  expect(broken.state.lost).toEqual([]);
-  const lost = run(broken.state, { type: 'link.gone', linkId: 'b', loss }).state;
-  expect(lost.lost).toEqual([{ fp: one, ...loss }]);
-  expect(run(lost, greeted('d', one)).state.lost).toEqual([]);
-});
-
-// g[verify report.burst]
-it.each(['pause.due', 'burst.due'] as const)(
-  'a burst of publishes holds a report back until %s, also when apps changed meanwhile',
-  (type) => {
-    const resting = run(member, { type: 'report.due' }, { type: 'facts.changed' }).state;
-    const held = run(resting, { type: 'standing.changed', standing }, { type: 'report.due' });
-    const report = { do: 'make-report', isForced: true };
-    expect(held.outputs).not.toContainEqual(report);
-    expect(run(held.state, { type }).outputs).toContainEqual(report);
-  },
-);
-
-// g[verify report.conflicts]
-it('reports of two processes that take turns show a copied key, and a restart does not', () => {
-  const signer = signers.find(({ fingerprint }) => fingerprint === far) ?? leader;
-  const fromBoot = (boot: string, count: number): RelayEvent => {
-    const details = { program: '0.2.0', boot, conflicts: [], troubles: [], follows: [], takesSeconds: 0 };
-    const report = signReport(
-      reportOf(far, count),
-      { groveId, at: '2026-05-07T12:00:00Z', count },
-      signer,
-      details,
-    );
-    return numbersFrom('a', { reports: [{ fingerprint: far, report }] });
-  };
-  const restarted = run(member, fromBoot('1', 1), fromBoot('2', 2), fromBoot('2', 3)).state;
-  expect([...conflictsOf(restarted.known, [], now)]).toEqual([]);
-  expect([...conflictsOf(run(restarted, fromBoot('1', 4)).state.known, [], now)]).toEqual([far]);
 });
 
 // g[verify report.confirmed]

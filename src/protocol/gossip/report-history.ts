@@ -8,7 +8,7 @@ import { listedApp, listedAppsOf, unhealthyApps } from './report-apps.ts';
 import { detailsOf } from './report-details.ts';
 
 /** Times are by the monotonic clock of the node that keeps the report. */
-export interface ReportCourse {
+export interface ReportHistory {
   /** When the first report came that says the same, or that has the same failure. */
   readonly sinceMs: number;
   /** On the leader: the newest version with which the member's apps had come to rest, without a failure that blames a value. */
@@ -20,15 +20,15 @@ export interface ReportCourse {
   readonly unhealthy?: readonly string[];
 }
 
-type Earlier = ReportCourse & { readonly report: Report };
+type Earlier = ReportHistory & { readonly report: Report };
 
 // g[impl report.since]
-export function courseOf(
+export function historyOf(
   before: Earlier | undefined,
   report: Report,
   heardMs: number,
   leads: boolean,
-): ReportCourse {
+): ReportHistory {
   const sinceMs = before !== undefined && goesOn(before.report, report) ? before.sinceMs : heardMs;
   if (!leads) return { sinceMs };
   const earlierSeq =
@@ -46,7 +46,7 @@ export function courseOf(
 }
 
 /** Since when an app of the member is in the state that its newest report gives. */
-export function appSinceMs({ appsSince = [], listedMs, sinceMs }: ReportCourse, app: string): number {
+export function appSinceMs({ appsSince = [], listedMs, sinceMs }: ReportHistory, app: string): number {
   return appsSince.find((one) => one.app === app)?.sinceMs ?? listedMs ?? sinceMs;
 }
 
@@ -85,7 +85,7 @@ function changedApps(
   before: Earlier,
   report: Report,
   heardMs: number,
-): NonNullable<ReportCourse['appsSince']> {
+): NonNullable<ReportHistory['appsSince']> {
   const { appsSince = [] } = before;
   // Most reports repeat the list, and are not read here.
   if (Reflect.get(before.report, 'runs') === Reflect.get(report, 'runs')) return appsSince;

@@ -1,0 +1,92 @@
+/** The broadcast tree and the route of reports as one node sees them: plain JSON, for the inspector to draw. */
+import type { PushMode } from '../types.ts';
+import { isStaying, sameVersion, type TreeLink, type TreeState } from './broadcast-tree.ts';
+import { type Holdings, informedLinks, nextHopOf } from './next-hop.ts';
+import { isLeading } from './relay-part.ts';
+import type { RelayState } from './report-relay.ts';
+
+export interface TreeView {
+  /** Of the newest verified version. */
+  readonly seq: number;
+  /** The peer that delivered that version; this node if it published the version, null if it read it from its disk. */
+  readonly from: string | null;
+  readonly links: readonly {
+    readonly linkId: string;
+    readonly fingerprint: string;
+    /** From the peer to this node, and the other way: each receiver chooses for itself. */
+    readonly inbound: 'eager' | 'lazy';
+    readonly outbound: 'eager' | 'lazy';
+    /** What the newest version did on this link. */
+    readonly newest: 'received' | 'sent' | 'announced' | null;
+    readonly theirSeq: number;
+  }[];
+}
+
+export interface RouteView {
+  readonly leader: string | null;
+  /** Links between this node and the leader; null while that is unknown. */
+  readonly rank: number | null;
+  /** Reports that wait to be handed on, and reports that the next hop has not confirmed yet. */
+  readonly waiting: number;
+  readonly unconfirmed: number;
+  /** Members whose current report reached this node through another member. */
+  readonly relayed: number;
+  readonly links: readonly {
+    readonly linkId: string;
+    readonly fingerprint: string;
+    /** Null for a peer that has not sent the leader's newest report. */
+    readonly rank: number | null;
+    readonly isNextHop: boolean;
+    readonly isSilent: boolean;
+    /** The peer hands its own reports to this node. */
+    readonly reportsHere: boolean;
+  }[];
+}
+
+export function treeViewOf({ newest: { version }, delivery, links }: TreeState): TreeView {
+  const from = delivery?.hash === version.hash ? delivery.fingerprint : null;
+  const kindOf = (mode: PushMode) => (mode === 'version' ? 'eager' : 'lazy');
+  const newestOn = ({ fingerprint, sent, announced }: TreeLink) => {
+    if (fingerprint === from) return 'received';
+    if (sameVersion(sent, version)) return 'sent';
+    return version.seq > 0 && sameVersion(announced, version) ? 'announced' : null;
+  };
+  return {
+    seq: version.seq,
+    from,
+    links: links.filter(isStaying).map((link) => ({
+      linkId: link.linkId,
+      fingerprint: link.fingerprint,
+      inbound: kindOf(link.weWant),
+      outbound: kindOf(link.theyWant),
+      newest: newestOn(link),
+      theirSeq: link.theirs.seq,
+    })),
+  };
+}
+
+/** `holdings`: the links of the tree, by which reports go around a peer that has vanished. */
+export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
+  const leader = relay.standing?.leaderFingerprint ?? null;
+  const hop = nextHopOf(relay, holdings);
+  const informed = new Set(informedLinks(relay));
+  const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
+  // A member keeps the reports that once passed through it, although their authors may have chosen another route since.
+  const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
+  const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
+  return {
+    leader,
+    rank: hop?.fingerprint === leader ? 1 : relay.rank,
+    waiting: relay.routing.outbox.length,
+    unconfirmed: new Set(handed.flatMap(({ counts }) => Object.keys(counts))).size,
+    relayed: [...passing].filter(([, { isRelayed }]) => isRelayed).length,
+    links: relay.links.map((link) => ({
+      linkId: link.linkId,
+      fingerprint: link.fingerprint,
+      rank: link.fingerprint === leader ? 0 : informed.has(link) ? link.rank : null,
+      isNextHop: link === hop,
+      isSilent: link.isSilent,
+      reportsHere: passing.get(link.fingerprint)?.isRelayed === false,
+    })),
+  };
+}

@@ -1,0 +1,171 @@
+/**
+ * The evidence from which the leader concludes that a member is off.
+ *
+ * A quiet member reports once an hour, so silence proves nothing. Instead each node puts two facts in its report: the members whose
+ * links it lost, and its upstream neighbour, which would report the loss of this node. The leader keeps the newest report of each member,
+ * together with the losses and ended processes that only earlier reports showed. `member-losses.ts` and `cut-off.ts` draw the conclusions.
+ *
+ * What must always hold: a node keeps one report of each member, the one with the highest count. That bounds every list of the relay.
+ */
+import { reportLostMax } from '../limits.ts';
+import { isListed } from '../payload/member-list.ts';
+import type { Report } from '../types.ts';
+import { judgeBoot } from '../wire/judge-boot.ts';
+import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
+import { informedLinks, nearestOf, nextHopOf } from './next-hop.ts';
+import {
+  type EndedProcess,
+  isLeading,
+  type KnownReport,
+  type RelayFacts,
+  type RelayLink,
+  RelayPart,
+  type VerifiedReport,
+} from './relay-part.ts';
+import { detailsOf, type Upstream, upstreamPrefixOf } from './report-details.ts';
+import { historyOf } from './report-history.ts';
+
+export interface EvidenceState {
+  /** The upstream neighbour that this node's report names: the next hop towards the leader, if there was one. */
+  readonly upstream?: Upstream | undefined;
+  /** There was no next hop. Another neighbour is named until this node finds a route to the leader. */
+  readonly lackedRoute: boolean;
+  /** Authors whose reports are not saved yet. */
+  readonly unsaved: readonly string[];
+}
+
+type Sender = Pick<RelayLink, 'fingerprint' | 'process' | 'lostMs'>;
+type Row = [author: string, KnownReport];
+
+/** Milliseconds. New reports wait this long to be saved together. */
+export const evidenceTimes = { save: 5_000 };
+const endedProcessesMax = 4;
+
+export const noEvidence: EvidenceState = { lackedRoute: false, unsaved: [] };
+
+export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'> {
+  // g[impl report.lost-links]
+  /** Notes that a member's last link broke. Returns whether this node's report is outdated: by that loss, or by the end of its upstream. */
+  noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
+    const { links, standing, lost } = this.facts;
+    const { fingerprint: fp } = link;
+    const isGone = !links.some(({ fingerprint }) => fingerprint === fp);
+    const isLost = loss !== null && isGone && isListed(standing?.members ?? [], fp);
+    if (isLost) this.facts.lost = [...lost.filter((other) => other.fp !== fp), { fp, ...loss }];
+    return isLost || (this.isUpstream(link) && !links.some((other) => this.isUpstream(other)));
+  }
+
+  /** The peer is linked again. Returns its loss, if it had been lost. */
+  endLoss(peer: string): LostLink | undefined {
+    const loss = this.facts.lost.find(({ fp }) => fp === peer);
+    if (loss !== undefined) this.facts.lost = this.facts.lost.filter(({ fp }) => fp !== peer);
+    return loss;
+  }
+
+  // g[impl report.lost-in-turn]
+  /** A hub can lose more members than one report holds. Returns whether losses remain for another report. */
+  markReported({ lost }: Report): boolean {
+    if (this.facts.lost.length <= reportLostMax) return false;
+    this.facts.lost = markTold(this.facts.lost, lost);
+    return !isLeading(this.facts) && !this.facts.lost.every(({ isTold }) => isTold);
+  }
+
+  /** The leader keeps the losses of earlier reports in memory only, and may have missed one. Returns whether they are reported again. */
+  unmarkReported(): boolean {
+    if (this.facts.lost.length <= reportLostMax) return false;
+    this.facts.lost = this.facts.lost.map(({ isTold: _, ...link }) => link);
+    return true;
+  }
+
+  // g[impl report.upstream]
+  chooseUpstream(): void {
+    const { facts } = this;
+    const hop = nextHopOf(facts);
+    this.state.lackedRoute = hop === undefined;
+    this.state.upstream = isLeading(facts) ? undefined : (hop ?? nearestOf(informedLinks(facts)))?.process;
+  }
+
+  isUpstream(link: RelayLink | undefined): boolean {
+    const [named, process] = [this.state.upstream, link?.process];
+    return named !== undefined && process?.prefix === named.prefix && process.boot === named.boot;
+  }
+
+  // g[impl report.newest]
+  /** Replaces the known reports of these authors. */
+  keep(reports: readonly VerifiedReport[], now: number, from: Sender | undefined): void {
+    const leads = isLeading(this.facts);
+    const rows = reports.map(({ fingerprint, report, heardMs = now }): Row => {
+      const before = this.facts.known.get(fingerprint);
+      const isRestarted = before !== undefined && detailsOf(before.report).boot !== detailsOf(report).boot;
+      const isRelayed = from?.fingerprint !== fingerprint;
+      const lostMs = isRelayed ? undefined : from.lostMs;
+      const ended = leads && isRestarted ? withEndOf(before, heardMs, lostMs) : before?.ended;
+      const earlierLost = leads && before ? earlierLosses(before, report, this.facts.known, isRestarted) : [];
+      const known = {
+        report,
+        heardMs,
+        ...historyOf(before, report, heardMs, leads),
+        isRelayed,
+        ...(leads && isRelayed && from?.process !== undefined && { bringer: from.process }),
+        ...(ended !== undefined && { ended }),
+        ...(earlierLost.length > 0 && { earlierLost }),
+      };
+      // This node's own report of an earlier process may come back as a reminder.
+      return [fingerprint, fingerprint === this.facts.fingerprint ? known : withBoot(known, before)];
+    });
+    this.#write(rows);
+    if (leads) this.#write(rows.flatMap((row) => datedByUpstream(row, this.facts.known)));
+  }
+
+  #write(rows: readonly Row[]): void {
+    if (rows.length === 0) return;
+    this.facts.known = this.facts.known.with(rows);
+    if (this.state.unsaved.length === 0) this.wait('save', evidenceTimes.save);
+    this.state.unsaved = [...new Set([...this.state.unsaved, ...rows.map(([author]) => author)])];
+  }
+
+  save(): void {
+    this.outputs.push({ do: 'save', fingerprints: this.state.unsaved });
+    this.state.unsaved = [];
+  }
+
+  keepOnly(isMember: (fingerprint: string) => boolean): void {
+    this.facts.known = this.facts.known.filter(isMember);
+    this.facts.lost = this.facts.lost.filter(({ fp }) => isMember(fp));
+    this.state.unsaved = this.state.unsaved.filter(isMember);
+  }
+}
+
+/** Adds the process that made the report `last`. `lostMs`: when the leader's own link with it broke. */
+function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): readonly EndedProcess[] {
+  const goneMs = lostMs < last.heardMs ? replacedMs : lostMs;
+  const process = { boot: detailsOf(last.report).boot ?? '', goneMs, replacedMs };
+  return [...(last.ended ?? []), process].slice(-endedProcessesMax);
+}
+
+// g[impl report.lost]
+/**
+ * A report can wait at a hub for as long as the leader is away, so its arrival is no sign of life. When the upstream that it names
+ * reports the author as lost, the report is older than that loss. Returns such reports, dated back.
+ */
+function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Row[] {
+  return lostLinksOf(heard).flatMap(({ fp, sinceMs }): Row[] => {
+    const last = known.get(fp);
+    if (last === undefined || last.heardMs <= sinceMs + travelMsMax || last.heardMs > heard.heardMs)
+      return [];
+    const named = detailsOf(last.report).upstream;
+    if (named?.prefix !== upstreamPrefixOf(upstream) || named.boot !== detailsOf(heard.report).boot)
+      return [];
+    return [[fp, { ...last, heardMs: sinceMs, sinceMs: Math.min(last.sinceMs, sinceMs) }]];
+  });
+}
+
+// g[impl report.conflicts]
+/** Two copies of a node in a large grove may never meet one peer, but their reports take turns. */
+function withBoot(known: KnownReport, before: KnownReport | undefined): KnownReport {
+  const { boot } = detailsOf(known.report);
+  if (boot === null) return known;
+  const { history: boots, conflict } = judgeBoot(before?.boots ?? [], boot);
+  const clonedMs = conflict ? known.heardMs : before?.clonedMs;
+  return clonedMs === undefined ? { ...known, boots } : { ...known, boots, clonedMs };
+}

@@ -1,0 +1,62 @@
+/** Which neighbour is nearer to the leader. These functions only read the facts of the relay, so all three of its parts use them. */
+import { leaderLinksMin } from '../dialling/dial-limits.ts';
+import { isListed } from '../payload/member-list.ts';
+import type { Version } from '../types.ts';
+import { isLeading, type RelayFacts, type RelayLink } from './relay-part.ts';
+
+/** The newest version that each peer sent or announced, as the broadcast tree knows it. */
+export type Holdings = readonly { readonly linkId: string; readonly theirs: Version }[];
+
+// g[impl report.rank] g[impl report.around]
+/**
+ * The link that takes reports towards the leader. Its peer had the same report of the leader with a lower rank, or with the same rank and
+ * a lower fingerprint: an order that falls with every step ends at the leader. Peers with the newest version are preferred, because a
+ * peer that vanished keeps its link until the idle time-out, but announces nothing.
+ */
+export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
+  const { standing, rank, fingerprint } = facts;
+  if (standing === null || isLeading(facts)) return undefined;
+  const direct = leaderLinkOf(facts);
+  if (direct?.isSilent === false) return direct;
+  const own = { rank: rank ?? 0, fingerprint };
+  const nearer = informedLinks(facts).filter((link) => !link.isSilent && isNearer(link, own));
+  const isCurrent = (link: RelayLink) =>
+    holdings.some(({ linkId, theirs }) => linkId === link.linkId && theirs.seq >= standing.version.seq);
+  return nearestOf(nearer.filter(isCurrent)) ?? nearestOf(nearer);
+}
+
+/** The link with the leader, which may be younger than the report that gave this node its rank. */
+export function leaderLinkOf({ standing, links }: RelayFacts): RelayLink | undefined {
+  return links.find((link) => link.readsReports && link.fingerprint === standing?.leaderFingerprint);
+}
+
+/** Neighbours that have the leader's newest report, and so know their rank. */
+export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
+  const count = countOf(facts, facts.standing?.leaderFingerprint ?? '');
+  return facts.links.filter((one) => one.readsReports && one.leaderCount === count && isOfMember(facts, one));
+}
+
+// g[impl removal.sent-nothing-else]
+/** A removed member may keep a link for a moment. It gets no reports, and is no route to the leader. */
+export function isOfMember({ standing }: RelayFacts, link: RelayLink): boolean {
+  return standing !== null && isListed(standing.members, link.fingerprint);
+}
+
+/** The count of an author's newest known report; -1 without a report. */
+export function countOf({ known }: RelayFacts, author: string): number {
+  return known.get(author)?.report.count ?? -1;
+}
+
+/** The rank of most members in a grove of this size, where the leader has 24 links and each next member passes on to five. */
+export function ranksOf({ standing }: RelayFacts): number {
+  const others = Math.max(1, (standing?.members.length ?? 0) - 1);
+  return 1 + Math.max(0, Math.ceil(Math.log(others / leaderLinksMin) / Math.log(5)));
+}
+
+export function nearestOf([first, ...others]: readonly RelayLink[]): RelayLink | undefined {
+  return first && others.reduce((best, link) => (isNearer(link, best) ? link : best), first);
+}
+
+function isNearer(link: RelayLink, than: Pick<RelayLink, 'rank' | 'fingerprint'>): boolean {
+  return link.rank < than.rank || (link.rank === than.rank && link.fingerprint < than.fingerprint);
+}

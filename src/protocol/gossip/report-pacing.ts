@@ -1,0 +1,129 @@
+/**
+ * When this node makes its own report.
+ *
+ * The leader should learn of a change within seconds, but a flapping app or a burst of publishes must not flood the grove. So a request
+ * for a report is debounced, and a rest follows each report. The rest doubles while the reported facts keep changing. After a publish
+ * the farthest members report first, so that each nearer member sends one line with all reports from behind it.
+ *
+ * What must always hold: while a report is due, the timer `report` runs, or a burst holds the report back for `burstMax` at most.
+ */
+import { travelMsMax } from './member-losses.ts';
+import { leaderLinkOf, ranksOf } from './next-hop.ts';
+import { isLeading, RelayPart } from './relay-part.ts';
+
+export interface PacingState {
+  /** Why a report is due: there is another version, or a reported fact may have changed. Only `publish` repeats an unchanged report. */
+  readonly due: 'publish' | 'change' | null;
+  /** The timer `report` runs: until the report is made, or until the rest after it is over. */
+  readonly isPaced: boolean;
+  readonly restMs: number;
+  /** `on`: publishes follow each other closely. `holding`: the report waits for their end. */
+  readonly burst: 'none' | 'on' | 'holding';
+}
+
+/** Milliseconds. */
+export const pacingTimes = {
+  /** After a publish: the payload goes first, and apps have a moment to follow. */
+  afterPublish: 250,
+  /** A member reports this much after those that are one link farther from the leader. */
+  perRank: 150,
+  /** After anything else that changed. */
+  afterChange: 700,
+  /** Between two reports; twice as long after each that follows at once, up to `restMax`. */
+  rest: 1_000,
+  restPerMember: 1.5,
+  restMax: 60_000,
+  /** A burst of publishes is over after this time without a publish; in a large grove after `restPerMember` for each member. */
+  pause: 500,
+  /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
+  burstMax: 3_300,
+  /** A second report after the start proves that the node runs, even after a quick restart. */
+  afterStart: travelMsMax + 1_000,
+  leaderPulse: 5 * 60_000,
+  pulse: 60 * 60_000,
+};
+
+export const idlePacing: PacingState = { due: null, isPaced: false, restMs: pacingTimes.rest, burst: 'none' };
+
+export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' | 'pulse'> {
+  // g[impl report.when]
+  /** Asks for a report. A publish cuts a long rest short; any other request waits for the running timer. */
+  request(why: 'publish' | 'change'): void {
+    const { due, isPaced, restMs } = this.state;
+    if (this.facts.standing === null) return;
+    const isLongRest = isPaced && due !== 'publish' && why === 'publish' && restMs > this.#shortRest();
+    this.state.due = due === 'publish' ? due : why;
+    if (isPaced && !isLongRest) return;
+    this.state.isPaced = true;
+    const delayMs = why === 'publish' ? pacingTimes.afterPublish + this.#waveDelay : pacingTimes.afterChange;
+    this.#resetRest(delayMs);
+  }
+
+  /** Asks for another report after the shortest rest, because the last report had no room for everything. */
+  requestRemainder(): void {
+    this.state.due ??= 'change';
+    this.#resetRest(this.#shortRest());
+  }
+
+  /** Has the due report made, unless a burst holds it back. Returns whether it is made. */
+  makeIfDue(): boolean {
+    const { due, burst, restMs } = this.state;
+    if (due === null || this.facts.standing === null) this.state.isPaced = false;
+    else if (burst !== 'none') this.state.burst = 'holding';
+    else {
+      this.state.due = null;
+      this.outputs.push({ do: 'make-report', isForced: due === 'publish' });
+      this.state.restMs = due === 'publish' ? this.#shortRest() : Math.min(pacingTimes.restMax, restMs * 2);
+      this.wait('report', this.state.restMs);
+      return true;
+    }
+    return false;
+  }
+
+  /** Nothing had changed and no report was sent, so the back-off starts anew. */
+  noteUnchanged(): void {
+    this.#resetRest(pacingTimes.rest);
+  }
+
+  // g[impl report.burst]
+  /** A publish soon after a report is likely to be followed by another, which would outdate the next report at once. */
+  notePublish(): void {
+    const { burst, isPaced, due, restMs } = this.state;
+    if (burst === 'none') {
+      if (!isPaced || due === 'publish' || restMs > this.#shortRest()) return;
+      this.state.burst = 'on';
+      const waveMs = (ranksOf(this.facts) - 1) * pacingTimes.perRank;
+      this.wait('burst', pacingTimes.burstMax - 2 * waveMs + this.#waveDelay);
+    }
+    this.wait('pause', this.#shortRest(pacingTimes.pause) + this.#waveDelay);
+  }
+
+  /** Makes the report that the burst held back. Returns whether it is made. */
+  endBurst(): boolean {
+    const { burst } = this.state;
+    this.state.burst = 'none';
+    return burst === 'holding' && this.makeIfDue();
+  }
+
+  /** The heartbeat: a node reports now and then although nothing has changed. */
+  awaitPulse(which: 'first' | 'next'): void {
+    const periodMs = isLeading(this.facts) ? pacingTimes.leaderPulse : pacingTimes.pulse;
+    this.wait('pulse', which === 'first' ? pacingTimes.afterStart : periodMs);
+  }
+
+  #resetRest(delayMs: number): void {
+    this.state.restMs = this.#shortRest();
+    this.wait('report', delayMs);
+  }
+
+  // g[impl report.wave]
+  get #waveDelay(): number {
+    const ranks = ranksOf(this.facts);
+    const rank = leaderLinkOf(this.facts) === undefined ? (this.facts.rank ?? ranks) : 1;
+    return Math.max(0, ranks - rank) * pacingTimes.perRank;
+  }
+
+  #shortRest(minMs = pacingTimes.rest): number {
+    return Math.max(minMs, (this.facts.standing?.members.length ?? 0) * pacingTimes.restPerMember);
+  }
+}

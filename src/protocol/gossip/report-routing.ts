@@ -1,0 +1,440 @@
+/**
+ * How the reports of members reach the leader.
+ *
+ * The leader needs a report from every member, but has links with only a few of them, and no node has a map of the grove. Sending
+ * every report over every link would cost each member traffic in proportion to the size of the grove.
+ *
+ * So only the leader's own report is flooded over every link. Each node counts the links that this report took to arrive, and calls the
+ * count its rank. Reports of members go the opposite way: a node hands them to one neighbour of lower rank, in numbered batches.
+ * The neighbour confirms a batch when it has handed the reports on in turn. Without a confirmation the batch goes to another
+ * neighbour. A node that has no neighbour left asks the leader for a new report, which sets all ranks anew.
+ *
+ * What must always hold:
+ * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
+ * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it. The
+ *   node's own report may make way for one that is due.
+ * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
+ */
+import { utf8Length } from '../encoding/bytes.ts';
+import { reportsEntriesMax, reportsEnvelopeBytes, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
+import type { Report, ReportsMessage } from '../types.ts';
+import { ByFingerprint } from './by-fingerprint.ts';
+import {
+  countOf,
+  type Holdings,
+  informedLinks,
+  isOfMember,
+  nearestOf,
+  nextHopOf,
+  ranksOf,
+} from './next-hop.ts';
+import { type Greeting, isLeading, type RelayLink, RelayPart, type ReportsVerified } from './relay-part.ts';
+import { reportText } from './report.ts';
+import { detailsOf, upstreamPrefixOf } from './report-details.ts';
+
+export interface RoutingState {
+  /** Authors whose reports are to be handed on. */
+  readonly outbox: readonly string[];
+  readonly handed: readonly HandedBatch[];
+  /** By author, the link over which the newest report was handed on last. */
+  readonly ways: ByFingerprint<string>;
+  /** Whether the timers `relay` and `watch` run. */
+  readonly isSending: boolean;
+  readonly isWatching: boolean;
+  /** Count of the leader's report that was the newest when a neighbour last asked the leader for another. */
+  readonly askedCount: number;
+  /** On the leader: it rests after a flood, with a newer report `pending`, or `asked` for one. The timer `telling` ends the rest. */
+  readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
+  /** The leader's report that this node sent last. */
+  readonly flooded: Report | null;
+}
+
+/** Reports that were handed to a neighbour, which has not handed them on yet. */
+export interface HandedBatch {
+  readonly linkId: string;
+  readonly batch: number;
+  /** By author, the count of the report. */
+  readonly counts: { readonly [fingerprint: string]: number };
+  /** `late`: the time for the answer is over, and another neighbour has been given the reports. */
+  readonly age: 'new' | 'due' | 'late';
+}
+
+/** Milliseconds. */
+export const routingTimes = {
+  /** Between two floods of the leader's report, which take a line on every link of the grove. */
+  leaderRest: 60_000,
+  /** Between two floods that members ask for. */
+  answerRest: 1_000,
+  /** Reports wait this long for others to share a line with. */
+  relay: 100,
+  /** When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another neighbour. */
+  watch: 600,
+  /** Reports that were handed on in this time before a link ended may be lost. */
+  resend: 5 * 60_000,
+};
+
+export const idleRouting: RoutingState = {
+  outbox: [],
+  handed: [],
+  ways: ByFingerprint.of([]),
+  isSending: false,
+  isWatching: false,
+  askedCount: -1,
+  flood: 'idle',
+  flooded: null,
+};
+
+export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'telling', 'links' | 'rank'> {
+  // Links and members.
+
+  addLink({ linkId, fingerprint, readsReports, boot }: Greeting, lostMs: number | undefined): RelayLink {
+    const link: RelayLink = {
+      ...{ linkId, fingerprint, readsReports },
+      ...(boot !== undefined && { process: { prefix: upstreamPrefixOf(fingerprint), boot } }),
+      ...(lostMs !== undefined && { lostMs }),
+      ...{ leaderCount: 0, rank: 0, batches: 0, unconfirmed: null, isSilent: false },
+    };
+    this.facts.links = [...this.facts.links, link];
+    return link;
+  }
+
+  /** Sends a new neighbour the leader's report, and the question that the leader has not answered yet. */
+  greet(link: RelayLink): void {
+    if (link.readsReports) this.#floodOver(link);
+    if (this.state.askedCount === this.#leaderReport?.report.count) this.#ask([link]);
+    if (this.state.outbox.length > 0) this.#handOnSoon();
+  }
+
+  // g[impl report.lost-links]
+  /**
+   * A site whose only link is back still holds the report that names its hub as lost. If that were the site's last word, the hub's
+   * report of its death would read as a broken link between two running members. Returns whether such a report was withdrawn.
+   */
+  withdrawOwn(regainedPeer: string): boolean {
+    const { fingerprint, standing, links } = this.facts;
+    const hasWaited = links.length === 1 && this.state.outbox.includes(fingerprint);
+    if (!hasWaited || regainedPeer === standing?.leaderFingerprint) return false;
+    this.state.outbox = this.state.outbox.filter((author) => author !== fingerprint);
+    return true;
+  }
+
+  removeLink(link: RelayLink): void {
+    this.facts.links = this.facts.links.filter((other) => other !== link);
+    const unconfirmed = this.state.handed.filter(({ linkId }) => linkId === link.linkId);
+    this.state.handed = this.state.handed.filter(({ linkId }) => linkId !== link.linkId);
+    this.#handAgain(unconfirmed.filter(({ age }) => age !== 'late'));
+  }
+
+  // g[impl report.resend]
+  /** Confirmed reports may have been lost with the peer's process, also when a link to its next process replaced this link. */
+  resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
+    const { known, standing } = this.facts;
+    const gone = [...this.state.ways].flatMap(([author, way]) => (way === linkId ? [author] : []));
+    if (gone.length === 0) return;
+    this.state.ways = this.state.ways.filter((_, way) => way !== linkId);
+    const hasArrived = lostMs === null && fingerprint === standing?.leaderFingerprint;
+    if (hasArrived && nextHopOf(this.facts) === undefined) return;
+    const endMs = lostMs ?? Math.max(0, ...[...known].map(([, { heardMs }]) => heardMs));
+    this.#queue(gone.filter((author) => (known.get(author)?.heardMs ?? 0) >= endMs - routingTimes.resend));
+  }
+
+  /** Forgets the ranks, which were distances to the former leader. */
+  turnToNewLeader(): void {
+    const { standing, links } = this.facts;
+    this.state.flooded = null;
+    this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
+    const direct = links.find(({ fingerprint }) => fingerprint === standing?.leaderFingerprint);
+    this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
+    // On the new leader the waiting reports have arrived. If it kept them, it would never confirm a batch again.
+    if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
+    // The new leader's only report may have arrived before the payload of its first term.
+    if (direct !== undefined) this.#flood(direct.linkId);
+  }
+
+  // g[impl terms.keys-handed-on]
+  /** A new leader needs the public keys of members that are off, and only their reports have them. */
+  handOnKnown(): void {
+    const { known, standing, fingerprint } = this.facts;
+    const authors = [...known].map(([author]) => author);
+    this.#queue(authors.filter((author) => author !== standing?.leaderFingerprint && author !== fingerprint));
+  }
+
+  keepOnly(isMember: (fingerprint: string) => boolean): void {
+    this.state.ways = this.state.ways.filter(isMember);
+    this.state.outbox = this.state.outbox.filter(isMember);
+  }
+
+  leave(): void {
+    this.facts.rank = null;
+    Object.assign(this.state, { outbox: [], handed: [], ways: idleRouting.ways });
+  }
+
+  // What a neighbour sends.
+
+  /** Takes the numbers of a message: the sender's rank, its batch, a confirmation, a question. */
+  hearNumbers({ linkId, rank, leaderCount, batch, confirms, asks, now }: ReportsVerified): void {
+    if (leaderCount !== null) this.#change(linkId, { leaderCount, rank, isSilent: false });
+    if (batch !== undefined) {
+      this.#change(linkId, { unconfirmed: batch });
+      this.#handOnSoon();
+    }
+    if (confirms !== undefined) this.#hearConfirmed(linkId, confirms);
+    if (asks !== undefined) this.#hearQuestion(linkId, asks, now);
+  }
+
+  /** Floods a new report of the leader, and queues those of members. `fresh`: the authors whose reports were new here. */
+  relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
+    const leader = this.facts.standing?.leaderFingerprint ?? '';
+    // A node that starts again knows the leader's report from its disk, and has no rank yet.
+    const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
+    if (setsRank && !isLeading(this.facts)) {
+      this.facts.rank = rank + 1;
+      this.outputs.push({ do: 'leader-heard' });
+      this.#flood(linkId);
+    }
+    // A neighbour repeats a report when the link that first carried it has ended.
+    const authors = batch === undefined ? fresh : [...fresh, ...repeated];
+    this.#takeBack(authors);
+    this.#queue(authors.filter((author) => author !== leader));
+    // The leader's report may have shown the route that waiting reports need.
+    if (leaderCount !== null && this.state.outbox.length > 0) this.#handOnSoon();
+  }
+
+  // g[impl report.reminder]
+  /**
+   * Sends the newest known reports of these authors back towards them, because no node takes reports under lower counts. The
+   * leader gets its own newest report from every member that opens a link.
+   */
+  remind(linkId: string, authors: readonly string[]): void {
+    const members = authors.filter((author) => author !== this.facts.standing?.leaderFingerprint);
+    const entries = fillLine(members.map((author) => this.facts.known.get(author)?.report));
+    if (entries.length > 0) this.#send(linkId, { entries });
+  }
+
+  /** Sends a reminder to the author, or to every neighbour, because one of them handed on the author's last report. */
+  passReminder(author: string, from: string): void {
+    const others = this.facts.links.filter(({ linkId, readsReports }) => readsReports && linkId !== from);
+    const direct = others.filter(({ fingerprint }) => fingerprint === author);
+    for (const { linkId } of direct.length > 0 ? direct : others) this.remind(linkId, [author]);
+  }
+
+  // The leader's report, flooded over every link.
+
+  // g[impl terms.key-place]
+  /** The leader floods its report after its rest; at once if the recovery key has moved, which a successor must know. */
+  sendOwn(report: Report): void {
+    const { flood, flooded } = this.state;
+    const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
+    if (!isLeading(this.facts)) this.#queue([this.facts.fingerprint]);
+    else if (flood === 'idle' || keyPlaceOf(flooded ?? report) !== keyPlaceOf(report)) this.#beginFlood();
+    else this.state.flood = 'pending';
+  }
+
+  endLeaderRest(): void {
+    const flood = isLeading(this.facts) ? this.state.flood : 'idle';
+    this.state.flood = 'idle';
+    if (flood === 'pending') this.#beginFlood();
+    if (flood === 'asked') this.outputs.push({ do: 'make-report', isForced: true });
+  }
+
+  #beginFlood(): void {
+    this.state.flooded = null;
+    this.#flood(null);
+    this.state.flood = 'resting';
+    this.wait('telling', routingTimes.leaderRest);
+  }
+
+  // g[impl report.leader]
+  #flood(except: string | null): void {
+    for (const link of this.facts.links)
+      if (link.linkId !== except && link.readsReports) this.#floodOver(link);
+  }
+
+  #floodOver({ linkId }: RelayLink): void {
+    // A newer report on one new link of the leader would be relayed over every link of the grove.
+    const report = (isLeading(this.facts) ? this.state.flooded : null) ?? this.#leaderReport?.report;
+    if (report === undefined || this.facts.rank === null) return;
+    this.state.flooded = report;
+    this.#send(linkId, { entries: [report] });
+  }
+
+  // g[impl report.way-lost]
+  /**
+   * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working links, and sets the ranks anew.
+   *
+   * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each link carries it
+   * once, including links that open later. Otherwise the reports would wait for minutes, and their running authors count as off.
+   */
+  #ask(over: readonly RelayLink[]): void {
+    const asks = this.#leaderReport?.report.count;
+    if (asks === undefined) return;
+    const unasked = new Set(over.filter((link) => link.readsReports && link.askedCount !== asks));
+    for (const { linkId } of unasked) this.#send(linkId, { entries: [], asks });
+    this.facts.links = this.facts.links.map((one) => (unasked.has(one) ? { ...one, askedCount: asks } : one));
+  }
+
+  #hearQuestion(linkId: string, count: number, now: number): void {
+    const { askedCount, flooded, flood } = this.state;
+    const newest = this.#leaderReport;
+    if (!isLeading(this.facts)) {
+      // Each node passes on one question for each report of the leader.
+      if (count !== newest?.report.count || count === askedCount) return;
+      this.state.askedCount = count;
+      this.#ask(this.facts.links.filter((link) => link.linkId !== linkId));
+    } else if (count === flooded?.count && flood !== 'asked') {
+      this.state.flood = 'asked';
+      this.wait('telling', Math.max(0, (newest?.heardMs ?? 0) + routingTimes.answerRest - now));
+    }
+  }
+
+  get #leaderReport() {
+    return this.facts.known.get(this.facts.standing?.leaderFingerprint ?? '');
+  }
+
+  // The members' reports, handed on in batches.
+
+  #queue(authors: readonly string[]): void {
+    if (isLeading(this.facts) || authors.length === 0) return;
+    this.state.outbox = [...new Set([...this.state.outbox, ...authors])];
+    this.#handOnSoon();
+  }
+
+  #handOnSoon(): void {
+    if (!this.state.isSending) this.wait('relay', routingTimes.relay);
+    this.state.isSending = true;
+  }
+
+  // g[impl report.relay]
+  /** Hands the waiting reports to the next hop, if there is one, and returns its link. With an empty outbox it confirms the received batches. */
+  handOn(holdings: Holdings | undefined): RelayLink | undefined {
+    this.state.isSending = false;
+    this.state.outbox = this.state.outbox.filter((author) => this.facts.known.get(author) !== undefined);
+    let hop: RelayLink | undefined;
+    if (this.state.outbox.length > 0) {
+      this.#keepWatch();
+      hop = nextHopOf(this.facts, holdings) ?? this.#stepBack();
+      if (hop === undefined) return undefined;
+      this.#handTo(hop);
+    }
+    if (this.state.outbox.length > 0) this.#handOnSoon();
+    else for (const link of this.facts.links) this.#confirm(link);
+    return hop;
+  }
+
+  #confirm({ linkId, unconfirmed }: RelayLink): void {
+    if (unconfirmed === null) return;
+    this.#send(linkId, { entries: [], confirms: unconfirmed });
+    this.#change(linkId, { unconfirmed: null });
+  }
+
+  #handTo({ linkId, batches }: RelayLink): void {
+    const { outbox } = this.state;
+    const handed: HandedBatch[] = [];
+    let taken = 0;
+    while (handed.length < reportsLinesMax && taken < outbox.length) {
+      const authors = outbox.slice(taken, taken + reportsEntriesMax);
+      const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
+      taken += entries.length;
+      const counts = Object.fromEntries(entries.map(({ count }, index) => [authors[index] ?? '', count]));
+      const batch = batches + handed.length + 1;
+      handed.push({ linkId, batch, counts, age: 'new' });
+      this.#send(linkId, { entries, batch });
+    }
+    this.#change(linkId, { batches: batches + handed.length });
+    this.state.handed = [...this.state.handed, ...handed];
+    this.state.ways = this.state.ways.with(outbox.slice(0, taken).map((author) => [author, linkId] as const));
+    this.state.outbox = outbox.slice(taken);
+  }
+
+  // g[impl report.confirmed]
+  #hearConfirmed(linkId: string, confirms: number): void {
+    this.#change(linkId, { isSilent: false });
+    const isConfirmed = (handed: HandedBatch) => handed.linkId === linkId && handed.batch <= confirms;
+    const late = this.state.handed.filter((handed) => isConfirmed(handed) && handed.age === 'late');
+    this.state.handed = this.state.handed.filter((handed) => !isConfirmed(handed));
+    if (late.length === 0) return;
+    // The same reports wait for another neighbour, which no longer needs them.
+    const isLate = (author: string, count: number) => late.some(({ counts }) => counts[author] === count);
+    this.state.outbox = this.state.outbox.filter((author) => !isLate(author, countOf(this.facts, author)));
+    this.#forgetHanded(isLate);
+    if (this.state.outbox.length > 0) this.#handOnSoon();
+  }
+
+  /** Returned reports have to be handed on again. A later confirmation of them may only mean that they were handed to this very node. */
+  #takeBack(authors: readonly string[]): void {
+    const back = new Set(authors);
+    const isBack = (author: string) => back.has(author);
+    if (back.size > 0 && this.state.handed.some(({ counts }) => Object.keys(counts).some(isBack)))
+      this.#forgetHanded(isBack);
+  }
+
+  #forgetHanded(isGone: (author: string, count: number) => boolean): void {
+    this.state.handed = this.state.handed.map((batch) => {
+      const counts = Object.entries(batch.counts).filter(([author, count]) => !isGone(author, count));
+      return { ...batch, counts: Object.fromEntries(counts) };
+    });
+  }
+
+  #keepWatch(): void {
+    if (!this.state.isWatching) this.wait('watch', routingTimes.watch);
+    this.state.isWatching = true;
+  }
+
+  /** Reports that a neighbour did not confirm in time go to the next one. */
+  watch(): void {
+    this.state.isWatching = false;
+    const { handed, outbox } = this.state;
+    const silent = new Set(handed.filter(({ age }) => age === 'due').map(({ linkId }) => linkId));
+    // Younger batches on a silent link are due as well: their reports may have replaced those of the overdue batch.
+    const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
+    const nextAge = ({ age, linkId }: HandedBatch) => (age === 'new' && !silent.has(linkId) ? 'due' : 'late');
+    this.state.handed = handed.map((batch) => ({ ...batch, age: nextAge(batch) }));
+    for (const linkId of silent) this.#change(linkId, { isSilent: true });
+    this.#handAgain(due);
+    if (this.state.handed.some(({ age }) => age !== 'late')) this.#keepWatch();
+    const needsRoute = outbox.length > 0 || due.length > 0;
+    if (needsRoute && (nextHopOf(this.facts) ?? this.#stepBack()) === undefined) this.#ask(this.facts.links);
+  }
+
+  #handAgain(batches: readonly HandedBatch[]): void {
+    const counts = batches.flatMap((batch) => Object.entries(batch.counts));
+    this.#queue(counts.flatMap(([author, count]) => (countOf(this.facts, author) === count ? [author] : [])));
+  }
+
+  // g[impl report.step-back]
+  /**
+   * Without a neighbour nearer to the leader, this node takes the rank after the nearest of those that have the leader's
+   * newest report. Neighbours that handed on to this node learn the new rank before reports come back to them.
+   */
+  #stepBack(): RelayLink | undefined {
+    if (this.facts.rank === null || isLeading(this.facts)) return undefined;
+    const nearest = nearestOf(informedLinks(this.facts).filter(({ isSilent }) => !isSilent));
+    if (nearest === undefined || nearest.rank >= 2 * ranksOf(this.facts) + 2) return undefined;
+    this.facts.rank = nearest.rank + 1;
+    this.#flood(null);
+    return nearest;
+  }
+
+  #send(linkId: string, fields: Omit<ReportsMessage, 'type' | 'rank'>): void {
+    if (!this.facts.links.some((link) => link.linkId === linkId && isOfMember(this.facts, link))) return;
+    const message: ReportsMessage = { type: 'reports', rank: this.facts.rank ?? 0, ...fields };
+    this.outputs.push({ do: 'send', linkId, message });
+  }
+
+  #change(linkId: string, changes: Partial<RelayLink>): void {
+    this.facts.links = this.facts.links.map((one) => (one.linkId === linkId ? { ...one, ...changes } : one));
+  }
+}
+
+/** As many reports as fit one line; the first always does. */
+function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
+  const entries: Report[] = [];
+  let bytes = reportsEnvelopeBytes;
+  for (const report of reports) {
+    if (report === undefined) continue;
+    bytes += utf8Length(reportText(report)) + 1;
+    if (bytes > shortLineBytesMax) break;
+    entries.push(report);
+  }
+  return entries;
+}
