@@ -288,7 +288,7 @@ export const applierMachine = setup({
     },
     // g[impl membership.parked]
     rereading: {
-      invoke: { src: 'readParked', input: {} },
+      invoke: { src: 'readParked', id: 'readParked', input: {} },
       on: {
         'parked.read': [
           {
@@ -353,7 +353,7 @@ export const applierMachine = setup({
       },
     },
     keepingEvidence: {
-      invoke: { src: 'keepAside', input: ({ context }) => evidenceInput(context) },
+      invoke: { src: 'keepAside', id: 'keepAside', input: ({ context }) => evidenceInput(context) },
       on: {
         'standing.changed': {
           guard: 'overtakes',
@@ -371,7 +371,7 @@ export const applierMachine = setup({
       },
     },
     parking: {
-      invoke: { src: 'keepAside', input: ({ context }) => parkInput(context) },
+      invoke: { src: 'keepAside', id: 'keepAside', input: ({ context }) => parkInput(context) },
       on: {
         kept: {
           target: 'idle',
@@ -382,7 +382,7 @@ export const applierMachine = setup({
     },
     // g[impl membership.refused]
     refusing: {
-      invoke: { src: 'keepAside', input: ({ context }) => refuseInput(context) },
+      invoke: { src: 'keepAside', id: 'keepAside', input: ({ context }) => refuseInput(context) },
       on: {
         kept: { target: 'idle', actions: ['noteRefused', 'answerVerdict'] },
         'keep.failed': { target: 'idle', actions: ['noteRefused', 'answerVerdict'] },

@@ -166,7 +166,7 @@ export const appMachine = base
       promoted: { always: { guard: 'isLastGoodNow', target: 'settled' } },
       // g[impl change.unknown] g[impl change.first-retried]
       undone: {
-        invoke: { src: 'awaitRetry', input: ({ context }) => ({ app: context.seed.app }) },
+        invoke: { src: 'awaitRetry', id: 'awaitRetry', input: ({ context }) => ({ app: context.seed.app }) },
         on: { 'link.back': { actions: 'wakeWorker' } },
       },
       failing: { always: { guard: 'undoIsRetried', target: 'undoing' } },

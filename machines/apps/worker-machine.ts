@@ -111,7 +111,7 @@ export const workerMachine = base
       // Commands left running by a killed process are stopped first. Otherwise an old command could finish last and
       // restore old values.
       recovering: {
-        invoke: { src: 'stopLeftovers', input: ({ context: { app, leftovers } }) => ({ app, leftovers }) },
+        invoke: { src: 'stopLeftovers', id: 'stopLeftovers', input: ({ context: { app, leftovers } }) => ({ app, leftovers }) },
         on: { ...busy, 'leftovers.gone': 'free' },
       },
       free: {
@@ -142,6 +142,7 @@ export const workerMachine = base
         entry: 'beginChange',
         invoke: {
           src: 'changeApp',
+          id: 'changeApp',
           input: ({ context: { app, request, installAgain } }) => ({ app, request, installAgain }),
         },
         on: {
@@ -182,7 +183,7 @@ export const workerMachine = base
             },
           },
           recording: {
-            invoke: { src: 'recordOperation', input: ({ context }) => runInput(context) },
+            invoke: { src: 'recordOperation', id: 'recordOperation', input: ({ context }) => runInput(context) },
             on: {
               'operation.recorded': { target: '#worker.free', actions: 'noteRecorded' },
               'record.failed': { target: 'unrecorded', actions: 'refuseWaiting' },
@@ -198,6 +199,7 @@ export const workerMachine = base
           recording: {
             invoke: {
               src: 'recordVerdict',
+              id: 'recordVerdict',
               input: ({ context: { app, verdict } }) => ({ app, verdict: verdict ?? 'bad' }),
             },
             on: {
@@ -211,6 +213,7 @@ export const workerMachine = base
       removing: {
         invoke: {
           src: 'removeApp',
+          id: 'removeApp',
           input: ({ context: { app, request } }) => ({ app, request: requestOf(request) }),
         },
         on: {
