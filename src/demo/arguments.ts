@@ -60,7 +60,7 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
 
 function createCommand(write: (text: string) => void): Command {
   return new Command('npm start --')
-    .description('Runs a grove of three nodes on this machine, shows what they do, and serves its page.')
+    .description('Runs a grove of three nodes on this machine, shows what they do, and serves their pages.')
     .option('--once', 'end when everything was shown, instead of at Ctrl-C')
     .option('--json', 'print one line of JSON instead of text')
     .option('--keep', 'leave the temporary directory behind')

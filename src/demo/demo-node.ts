@@ -7,7 +7,7 @@ import type { MethodName, ResultOf } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { DemoError } from './demo-error.ts';
 import { type Applied, beforeAllEvents, type EventWatch, watchEvents } from './event-watch.ts';
-import { logTail, type NodeProcess, startNodeProcess } from './node-process.ts';
+import { logTail, type NodeProcess, nodeEnvironment, startNodeProcess } from './node-process.ts';
 import { waitFor } from './waiting.ts';
 
 const askEveryMs = 50;
@@ -135,7 +135,7 @@ export class DemoNode {
       stdout: { write: (text) => (answer += text) },
       stderr: { write: (text) => (refusal += text) },
       stdin: noInput(),
-      env: {},
+      env: nodeEnvironment(this.dataDir),
       signal,
     });
     const exitCode = await this.#inTime(running, `has not done ${words.slice(0, 3).join(' ')}`);

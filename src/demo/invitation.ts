@@ -12,6 +12,7 @@ export function invitationLines(
   { path, isKept }: DemoDirectory,
   workingDirectory: string,
   pageAddress?: string,
+  memberPageAddress?: string,
 ): readonly string[] {
   const script = relative(workingDirectory, program);
   const ctl = (dataDir: string, words: string) =>
@@ -28,17 +29,26 @@ export function invitationLines(
     ctl(second.dataDir, 'peers'),
     ctl(second.dataDir, 'events --follow'),
     '',
-    ...(pageAddress === undefined ? [] : pageLines(pageAddress)),
+    ...(pageAddress === undefined ? [] : leaderPageLines(pageAddress)),
+    ...(memberPageAddress === undefined ? [] : memberPageLines(second.name, memberPageAddress)),
     isKept
       ? `Ctrl-C stops them. Their data and logs stay in ${path}.`
       : `Ctrl-C stops them and removes ${path}.`,
   ];
 }
 
-function pageLines(address: string): readonly string[] {
+function leaderPageLines(address: string): readonly string[] {
   return [
     "Open the leader's page in a browser. Its tab Statecharts shows the actors live:",
     `  ${address}`,
+  ];
+}
+
+function memberPageLines(name: string, address: string): readonly string[] {
+  return [
+    `The page of the member ${name} opens on that tab, where its applier verifies and stores each version:`,
+    `  ${address}#/machines`,
+    'There, Events draws the last publish and Gossip the links. Click a peer on the left for its statechart.',
     'The nodes go on making changes, and wait for a minute after each of yours.',
   ];
 }

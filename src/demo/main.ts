@@ -1,5 +1,5 @@
 /**
- * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with their page.
+ * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with the pages of two.
  * Every exit stops the nodes and removes the directory.
  */
 import { type DemoOptions, parseArguments } from './arguments.ts';
@@ -52,9 +52,9 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.once) return 0;
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
-    const page = await cast.leader.servePage();
+    const [page, memberPage] = await Promise.all([cast.leader.servePage(), cast.second.servePage()]);
     live.begin();
-    report.invitation(invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page));
+    report.invitation(invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage));
     await scenes.play();
     return await untilOver(over.signal);
   } catch (error) {

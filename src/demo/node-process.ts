@@ -1,6 +1,7 @@
 /** One `seedlingd` as a process of its own: started, watched, ended by its pid. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { DemoError } from './demo-error.ts';
@@ -85,7 +86,7 @@ function spawnNode({ dataDir, logFile, listen }: NodeProcessOptions): ChildProce
       process.execPath,
       ['--import', guard, program, '--data-dir', dataDir, '--listen', listen, ...advertise],
       // A process group of its own keeps Ctrl-C away from the node. The demo stops it in order.
-      { stdio: ['pipe', 'pipe', log], detached: true, env: environment() },
+      { stdio: ['pipe', 'pipe', log], detached: true, env: nodeEnvironment(dataDir) },
     );
     running.add(child);
     child.once('exit', () => running.delete(child));
@@ -95,9 +96,10 @@ function spawnNode({ dataDir, logFile, listen }: NodeProcessOptions): ChildProce
   }
 }
 
-/** Removes the user's own settings for a node from the environment. */
-function environment(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SEEDLING_')));
+/** Without the user's own options for a node. The list of signers, which is root's on a real machine, is in the data directory. */
+export function nodeEnvironment(dataDir: string): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('SEEDLING_'));
+  return { ...Object.fromEntries(inherited), SEEDLING_APP_SIGNERS: join(dataDir, 'app-signers') };
 }
 
 function readyLine(

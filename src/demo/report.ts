@@ -13,8 +13,8 @@ export interface Report {
   cast(nodes: readonly DemoNode[]): void;
   why(sentence: string): void;
   command(node: DemoNode, words: readonly string[], outcome: Outcome): void;
-  /** A command that a node ran and the line that its app wrote; either may be empty. */
-  told(node: DemoNode, command: string, line: string): void;
+  /** A command that ran on a machine, and the line that an app wrote to `source`; either may be empty. */
+  told(machine: Pick<DemoNode, 'name'>, command: string, line: string, source?: string): void;
   /** Why the leader aborted a trial. */
   aborted(reason: string): void;
   publishes(latencies: readonly number[]): void;
@@ -59,9 +59,9 @@ export function createReport({ write, colours }: ReportOptions): Report {
       const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
       line(`  ${dim(prompt)} ${strong(text)}${gap}${outcome}`);
     },
-    told: ({ name }, command, wrote) => {
+    told: ({ name }, command, wrote, source = 'sign.txt') => {
       if (command !== '') line(`  ${dim(`${name}$`)} ${strong(command)}`);
-      if (wrote !== '') line(`  ${dim(`${name}  sign.txt`)}  ${good(wrote)}`);
+      if (wrote !== '') line(`  ${dim(`${name}  ${source}`)}  ${good(wrote)}`);
     },
     aborted: (reason) => line(`  ${bad('exit code 4:')} ${reason}`),
     publishes: (latencies) => {

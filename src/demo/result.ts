@@ -9,6 +9,7 @@ export interface Member {
   readonly address: string;
   readonly seq: number;
   readonly payloadHash: string;
+  /** Without the text of the signed app. */
   readonly params: { readonly [name: string]: string };
   /** Times the command of the node's app ran. */
   readonly appRuns: number;
@@ -21,6 +22,16 @@ export interface StoryResult {
   readonly members: readonly Member[];
   /** How the trial of a bad change ended. */
   readonly trial: { readonly state: string; readonly reason: string };
+  /** Absent on a machine that cannot run one. */
+  readonly signedApp?: SignedAppResult | undefined;
+}
+
+export interface SignedAppResult {
+  readonly app: string;
+  /** The fingerprint of the SSH key. */
+  readonly signer: string;
+  /** By node, what the app's command printed. */
+  readonly outputs: { readonly [name: string]: string };
 }
 
 /** The node's own report of its membership. */
@@ -34,7 +45,7 @@ export async function readMember(node: DemoNode): Promise<Member> {
     address: node.address,
     seq: status.current_seq,
     payloadHash: status.payload_hash,
-    params: Object.fromEntries(params.map(({ name, value }) => [name, value])),
+    params: Object.fromEntries(params.flatMap(({ name, kind, value }) => (kind === 'app' ? [] : [[name, value]]))),
     appRuns: node.signLines.length,
   };
 }
@@ -65,7 +76,7 @@ export function spreadOf(values: readonly number[]): Spread | null {
 export const nodeCount = 3;
 
 /** The JSON object of a successful demo. */
-export function successJson({ publishes, latencies, members, trial }: StoryResult): string {
+export function successJson({ publishes, latencies, members, trial, signedApp }: StoryResult): string {
   const spread = spreadOf(latencies);
   return JSON.stringify({
     nodes: nodeCount,
@@ -81,6 +92,7 @@ export function successJson({ publishes, latencies, members, trial }: StoryResul
       app_runs: appRuns,
     })),
     trial,
+    signed_app: signedApp ?? null,
   });
 }
 

@@ -1,5 +1,6 @@
 /**
- * The steps of the demo: founding, joining and changing a grove, a trial that fails, and a member that catches up after it was off.
+ * The steps of the demo: founding, joining and changing a grove, a trial that fails, a member that catches up after it was off,
+ * and a signed app.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 import { commandLine, type Report } from './report.ts';
 import { readMember, type StoryResult } from './result.ts';
+import { runSignedApp } from './signed-app.ts';
 
 type Changed = Pick<ResultOf<'/grove/params/set'>, 'seq'>;
 type Invited = ResultOf<'/grove/invite'>;
@@ -30,8 +32,9 @@ export async function tellStory(cast: Cast, report: Report, publishes: number): 
   await follow(cast, report);
   const trial = await tryABadChange(cast, report);
   await missAChange(cast, report);
+  const signedApp = await runSignedApp(cast, report);
   const members = await Promise.all(nodes.map(readMember));
-  return { publishes, latencies, members, trial };
+  return { publishes, latencies, members, trial, signedApp };
 }
 
 async function gather({ leader, second, third }: Cast, report: Report): Promise<void> {

@@ -15,7 +15,7 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../../src/operator/index.ts';
-import { ask, signIn } from '../inspector/http.ts';
+import { ask, call, signIn } from '../inspector/http.ts';
 import { isLongRun } from '../long-run.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -126,9 +126,14 @@ describe('the demo, run by a script', () => {
     expect(min).toBeGreaterThan(0);
     expect([min, p50, max].toSorted((left, right) => left - right)).toEqual([min, p50, max]);
     expect(result.members.map((member: { name: string }) => member.name)).toEqual(nodeNames);
-    // Founding, two invites, the first change, three timed ones, a trial and its abort, and the one that a node missed.
+    // Founding, two invites, the first change, three timed ones, a trial and its abort, the one that a node missed, and the signed app.
     for (const member of result.members)
-      expect(member).toMatchObject({ seq: 10, params: { greeting: 'mōrena' } });
+      expect(member).toMatchObject({ seq: 11, params: { greeting: 'mōrena' } });
+    expect(result.signed_app).toEqual({
+      app: 'banner',
+      signer: expect.stringMatching(/^SHA256:/),
+      outputs: Object.fromEntries(nodeNames.map((name) => [name, '* mōrena *'])),
+    });
     expect(result.trial).toEqual({ state: 'aborted', reason: expect.stringContaining('clinic-2') });
     // Mapped, and changed once. clinic-2 also ran with the tried value, and undid it.
     const [onLeader, onSecond, onThird] = result.members.map(
@@ -202,9 +207,14 @@ describe('the demo, run by a person', () => {
       // The later commands ask members.
       await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
     }
-    const { origin, host, searchParams } = new URL(/http:\S+/.exec(told)?.[0] ?? '');
-    const page = { origin, host, token: searchParams.get('token') ?? '' };
-    expect((await ask(page, '/', { headers: await signIn(page) })).status).toBe(200);
+    const roles = [...told.matchAll(/http:\S+/g)].map(async ([address]) => {
+      const { origin, host, searchParams } = new URL(address);
+      const page = { origin, host, token: searchParams.get('token') ?? '' };
+      const session = await signIn(page);
+      expect((await ask(page, '/', { headers: session })).status).toBe(200);
+      return (await call(page, session, '/grove/status')).result;
+    });
+    expect(await Promise.all(roles)).toMatchObject([{ role: 'leader' }, { role: 'follower' }]);
 
     const pids = demo.pids();
     expect(pids.map(isRunning)).toEqual([true, true, true]);
@@ -249,9 +259,9 @@ describe('the demo, run by a person', () => {
     expect(readdirSync(named)).toEqual(nodeNames.flatMap((name) => [name, `${name}.log`]));
   });
 
-  it('its nodes stop when the demo itself is killed', async () => {
-    const demo = startDemo(['--publishes', '1']);
-    await demo.shows(/Ctrl-C stops them/);
+  it('goes on without ssh-keygen, and its nodes stop when the demo itself is killed', async () => {
+    const demo = startDemo(['--publishes', '1'], { PATH: temporary });
+    expect(await demo.shows(/Ctrl-C stops them/)).toMatch(/skips its signed app: .*openssh-client/);
     const clients = await Promise.all(nodeNames.map((name) => connectTo(join(demo.directory(), name))));
     demo.child.kill('SIGKILL');
     const ends = await Promise.all(clients.map((client) => client.closed));
