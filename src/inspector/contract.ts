@@ -81,7 +81,7 @@ export interface OperatorRefusal {
 // ── The feed. One WebSocket a page, one JSON object a message, each way. ────────────────────────────────────────────────────
 
 /**
- * `events`: the node's event log. `machines`: what the actors do. `convergence`: who reached which number when. Nothing is
+ * `events`: the node's event log. `machines`: what the actors do. `convergence`: who reached which version when. Nothing is
  * sent, nor made, for a channel nobody subscribes to: unsubscribe when a view is left, or the page hidden.
  */
 export type FeedChannel = 'events' | 'machines' | 'convergence';
@@ -328,7 +328,7 @@ export type PageQuery =
   | '/page/links'
   | '/page/former';
 
-/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` applying. */
+/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` applying, `follows` up to date. */
 export const stands = [
   'lost',
   'undid',
@@ -358,7 +358,7 @@ export const standWords: { readonly [stand in Stand]: readonly [one: string, man
   applying: ['applying it', 'applying it'],
   invited: ['invited', 'invited'],
   unknown: ['not known', 'not known'],
-  follows: ['follows', 'follow'],
+  follows: ['up to date', 'up to date'],
   revoked: ['revoked', 'revoked'],
 };
 
@@ -379,7 +379,7 @@ export interface GroveStanding {
   readonly counts: StandCounts;
   /** This node, the leader, and the members that the sentences are about. */
   readonly named: readonly MemberRow[];
-  /** Why members do not follow, worst first: one entry for all members with the same reason. */
+  /** Why members are not up to date, worst first: one entry for all members with the same reason. */
   readonly troubles: readonly SharedTrouble[];
   /** The newest versions, newest first. */
   readonly recent: readonly {

@@ -17,14 +17,14 @@ describe('apps on the page', () => {
     const page = await browser.open(node, { view: 'node' });
     await page.getByRole('button', { name: 'Create an app…' }).click();
     await page.getByLabel('Name').fill('site');
-    await page.getByRole('textbox', { name: 'Params' }).fill('banner colour');
+    await page.getByRole('textbox', { name: 'App params' }).fill('banner colour');
     await page.getByLabel('Command to run on a change').fill('/bin/sh\n-c\ntrue');
     await page.getByRole('button', { name: 'Create', exact: true }).click();
     await page.locator('.apps h3', { hasText: 'site' }).waitFor();
 
     await page.getByRole('button', { name: 'Follow…' }).click();
     await page.getByLabel('App', { exact: true }).selectOption('site');
-    await page.getByLabel('Param of the app').selectOption('banner');
+    await page.getByLabel('App param').selectOption('banner');
     await page.getByLabel('Param of the grove').selectOption('greeting');
     await page.getByRole('button', { name: 'Follow', exact: true }).click();
     await page.locator('#mappings .chip', { hasText: 'follows' }).waitFor();
@@ -126,9 +126,9 @@ describe('apps on the page', () => {
     await page.getByRole('button', { name: 'Follow…' }).click();
     const groveParam = page.getByLabel('Param of the grove');
     const offered = () => groveParam.locator('option').allTextContents();
-    await page.getByLabel('Param of the app').selectOption('banner');
+    await page.getByLabel('App param').selectOption('banner');
     await expect.poll(offered).toEqual(['greeting']);
-    await page.getByLabel('Param of the app').selectOption('token');
+    await page.getByLabel('App param').selectOption('token');
     await expect.poll(offered).toEqual(['greeting', 'smtp-password']);
     await groveParam.selectOption('smtp-password');
     await page.getByRole('button', { name: 'Follow', exact: true }).click();

@@ -22,7 +22,7 @@ describe('the convergence view', () => {
     }
     await expect
       .poll(() => page.locator('.plot').getAttribute('aria-label'))
-      .toMatch(/^Plot of \d publishes\. Newest: number 5/);
+      .toMatch(/^Plot of \d publishes\. Newest: version 5/);
     await expect.poll(() => page.locator('.plot canvas').count()).toBe(1);
   });
 });

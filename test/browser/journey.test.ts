@@ -37,7 +37,7 @@ it.for(forms)(
     const page = await browser.openAt(line?.address ?? pageAddress(leader));
     const operator = new Operator(page, ways[way](page));
     const all = reported + machines + 1;
-    const follow = (count: number) => `${count.toLocaleString('en')} follow`;
+    const upToDate = (count: number) => `${count.toLocaleString('en')} up to date`;
 
     const token = await operator.makeToken(machines);
     const clinics: Clinic[] = [];
@@ -47,14 +47,20 @@ it.for(forms)(
     }
     await operator.checkAccess();
     await operator.press('Done');
-    await operator.strip(follow(all));
+    await operator.strip(upToDate(all));
 
     await operator.group(['clinic-1', 'clinic-2'], 'canary');
     await operator.checkAccess();
 
     await operator.tryRelease('broken', 'canary');
     await operator.strip(/aborted.*the health check failed/);
-    await page.locator('[data-trial=aborted]').waitFor();
+    const panel = page.locator('[data-trial=aborted]');
+    await panel.getByText('no driver').last().waitFor();
+    // The output of the failed check stands below the panel's sentence, and is as wide.
+    const [sentence, output] = await Promise.all(
+      ['.wrap', '.app-output'].map((part) => panel.locator(part).first().boundingBox()),
+    );
+    expect([output?.x, output?.width]).toEqual([sentence?.x, sentence?.width]);
     await operator.checkAccess();
     await expect
       .poll(() => clinics.map(({ ranWith }) => ranWith().at(-1)))
@@ -69,7 +75,7 @@ it.for(forms)(
     const { current_seq: before } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
     await operator.press('Promote…');
     await operator.confirm('Promote');
-    await operator.strip(`Version ${before + 1}: ${follow(all)}`);
+    await operator.strip(`Version ${before + 1}: ${upToDate(all)}`);
     expect(clinics.map(({ ranWith }) => ranWith().at(-1))).toEqual(clinics.map(() => 'second'));
 
     await clinics.pop()?.daemon.stop();
@@ -78,7 +84,7 @@ it.for(forms)(
     await expect.poll(() => page.locator('.member-name').allTextContents()).toEqual([`clinic-${machines}`]);
 
     await operator.revertTo(before);
-    await operator.strip(`Version ${before + 2}: ${follow(all - 1)}, 1 off`);
+    await operator.strip(`Version ${before + 2}: ${upToDate(all - 1)}, 1 off`);
     expect(clinics.map(({ ranWith }) => ranWith().at(-1))).toEqual(clinics.map(() => 'first'));
     await operator.checkAccess();
     await large?.close();
@@ -100,7 +106,8 @@ async function startClinic(place: Place, number: number, token: string): Promise
     params: [{ name: 'release' }],
     follow: { release: 'release' },
     on_change: { command: ['/bin/sh', '-c', `echo "$PARAM_RELEASE" >> ${log}`] },
-    confirm: { command: ['/bin/sh', '-c', 'test "$PARAM_RELEASE" != broken'], within: '2s' },
+    confirm: { command: ['/bin/sh', '-c', 'echo no driver; test "$PARAM_RELEASE" != broken'], within: '2s' },
+    tell_leader: true,
   };
   mkdirSync(apps);
   appendFileSync(log, '');

@@ -17,7 +17,7 @@ describe('the members view', () => {
     const labels = () => page.locator('.member-name').allTextContents();
     const sites = (first: number, count: number) =>
       Array.from({ length: count }, (_, index) => `site-${first + index}`);
-    await page.getByRole('button', { name: '61 follow' }).waitFor();
+    await page.getByRole('button', { name: '61 up to date' }).waitFor();
     await expect.poll(labels).toEqual(['Żółw', 'office', ...sites(1, 23)]);
     await page.getByRole('button', { name: 'Next' }).click();
     await expect.poll(labels).toEqual(sites(24, 25));

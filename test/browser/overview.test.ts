@@ -71,15 +71,15 @@ describe('the overview', () => {
     const strip = page.getByRole('region', { name: 'The newest version' });
     await expect
       .poll(() => strip.textContent())
-      .toMatch(/Version 4: 1 follows, 1 fails\s*shop: till failed .*on_change exited with 1/);
+      .toMatch(/Version 4: 1 up to date, 1 fails\s*shop: till failed .*on_change exited with 1/);
     await expect.poll(() => page.locator('.top .chip.bad').textContent()).toBe('1 fails');
     await expect.poll(() => page.title()).toMatch(/1 fails · office · History/);
     await leader.ask('set', 'motd', 'later', '--wait');
-    await strip.getByText('Version 5: 1 follows, 1 fails').waitFor();
+    await strip.getByText('Version 5: 1 up to date, 1 fails').waitFor();
     await strip.getByRole('button', { name: 'Undo' }).click();
     await page.getByRole('dialog', { name: 'Undo version 4' }).waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Revert', exact: true }).click();
-    await strip.getByText('Version 6: 2 follow').waitFor();
+    await strip.getByText('Version 6: 2 up to date').waitFor();
     expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'later' }, { value: 'good' }]);
     await strip.getByRole('button', { name: 'Hide this version' }).click();
     await strip.waitFor({ state: 'detached' });

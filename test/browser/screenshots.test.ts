@@ -123,6 +123,11 @@ describe('after a release that one member undid, with another member off', () =>
   );
 });
 
+describe('after a trial that failed', () => {
+  beforeAll(() => set('release', '1.5.0-beta', '--try-on', 'clinic-1,clinic-3', '--promote'));
+  picture('aborted', 'params', (page) => page.locator('[data-trial="aborted"] .app-output').waitFor());
+});
+
 describe('during a trial', () => {
   beforeAll(() => set('release', '1.5.1', '--try-on', 'clinic-1,clinic-3', '--bake', '5m', '--promote'));
   afterAll(() => leader.ask('trial', 'promote', '--force'));
@@ -136,7 +141,7 @@ describe('inside a node', () => {
     await set('release', `1.5.${patch}`);
   }
   picture(
-    'events',
+    'publish',
     'machines',
     async (page) => {
       await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
@@ -191,10 +196,10 @@ async function set(...args: readonly string[]): Promise<void> {
   expect((await ctl.exited).code, ctl.stderr.join('\n')).toBe(0);
 }
 
-/** An app that follows one param, and whose health check fails for the value `broken`. */
+/** An app that follows one param, and whose health check fails for values that begin with `broken`. */
 async function addApp(node: Daemon, name: string, param: string, broken = 'none'): Promise<void> {
   const file = join(place.path, 'app.json');
-  const check = `test "$PARAM_VALUE" != ${broken} || { echo "${name}: no driver for the receipt printer"; exit 1; }`;
+  const check = `case "$PARAM_VALUE" in ${broken}*) echo "${name}: no driver for the receipt printer"; exit 1;; esac`;
   const app = {
     app: name,
     params: [{ name: 'value' }],

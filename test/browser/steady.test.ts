@@ -42,7 +42,7 @@ it('nothing jumps on the open pages while a param changes again and again', asyn
   const { current_seq } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
   const faults: string[] = [];
   for (const [where, page] of pages) {
-    await page.getByText(`Version ${current_seq}: 2 follow`).waitFor();
+    await page.getByText(`Version ${current_seq}: 2 up to date`).waitFor();
     const shifts = await shiftsSince(page);
     if (sumOf(shifts) >= shiftMax) faults.push(`${where}: ${sumOf(shifts).toFixed(4)}: ${worst(shifts)}`);
   }

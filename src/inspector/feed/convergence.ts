@@ -1,4 +1,4 @@
-/** Which number of the grove each linked member reached when, as this node heard of it: bounded, newest last. */
+/** Which version each linked member reached when, as this node heard of it: bounded, newest last. */
 import type { InspectionEvent } from 'xstate';
 import { convergencePublishesMax, type Publish, type ReachedMark } from '../contract.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
@@ -26,7 +26,7 @@ export class Convergence {
   onMark: ((mark: ReachedMark) => void) | null = null;
   readonly #now: () => number;
   readonly #ownFingerprint: string;
-  /** The highest number each member said it holds. */
+  /** The highest version each member said it holds. */
   readonly #held = new Map<string, number>();
   #ownSeq = 0;
   /** The links in the last snapshot of the tree. */
@@ -70,7 +70,7 @@ export class Convergence {
   #own(seq: number): void {
     if (seq === this.#ownSeq) return;
     if (seq < this.#ownSeq) {
-      // Another grove, or none: the numbers start anew.
+      // Another grove, or none: the versions start anew.
       this.#publishes = [];
       this.#held.clear();
     }

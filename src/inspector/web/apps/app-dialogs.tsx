@@ -47,7 +47,7 @@ export function CreateAppDialog() {
         <DraftNote draft={draft} />
         <Field label="Name" value={app} change={(text) => change({ app: text })} required />
         <Field
-          label="Params"
+          label="App params"
           value={names}
           change={(text) => change({ names: text })}
           hint="Names, separated by spaces. All of them are plain text."
@@ -101,7 +101,7 @@ export function SetAppParamDialog({ app, param }: SetAppParamDialogProps) {
             value={value}
             change={setValue}
             present={param.value}
-            whySecret="It is kept and shown as plain text: give the param the kind password in the definition of the app."
+            whySecret="It is kept and shown as plain text: give the app param the kind password in the definition of the app."
             isEmptyMeant={isEmptyMeant}
             meanEmpty={meanEmpty}
           />
@@ -127,7 +127,7 @@ export function RemoveAppDialog({ app }: { readonly app: App }) {
         }}
       >
         <p>
-          The node deletes the app’s values and runs, and the app stops following the grove. Its files and its
+          The node deletes the app’s values and runs, and its app params stop following. Its files and its
           program stay as they are.
         </p>
       </ActionForm>

@@ -75,7 +75,7 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
       {problem !== null && <p class="refusal">{sentence(problem)}</p>}
       {!isFew && (
         <button type="button" class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
-          Params and runs<span class="unseen"> of {name}</span>
+          App params and runs<span class="unseen"> of {name}</span>
         </button>
       )}
       <ul class="app-params">

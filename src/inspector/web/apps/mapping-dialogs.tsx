@@ -1,4 +1,4 @@
-/** The dialogs for letting a param of an app follow one of the grove, and for ending that. */
+/** The dialogs for letting an app param follow a param, and for ending that. */
 
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
@@ -22,13 +22,13 @@ export function MapDialog() {
   const [chosenParam, setParam] = useState('');
   const follower = free?.find(({ name }) => name === chosenParam) ?? free?.[0];
   const appParam = follower?.name ?? '';
-  // The node refuses to give a secret of the grove to a param that is not secret itself.
+  // The node refuses to give a secret of the grove to an app param that is not secret itself.
   const params = [...new Map((valuesQuery.value.value ?? []).map((value) => [value.name, value])).values()];
   const fitting = params.filter((param) => !isSecret(param) || follower?.isSecret === true);
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (
-    <Dialog title="Follow the grove" close={closeDialog}>
+    <Dialog title="Follow a param" close={closeDialog}>
       <ActionForm
         method="/grove/map"
         params={() => ({ app: chosenApp, app_param: appParam, grove_param: groveParam })}
@@ -46,14 +46,14 @@ export function MapDialog() {
         </p>
         <Field label="App" kind="choice" choices={names} value={chosenApp} change={setApp} required />
         <Field
-          label="Param of the app"
+          label="App param"
           kind="choice"
           choices={(free ?? []).map(({ name }) => name)}
           value={appParam}
           change={setParam}
           required
           {...(free?.length === 0
-            ? { hint: `Every param of ${chosenApp} follows one of the grove already.` }
+            ? { hint: `Every app param of ${chosenApp} follows a param already.` }
             : {})}
         />
         <Field
@@ -64,7 +64,7 @@ export function MapDialog() {
           change={setGroveParam}
           required
           {...(fitting.length < params.length
-            ? { hint: 'Secrets of the grove are offered for secret params of an app only.' }
+            ? { hint: 'Secrets of the grove are offered for secret app params only.' }
             : {})}
         />
       </ActionForm>

@@ -1,4 +1,4 @@
-/** Params of local apps that follow grove params, with their state. */
+/** The app params of this node that follow a param, with their state. */
 import { can, type Mapping, mappingsQuery, status } from '../data/node.ts';
 import { showDialog } from '../grove/dialog-state.ts';
 import { Icon } from '../parts/icon.tsx';

@@ -55,7 +55,7 @@ export function Plot({ list, nodes, own }: PlotProps) {
     last?.slowestMs === undefined
       ? 'no other node yet'
       : `slowest node after ${durationWords(last.slowestMs)}`;
-  const label = last === undefined ? '' : `Newest: number ${last.seq}, ${slowest}.`;
+  const label = last === undefined ? '' : `Newest: version ${last.seq}, ${slowest}.`;
   return (
     <div
       class="plot"

@@ -5,8 +5,8 @@ import { nameOf } from './node.ts';
 const states: { readonly [State in GroveState]: { readonly word: string; readonly tone: Tone } } = {
   outside: { word: 'in no grove', tone: 'quiet' },
   joining: { word: 'joining', tone: 'busy' },
-  following: { word: 'following', tone: 'good' },
-  leading: { word: 'leading', tone: 'good' },
+  following: { word: 'member', tone: 'good' },
+  leading: { word: 'leader', tone: 'good' },
   'suspected-revoked': { word: 'perhaps revoked', tone: 'bad' },
   revoked: { word: 'revoked', tone: 'bad' },
   degraded: { word: 'cannot write', tone: 'bad' },

@@ -29,7 +29,7 @@ export const standTones: { readonly [stand in Stand]: Tone } = {
   revoked: 'quiet',
 };
 
-/** "44 follow", "1 undid it". */
+/** "44 up to date", "1 undid it". */
 export function countWords(stand: Stand, count: number): string {
   return `${count.toLocaleString('en')} ${standWords[stand][count === 1 ? 0 : 1]}`;
 }
@@ -59,7 +59,7 @@ function worstStand(counts: StandCounts): Stand {
 }
 
 // w[impl view.header]
-/** Green only when both answers are there and fresh, every member follows, and the node has no problem. */
+/** Green only when both answers are there and fresh, every member is up to date, and the node has no problem. */
 export function groveVerdict(
   status: GroveStatus | null,
   standing: GroveStanding | null,

@@ -1,4 +1,4 @@
-/** Finds the member that is to be a standby. Members that follow are offered, because one that is off could not take over. */
+/** Finds the member that is to be a standby. Members that are up to date are offered, because one that is off could not take over. */
 import { useState } from 'preact/hooks';
 import { findCharactersMax } from '../../contract.ts';
 import { isStandby, membersPageQuery, status } from '../data/node.ts';

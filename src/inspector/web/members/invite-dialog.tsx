@@ -101,7 +101,7 @@ function Invitation({ label, invited }: { readonly label: string; readonly invit
           <div class="form-actions">
             <button
               type="button"
-              onClick={() => copyText(`seedling-ctl grove join ${invite}`, 'the command')}
+              onClick={() => copyText(`seedling-ctl join ${invite}`, 'the command')}
             >
               <Icon name="copy" /> Copy as command
             </button>

@@ -112,7 +112,7 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
     >
       <p>
         If this machine is lost, {label} can lead the grove: with “Take over…” on its page, or with{' '}
-        <code>seedling-ctl grove take-over</code> there. It reads every secret from now on. A grove without a
+        <code>seedling-ctl take-over</code> there. It reads every secret from now on. A grove without a
         recovery key gets one.
       </p>
     </LeaderChangeDialog>
@@ -289,7 +289,7 @@ function FoundedDialog({
   secrets_to_set: secrets,
   dropped_trial: tried,
 }: Founded) {
-  const command = `seedling-ctl grove join --instead ${invite}`;
+  const command = `seedling-ctl join --instead ${invite}`;
   return (
     <Dialog title="This node leads the new grove" close={closeDialog}>
       <p>It has {count} members and all params. The other members have to join it.</p>

@@ -13,7 +13,7 @@ import { Loaded } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { ParamRow } from './param-row.tsx';
 import { SetDialog } from './set-dialog.tsx';
-import { ApplyFileDialog, exportSettings } from './settings-file.tsx';
+import { ApplyFileDialog, exportParams } from './params-file.tsx';
 import { SeveralDialog } from './several-dialog.tsx';
 import { TrialPanel } from './trial-panel.tsx';
 import { groupsQuery, type Value, valuesQuery } from './values.ts';
@@ -40,7 +40,7 @@ function Params({ known }: { readonly known: Membership }) {
       count={reading.value.value === null ? undefined : foundCount(found.length, params.length)}
       actions={
         <>
-          <button type="button" onClick={() => void exportSettings()}>
+          <button type="button" onClick={() => void exportParams()}>
             <Icon name="save" /> Export
           </button>
           <LeaderOnly status={known} method="/grove/params/set" what="Params are set">

@@ -1,4 +1,4 @@
-/** The settings as a file: saving it, and applying one after a preview. */
+/** The params file: saving it, and applying one after a preview. */
 
 import { useState } from 'preact/hooks';
 import type { ResultOf } from '../../contract.ts';
@@ -23,7 +23,7 @@ import {
 } from './publish-options.tsx';
 
 // w[impl view.files]
-export async function exportSettings(): Promise<void> {
+export async function exportParams(): Promise<void> {
   const answer = await request('/grove/export');
   if (answer.ok) download(answer.value.text, `grove-version-${answer.value.seq}.yaml`, 'application/yaml');
   else notify(sentence(answer.refusal.message), 'bad');
@@ -61,7 +61,7 @@ export function ApplyFileDialog() {
         }}
       >
         <FileText
-          label="Settings"
+          label="Params file"
           hint="A file as Export saves it, a .env file, or a flat map in YAML or JSON."
           text={file.text}
           change={(text) => setFile({ ...file, text })}
