@@ -111,7 +111,11 @@ export const workerMachine = base
       // Commands left running by a killed process are stopped first. Otherwise an old command could finish last and
       // restore old values.
       recovering: {
-        invoke: { src: 'stopLeftovers', id: 'stopLeftovers', input: ({ context: { app, leftovers } }) => ({ app, leftovers }) },
+        invoke: {
+          src: 'stopLeftovers',
+          id: 'stopLeftovers',
+          input: ({ context: { app, leftovers } }) => ({ app, leftovers }),
+        },
         on: { ...busy, 'leftovers.gone': 'free' },
       },
       free: {
@@ -183,7 +187,11 @@ export const workerMachine = base
             },
           },
           recording: {
-            invoke: { src: 'recordOperation', id: 'recordOperation', input: ({ context }) => runInput(context) },
+            invoke: {
+              src: 'recordOperation',
+              id: 'recordOperation',
+              input: ({ context }) => runInput(context),
+            },
             on: {
               'operation.recorded': { target: '#worker.free', actions: 'noteRecorded' },
               'record.failed': { target: 'unrecorded', actions: 'refuseWaiting' },

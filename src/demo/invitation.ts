@@ -38,10 +38,7 @@ export function invitationLines(
 }
 
 function leaderPageLines(address: string): readonly string[] {
-  return [
-    "Open the leader's page in a browser. Its tab Statecharts shows the actors live:",
-    `  ${address}`,
-  ];
+  return ["Open the leader's page in a browser. Its tab Statecharts shows the actors live:", `  ${address}`];
 }
 
 function memberPageLines(name: string, address: string): readonly string[] {

@@ -54,7 +54,9 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.json) return await untilOver(over.signal);
     const [page, memberPage] = await Promise.all([cast.leader.servePage(), cast.second.servePage()]);
     live.begin();
-    report.invitation(invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage));
+    report.invitation(
+      invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage),
+    );
     await scenes.play();
     return await untilOver(over.signal);
   } catch (error) {

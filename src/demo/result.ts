@@ -45,7 +45,9 @@ export async function readMember(node: DemoNode): Promise<Member> {
     address: node.address,
     seq: status.current_seq,
     payloadHash: status.payload_hash,
-    params: Object.fromEntries(params.flatMap(({ name, kind, value }) => (kind === 'app' ? [] : [[name, value]]))),
+    params: Object.fromEntries(
+      params.flatMap(({ name, kind, value }) => (kind === 'app' ? [] : [[name, value]])),
+    ),
     appRuns: node.signLines.length,
   };
 }

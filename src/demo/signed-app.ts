@@ -28,7 +28,9 @@ export async function runSignedApp(cast: Cast, report: Report): Promise<SignedAp
       return null;
     });
     if (signer === null) return undefined;
-    report.why('An app can also come from the leader. A node runs it only if it trusts the key that signed it.');
+    report.why(
+      'An app can also come from the leader. A node runs it only if it trusts the key that signed it.',
+    );
     report.told({ name: 'laptop' }, `seedling-ctl apps sign ${app}.json --key key`, '');
     report.told({ name: 'each node' }, 'seedling-ctl apps trust key.pub', '');
     const set = ['set', `app-${app}`, '--kind', 'app', '--wait', '--file'];
@@ -66,7 +68,9 @@ async function signAndTrust({ leader, second, third }: Cast, file: string): Prom
 
 function makeKey(file: string): void {
   try {
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'demo', '-f', file], { stdio: 'pipe' });
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'demo', '-f', file], {
+      stdio: 'pipe',
+    });
   } catch (cause) {
     if (!isCode(cause, 'ENOENT')) throw cause;
     throw new DemoError('ssh-keygen is missing. It is in the package openssh-client.', { cause });

@@ -99,10 +99,7 @@ function Invitation({ label, invited }: { readonly label: string; readonly invit
           </p>
           <textarea class="invite mono" readOnly rows={5} value={invite} aria-label="Invite" />
           <div class="form-actions">
-            <button
-              type="button"
-              onClick={() => copyText(`seedling-ctl join ${invite}`, 'the command')}
-            >
+            <button type="button" onClick={() => copyText(`seedling-ctl join ${invite}`, 'the command')}>
               <Icon name="copy" /> Copy as command
             </button>
             <button type="button" class="primary" onClick={() => copyText(invite, 'the invite')}>
