@@ -32,6 +32,7 @@ const hours = 'Monday to Thursday  8:00 to 17:00\nFriday  8:00 to 12:00';
 let place: Place;
 let browser: Browser;
 let leader: Daemon;
+let member: Daemon;
 let clinics: readonly [Daemon, Daemon, Daemon, Daemon, Daemon];
 
 beforeAll(async () => {
@@ -45,13 +46,9 @@ beforeAll(async () => {
     'clinic-4',
     'clinic-5',
   ]);
-  // With an advertised address the leader does not warn that it listens on loopback.
-  await leader.stop();
-  const [address] = leader.listening;
-  leader = await place.start('office', {
-    listen: [address],
-    argv: ['--inspect', '127.0.0.1:0', '--advertise', address],
-  });
+  leader = await advertised(leader, 'office');
+  member = await advertised(clinics[0], 'clinic-1');
+  clinics = [member, clinics[1], clinics[2], clinics[3], clinics[4]];
   await leader.ask('keys', 'authorise', loadUserKey({ HOME: place.path }).fingerprint, 'ana');
   await leader.ask('grove', 'group', 'add', 'north', 'clinic-1', 'clinic-2');
   await set('release', '1.4.2');
@@ -148,7 +145,7 @@ describe('inside a node', () => {
       await publish();
       await page.locator('.event.of-app', { hasText: 'settled' }).last().waitFor();
     },
-    () => clinics[0],
+    () => member,
   );
   picture('chart', 'machines', async (page) => {
     await page.getByRole('link', { name: 'Chart', exact: true }).click();
@@ -184,6 +181,13 @@ function picture(
     await page.screenshot({ path, animations: 'disabled', caret: 'hide' });
     expect(statSync(path).size).toBeLessThanOrEqual(bytesMax);
   });
+}
+
+/** Starts a node again with an advertised address, so that it does not warn of listening on loopback. */
+async function advertised(node: Daemon, name: string): Promise<Daemon> {
+  await node.stop();
+  const [address] = node.listening;
+  return place.start(name, { listen: [address], argv: ['--inspect', '127.0.0.1:0', '--advertise', address] });
 }
 
 async function set(...args: readonly string[]): Promise<void> {
