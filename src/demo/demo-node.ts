@@ -10,6 +10,13 @@ import { type Applied, beforeAllEvents, type EventWatch, watchEvents } from './e
 import { logTail, type NodeProcess, nodeEnvironment, startNodeProcess } from './node-process.ts';
 import { waitFor } from './waiting.ts';
 
+/** The three nodes of the demo. */
+export interface Cast {
+  readonly leader: DemoNode;
+  readonly second: DemoNode;
+  readonly third: DemoNode;
+}
+
 const askEveryMs = 50;
 
 export interface DemoNodeOptions {

@@ -1,8 +1,9 @@
 /** The commands a person can paste to talk to the running nodes. */
+
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Cast } from './demo-node.ts';
 import type { DemoDirectory } from './directory.ts';
-import type { Cast } from './story.ts';
 
 const program = fileURLToPath(new URL('../cli/seedling-ctl.js', import.meta.url));
 

@@ -4,7 +4,7 @@
  */
 import { type DemoOptions, parseArguments } from './arguments.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
-import { DemoNode } from './demo-node.ts';
+import { type Cast, DemoNode } from './demo-node.ts';
 import { type DemoDirectory, openDirectory } from './directory.ts';
 import { watchForInterruption } from './interruption.ts';
 import { invitationLines } from './invitation.ts';
@@ -13,7 +13,7 @@ import { killAllNodes } from './node-process.ts';
 import { createReport, type Report, silentReport } from './report.ts';
 import { checkConverged, failureJson, nodeCount, successJson } from './result.ts';
 import { Scenes } from './scenes.ts';
-import { type Cast, tellStory } from './story.ts';
+import { tellStory } from './story.ts';
 
 const exitFailed = 1;
 const exitUsage = 2;

@@ -2,14 +2,15 @@
  * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, and a release that an
  * app undoes, again and again. The scenes have a param and an app of their own, and wait while the user makes changes.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { exitCodes } from '../cli/index.ts';
 import { DemoError } from './demo-error.ts';
+import type { Cast } from './demo-node.ts';
 import type { Applied } from './event-watch.ts';
 import { commandLine, type Report } from './report.ts';
-import type { Cast } from './story.ts';
 
 const param = 'release';
 /** Time to look at the page after a step. */

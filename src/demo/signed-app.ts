@@ -6,10 +6,9 @@ import { dirname, join } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { ResultOf } from '../operator/index.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
-import type { DemoNode } from './demo-node.ts';
+import type { Cast, DemoNode } from './demo-node.ts';
 import type { Report } from './report.ts';
 import type { SignedAppResult } from './result.ts';
-import type { Cast } from './story.ts';
 
 const app = 'banner';
 

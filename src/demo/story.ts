@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { exitCodes } from '../cli/index.ts';
 import type { ResultOf } from '../operator/index.ts';
 import { DemoError } from './demo-error.ts';
-import type { DemoNode } from './demo-node.ts';
+import type { Cast, DemoNode } from './demo-node.ts';
 import { commandLine, type Report } from './report.ts';
 import { readMember, type StoryResult } from './result.ts';
 import { runSignedApp } from './signed-app.ts';
@@ -15,12 +15,6 @@ import { runSignedApp } from './signed-app.ts';
 type Changed = Pick<ResultOf<'/grove/params/set'>, 'seq'>;
 type Invited = ResultOf<'/grove/invite'>;
 type Tried = { readonly trial_status: NonNullable<ResultOf<'/grove/trial'>['trial']> };
-
-export interface Cast {
-  readonly leader: DemoNode;
-  readonly second: DemoNode;
-  readonly third: DemoNode;
-}
 
 /** Throws `DemoError` when a step fails or takes too long. */
 export async function tellStory(cast: Cast, report: Report, publishes: number): Promise<StoryResult> {
