@@ -3,7 +3,6 @@
 export { reportedApps } from './apps/app-summary.ts';
 export type { RefusedFile } from './apps/live-apps.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';
-export { completeStore } from './complete-ports.ts';
 export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export type { GroveCounters, GroveLog, GrovePorts, NodePorts } from './grove-ports.ts';
@@ -18,6 +17,7 @@ export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
+export { completeStore } from './released.ts';
 export {
   type AppAsked,
   createGroveSystem,

@@ -44,7 +44,6 @@ import { secretText, unreadableSecrets } from './apps/grove-value.ts';
 import type { HealthReader } from './apps/health-records.ts';
 import type { RefusedFile } from './apps/live-apps.ts';
 import { reasonSeals } from './apps/reason-seals.ts';
-import { completePorts } from './complete-ports.ts';
 import { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
 import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
@@ -64,6 +63,7 @@ import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
+import { completePorts } from './released.ts';
 import { failedValuesIn, failuresKnown, noteLeftOut } from './trial/trial-memory.ts';
 import { triedApps } from './trial/tried-apps.ts';
 

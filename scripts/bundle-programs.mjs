@@ -36,7 +36,7 @@ const programs = [
     common: [
       'src/cli/seedling-ctl',
       'src/cli/connect',
-      'src/cli/released-answers',
+      'src/released/released-answers',
       'src/cli/commands/params',
       'src/cli/commands/server',
     ],

@@ -2,6 +2,9 @@
 /**
  * A step of `npm run build`: keeps the imports of the release working, as `moved-modules.mjs` lists them. It writes a forwarding module
  * and its types at each old path, and adds the exports that have left it to a module that stayed. `forward-modules.mjs DIR` changes DIR.
+ *
+ * A module that stayed then imports the one that has its former exports. So that this closes no wide circle of imports, each file of
+ * `src/released/exports` serves one module, imports no more than that module does, and uses none of its values while it loads.
  */
 import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';

@@ -3,12 +3,10 @@
 import type { AppCourse } from '../../machines/apps/app-events.ts';
 import type { AppDefinition, HookReason } from '../../src/apps/rules/app-types.ts';
 import {
-  type AppValues,
   effectiveValues,
   type HeldApp,
   type HeldValue,
   type HookNews,
-  missingValues,
   secretValuesOf,
   targetDefinition,
 } from '../../src/apps/rules/index.ts';
@@ -125,16 +123,6 @@ export function newsOf(held: HeldApp, row: OperationRow): HookNews {
 /** Changes whenever the definition or a value of the app does. */
 export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'generation'>): string {
   return `${revision}.${generation}`;
-}
-
-/** The last good values of an app without a copy of them in `lastGood`; null when there are none that its definition can use. */
-export function goodValues({ definition, values }: HeldApp, { hasGoodValues }: AppRow): AppValues | null {
-  const told = Object.fromEntries(
-    Object.entries(values).map(([name, { toldValue }]) => [name, { value: toldValue }]),
-  );
-  return hasGoodValues && missingValues(definition, told).length === 0
-    ? effectiveValues(definition, told)
-    : null;
 }
 
 // g[impl change.good-files-kept]

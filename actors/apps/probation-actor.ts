@@ -21,19 +21,16 @@ import type { GroveLog } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { courseOf, readApp, storedApp } from './app-values.ts';
-import { AppHealth } from './health-actor.ts';
 import { lateFailure } from './health-check.ts';
-import { HealthRecords } from './health-records.ts';
 import { paramsApplied, rolledBack } from './operator-events.ts';
-import { Slots } from './slots.ts';
 
-type NoEvent = { type: string };
+export type NoEvent = { type: string };
 type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 'changes' | 'secrets'>;
 
 /** A program that was written for 0.2.0 passes no log. */
-type OptionalLog = { readonly log?: GroveLog };
+export type OptionalLog = { readonly log?: GroveLog };
 
-const noLog: GroveLog = { warn: () => {} };
+export const noLog: GroveLog = { warn: () => {} };
 const linkLookMs = 5_000;
 
 // g[impl change.verdict]
@@ -139,24 +136,5 @@ export function awaitLinkActor({
       clock.clearTimeout(timer);
       cancel();
     };
-  });
-}
-
-/** @deprecated The probes of one probation in the form of version 0.2.0. A node has a health actor for each app instead. */
-export function probeChangeActor(
-  needs: OptionalLog & Needs<'pace' | 'probes', 'store' | 'clock' | 'changes' | 'secrets'>,
-) {
-  const { log = noLog } = needs;
-  const completed = {
-    ...needs,
-    log,
-    healthRecords: new HealthRecords(),
-    reporter: { ownTrial: () => null, heldSeq: () => 0 },
-  };
-  const shared = { slots: new Slots(1), checksCount: 0 };
-  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
-    const health = new AppHealth(completed, shared, { app, self, tell: sendBack });
-    health.hear({ type: 'health.pace', pace: 'probation' });
-    return () => health.stop();
   });
 }

@@ -1,7 +1,7 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
 import { isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
-import { type AppTrouble, allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
+import { allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 
 /** The part of a trial that concerns one member. */
@@ -48,11 +48,6 @@ export function triedMappings(
       byApp.set(mapping.app, [...(byApp.get(mapping.app) ?? []), mapping]);
   return byApp;
 }
-
-/** @deprecated A type of version 0.2.0: see the column `tried` of `appStatus`. */
-export type TriedStanding =
-  | { readonly is: 'followed' }
-  | { readonly is: 'waiting' | 'failing'; readonly trouble: AppTrouble };
 
 /** The app has run well with its present values, and nothing is left to run. */
 export function isAtRest({

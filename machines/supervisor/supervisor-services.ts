@@ -2,7 +2,7 @@
 import { parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { DialInput } from '../dial/dial-context.ts';
-import type { GroveResume, PayloadApplied } from '../events.ts';
+import type { GroveResume } from '../events.ts';
 import type { ReportsInput, TreeInput } from '../gossip-events.ts';
 import { type LinksInput, membersToDial } from '../links/links-context.ts';
 import { type Subscriber, subscribers } from '../links/links-events.ts';
@@ -148,12 +148,6 @@ export function startPublisher({ publishes }: SupervisorContext): SupervisorStep
     changes: { publishes: true },
     effects: [{ do: 'spawn-service', name: 'publisher' }, subscribe('publisher')],
   };
-}
-
-/** @deprecated The state `leading` starts its publisher with `startPublisher`. */
-export function startLeading(context: SupervisorContext, { standing }: PayloadApplied): SupervisorStep {
-  const { changes, effects } = startPublisher(context);
-  return { changes: { standing, ...changes }, effects };
 }
 
 export function subscribe(subscriber: Subscriber): SupervisorEffect {

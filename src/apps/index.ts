@@ -59,5 +59,4 @@ export {
   templateProblem,
 } from './template.ts';
 export { anchorTemplates, rewriteTemplateFiles, templateFileDoubts } from './template-files.ts';
-export { unreadVariables } from './unread-variables.ts';
 export { watchFiles } from './watch-files.ts';

@@ -19,15 +19,6 @@ const variables = [
 const readers = /^(?:(?:ba|da|a|z|k|mk|fi|c|tc)?sh|busybox|envsubst|perl|awk|gawk|mawk)$/;
 const shownCharactersMax = 200;
 
-/** A sentence for each command that names one of our variables or a home directory in vain, with what works. For embedding programs. */
-export function unreadVariables(definition: AppDefinition): readonly string[] {
-  const { prepare = null, install, on_change, on_first_undo = null } = definition;
-  return Object.entries({ prepare, install, on_change, on_first_undo }).flatMap(([field, command]) => {
-    const problem = command === null ? null : unreadWords(definition, command.command);
-    return problem === null ? [] : `${field}: ${problem}`;
-  });
-}
-
 // i[impl app.unread-variable]
 /** Null unless the command names one of our variables or a home directory in vain. */
 export function unreadWords({ params }: AppDefinition, command: AppCommand['command']): string | null {

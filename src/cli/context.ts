@@ -3,8 +3,8 @@ import type { AnswerOf, Environment, MethodName, OperatorClient, RequestOf } fro
 import type { Json } from '../protocol/types.ts';
 import type { ChangesUnderWay } from './changes-under-way.ts';
 import { CtlError, exitCodes } from './exit.ts';
-import { completedDetails } from './older-refusals.ts';
 import type { Output, TextSink } from './output.ts';
+import { checkAnswer, completedDetails } from './released.ts';
 
 /** The process around the command line, passed in so that programs and tests can run it too. */
 export interface CtlIo {
@@ -65,7 +65,7 @@ export function requestOver(
 ): CommandContext['request'] {
   return async <Name extends string>(method: Name, params: object = {}) => {
     const answer = await requestOrFail({ client: await client(), underWay }, method, { ...params });
-    if (!output.json) (await import('./released-answers.ts')).checkAnswer(method, answer);
+    if (!output.json) await checkAnswer(method, answer);
     return answer as AnswerFor<Name>;
   };
 }

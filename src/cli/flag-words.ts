@@ -1,7 +1,7 @@
 /** Names the option of the command line in a refusal that names the field of the request. */
 import type { Command } from 'commander';
 import { CtlError, exitCodes } from './exit.ts';
-import { completedDetails } from './older-refusals.ts';
+import { completedDetails } from './released.ts';
 
 // i[impl ctl.flag-names]
 /** `before_seq: must be …` becomes `--before: must be …`. Errors without a field, or with one that no option sets, are returned unchanged. */

@@ -412,3 +412,9 @@ export interface NodeControl extends TrialControl, SignersControl {
   /** Writes an event that the operator surface itself causes (keys changed, …) and an audit line. */
   record(entry: { readonly method: string; readonly summary: string; readonly actor: RequestActor }): void;
 }
+
+/** The control that the methods use: `completeControl` has given it every optional member. */
+export type CompleteControl = Required<NodeControl> & {
+  readonly apps: Required<AppsControl>;
+  readonly changes: Required<ChangeControl>;
+};

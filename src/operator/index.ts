@@ -8,7 +8,6 @@ export {
   type EventSubscription,
   type OperatorClient,
 } from './client.ts';
-export { type CompleteControl, completeControl } from './complete-control.ts';
 export {
   type ClosableOperatorClient,
   type ConnectOperatorOptions,
@@ -62,6 +61,7 @@ export type { MethodOutcome, Surroundings } from './method.ts';
 export { methodNames } from './methods.ts';
 export { OperatorError, type OperatorFailure } from './operator-error.ts';
 export { packageRoot, packageVersion } from './package-root.ts';
+export { completeControl } from './released.ts';
 export { parseRequest } from './request.ts';
 export { type Role, roles } from './roles.ts';
 export { ownWords } from './schema-words.ts';

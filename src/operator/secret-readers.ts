@@ -106,23 +106,6 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
   return secrets.length > namedMax ? [...notes, '`params --all` shows the other secrets.'] : notes;
 }
 
-/** @deprecated The leader refuses a secret that lacks its `--on`: see `refuseUnaskedReaders`. */
-export function firstForAllNotes(before: Payload, change: Change, isDryRun: boolean): readonly string[] {
-  const secrets = change.kind === 'settings' ? (change.secrets ?? []) : [];
-  const isFirstForAll = (name: string) =>
-    secrets.every((given) => given.name !== name || (given.on === undefined && given.for === undefined)) &&
-    before.values?.some((value) => value.name === name && isSealed(value)) === true &&
-    !secretsOf(before).some((secret) => secret.name === name);
-  return secrets
-    .filter(({ name }) => isFirstForAll(name))
-    .map(({ name }) => {
-      const remedy = isDryRun
-        ? 'Name its readers with --on or --for, or confirm with --for-all.'
-        : `Unless that is meant, run \`unset ${name}\` and set another value with --on or --for.`;
-      return `${name} had values only for some members, but this value is for every member. ${remedy}`;
-    });
-}
-
 // g[impl secret.left-group]
 /** One sentence for each set of secrets that members could read until they left a group or lost a role with this change. */
 export function formerReaderNotes(before: Payload, after: Payload): readonly string[] {

@@ -9,10 +9,7 @@ import type { Json, RequestActor } from '../protocol/types.ts';
 import type { Connection, Endpoint, Registration, Stream } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { type Body, type BodyFailure, openBody } from './body.ts';
-
-import { completeControl } from './complete-control.ts';
 import type { RefusedMachine } from './contract/results.ts';
-
 import type { NodeControl } from './control.ts';
 import { EnrolmentDesk } from './enrolment/desk.ts';
 import type { Passing } from './enrolment/passing-leader.ts';
@@ -25,6 +22,7 @@ import { type OperatorLimits, operatorLimits } from './limits.ts';
 import { LineStream } from './line-stream.ts';
 import type { MethodNode, MethodOutcome, Surroundings } from './method.ts';
 import { runMethod } from './methods.ts';
+import { completeControl } from './released.ts';
 import { type OperatorRequest, parseRequest } from './request.ts';
 import type { Role } from './roles.ts';
 import { recheckTrialKey } from './settings/trial.ts';

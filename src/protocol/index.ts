@@ -7,7 +7,6 @@ export * from './crypto/ed25519.ts';
 export * from './crypto/hash.ts';
 export * from './crypto/hpke.ts';
 export * from './crypto/keys.ts';
-export * from './crypto/pure-signer.ts';
 export * from './crypto/random.ts';
 export * from './crypto/signing.ts';
 export * from './dialling/address.ts';

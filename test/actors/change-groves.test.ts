@@ -1,7 +1,8 @@
 /** Joining another grove in place of one's own, and a recovery that trusts nothing of the stolen key. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinInstead, type SettledRequest } from '../../actors/index.ts';
-import { createPureSigner, signRecovery } from '../../src/protocol/index.ts';
+import { signRecovery } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 import { forged, HandMadePeer } from './hand-made-peer.ts';
 import { operator, TestGrove, type TestNode, until } from './test-grove.ts';
 

@@ -3,14 +3,8 @@ import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Signer } from '../../src/ports/index.ts';
-import {
-  createPureSigner,
-  decodeHex,
-  encodeHex,
-  pureSealing,
-  unwrapKey,
-  verifyEd25519,
-} from '../../src/protocol/index.ts';
+import { decodeHex, encodeHex, pureSealing, unwrapKey, verifyEd25519 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 import { wrapKeyFor } from '../protocol/fixtures.ts';
 import { rfc8032, signatureCases } from './ed25519-vectors.ts';
 

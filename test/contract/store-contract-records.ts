@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import type { GroveStore } from '../../src/ports/store.ts';
 import {
-  createPureSigner,
   forkEvidenceMax,
   parkedPayloadsMax,
   refusedPayloadsMax,
   signReport,
 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 import {
   event,
   fingerprint,

@@ -6,9 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import {
-  agreementOfSeed,
   agreeWith,
-  createPureSigner,
   decodeHex,
   encodeHex,
   hpkeOpen,
@@ -17,6 +15,8 @@ import {
   sealSecretValue,
   unwrapKey,
 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { agreementOfSeed } from '../../src/released/exports/secret-values.ts';
 import { wrapKeyFor } from '../protocol/fixtures.ts';
 
 const program = fileURLToPath(new URL('open-secret.py', import.meta.url));

@@ -6,7 +6,6 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   canonicalText,
-  createPureSigner,
   digestPayload,
   encodeHex,
   encodeMessage,
@@ -18,6 +17,7 @@ import {
   validatePayload,
   verifyDigest,
 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 
 interface Vector {
   readonly seed: string;

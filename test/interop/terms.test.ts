@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   chainHash,
-  createPureSigner,
   decodeHex,
   type FirstTerm,
   lineOf,
@@ -19,6 +18,7 @@ import {
   spkiOfKey,
   verifyTerms,
 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 
 type Terms = readonly [FirstTerm, ...NextTerm[]];
 interface Vectors {

@@ -1,7 +1,6 @@
 /** A small example grove, and generators for random messages. */
 import fc from 'fast-check';
 import {
-  createPureSigner,
   digestPayload,
   fingerprintOfKey,
   type HelloMessage,
@@ -16,6 +15,7 @@ import {
   type VersionMessage,
   wrapKeys,
 } from '../../src/protocol/index.ts';
+import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 
 export const leader = createPureSigner('01'.repeat(32));
 export const stranger = createPureSigner('02'.repeat(32));

@@ -165,6 +165,18 @@ const rooms: { readonly [room: string]: Room } = {
   },
 };
 
+/**
+ * What exists only for released programs. It may import any file, because it keeps old forms of the rooms' inner parts alive.
+ * The rooms do not depend on it, except in one file each.
+ */
+const released = 'src/released/';
+const releasedImporters: { readonly [room: string]: string } = {
+  actors: 'actors/released.ts',
+  'src/operator': 'src/operator/released.ts',
+  'src/cli': 'src/cli/released.ts',
+  'src/daemon': 'src/daemon/control/trial-control.ts',
+};
+
 /** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
 const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);
 
@@ -181,7 +193,7 @@ export function checkImports(tree: Tree): readonly Finding[] {
   return codeFiles(tree).flatMap(([path, text]) => {
     const name = roomOf(path);
     if (name === null) {
-      return /^(src|machines|actors)\//.test(path)
+      return /^(src|machines|actors)\//.test(path) && !path.startsWith(released)
         ? [`${path}:1 is in no room that test/tidy/rooms.ts knows`]
         : [];
     }
@@ -201,6 +213,9 @@ function judge(path: string, name: string, { specifier, isType }: Import): strin
     return judgePackage(name, room, specifier);
   }
   const target = posix.normalize(posix.join(posix.dirname(path), specifier));
+  if (target.startsWith(released)) {
+    return judgeReleased(path, name, target);
+  }
   const targetRoom = roomOf(target);
   if (targetRoom === name || agreements.has(target) || (isType && contracts.has(target))) {
     return null;
@@ -211,6 +226,13 @@ function judge(path: string, name: string, { specifier, isType }: Import): strin
   return isType || posix.basename(target) === 'index.ts'
     ? null
     : `imports ${target}: values of another room come through its index.ts`;
+}
+
+function judgeReleased(path: string, name: string, target: string): string | null {
+  const importer = releasedImporters[name];
+  return path === importer
+    ? null
+    : `imports ${target}: in ${name}, ${importer === undefined ? 'no file' : `only ${importer}`} may`;
 }
 
 function judgePackage(name: string, room: Room, specifier: string): string | null {

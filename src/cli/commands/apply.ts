@@ -18,7 +18,6 @@ import {
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
-import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../apply/older-node.ts';
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
@@ -33,6 +32,7 @@ import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
+import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../released.ts';
 import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
 import { answerWarnings, countingDown, finishPublish } from './rollout.ts';

@@ -333,23 +333,6 @@ function levelNamed({ groups = [], members }: Payload, text: string): string {
   throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
 }
 
-interface ShownParam {
-  readonly name: string;
-  readonly kind: string;
-  readonly value: string;
-  readonly readers?: readonly string[] | undefined;
-}
-
-/** The current params, or those of an earlier version, which have no secrets. */
-export async function paramsAt(
-  request: CommandContext['request'],
-  seq: VersionName | undefined,
-): Promise<readonly ShownParam[]> {
-  if (seq === undefined) return await request('/grove/params');
-  const { payload } = await request('/grove/payload', versionParams(seq));
-  return payloadView(payload as { readonly [field: string]: Json }).params;
-}
-
 async function setParam(
   context: CommandContext,
   name: string,

@@ -17,7 +17,7 @@ export function mappingViews(apps: CompleteStore['apps'], sources: Sources): rea
   });
 }
 
-interface AppStanding {
+export interface AppStanding {
   readonly toldGeneration: number;
   /** The app's word for a value that it has not run with. */
   readonly untold: AppStatus['mapping'];
@@ -56,7 +56,7 @@ function namesOf({ app, appParam, groveParam, appliedSeq }: MappingRow) {
 
 // g[impl mapping.states]
 /** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
-function stateOfMapping(
+export function stateOfMapping(
   { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
   standing: AppStanding | null,
 ): { readonly state: MappingState; readonly last_error: string | null } {
@@ -80,26 +80,4 @@ function filesOf({ filesState, difference }: AppStanding): ReturnType<typeof sta
   if (filesState === 'same') return { state: 'in-sync', last_error: null };
   const unseen = 'the files of the app were not looked at yet';
   return { state: 'pending', last_error: filesState === 'unseen' ? unseen : difference };
-}
-
-type ReleasedStanding = Omit<AppStanding, 'untold'> & {
-  readonly runs: boolean;
-  readonly isUndone?: boolean;
-  readonly isHeld?: boolean;
-};
-
-/** @deprecated An export of version 0.2.0, whose callers pass the signs of the app. */
-export function mappingState(
-  mapping: MappingRow,
-  standing: ReleasedStanding | null,
-): ReturnType<typeof stateOfMapping> {
-  if (standing === null) return stateOfMapping(mapping, null);
-  const { runs: isUnderWay, isUndone, isHeld = false, lastError } = standing;
-  const code = isUndone ? 'app-rolled-back' : 'app-failing';
-  const status = appStatus({
-    isUnderWay,
-    isHeld,
-    failure: isUndone || lastError !== null ? { code } : undefined,
-  });
-  return stateOfMapping(mapping, { ...standing, untold: status.mapping });
 }

@@ -361,8 +361,3 @@ function moreAbout(trouble: AppTrouble, told: Told | null, machine: Machine): Wo
 function described(head: string, { reason, next }: MemberReason, form: TextForm = 'verb'): MemberWords {
   return { text: `${head} ${reason}`, form, reason, next };
 }
-
-/** @deprecated Use `describeMember` with `isHere`. Kept for programs that import it; Grove does not call it. */
-export function adviceHere(next: string): string {
-  return next.replace(/ on it\b/, '');
-}

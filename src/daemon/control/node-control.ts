@@ -2,14 +2,8 @@
 
 import { nanoid } from 'nanoid';
 import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
-import type {
-  CompleteControl,
-  GroveCommand,
-  GroveStatus,
-  PeerStatus,
-  Problem,
-  ResultOf,
-} from '../../operator/index.ts';
+import type { CompleteControl } from '../../operator/control.ts';
+import type { GroveCommand, GroveStatus, PeerStatus, Problem, ResultOf } from '../../operator/index.ts';
 import { refuseOnWayBack } from '../../operator/index.ts';
 import {
   accepts,

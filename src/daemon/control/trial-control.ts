@@ -3,9 +3,9 @@ import { disownTrial, verdictsOf } from '../../../actors/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { TrialControl } from '../../operator/index.ts';
 import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
+import { chooseTrialMembers } from '../../released/trial-members.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
-import { chooseTrialMembers } from './trial-members.ts';
 import { outputsOfTrial, trialStatusOf } from './trial-view.ts';
 
 export function createTrialControl(parts: ControlSources): Required<TrialControl> {

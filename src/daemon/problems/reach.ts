@@ -73,11 +73,6 @@ export function noLinks(parts: Pick<ControlSources, 'system'>): Problem {
   return problemOf('no-links', { mayBeNat: !wasDialled(parts) && !rows.some(hasAnswered) });
 }
 
-/** @deprecated Use `noLinks`, which has the actions too. */
-export function noLinksMessage(parts: Pick<ControlSources, 'system'>): string {
-  return noLinks(parts).message;
-}
-
 // i[impl nat.single-hub]
 export function singleHubAdvice(parts: ControlSources, { members }: Payload): readonly Advice[] {
   const fingerprint = members.length < 3 ? null : singleHub(parts);

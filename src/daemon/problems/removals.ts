@@ -1,8 +1,7 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
-import type { Advice, Problem } from '../../operator/index.ts';
+import type { Problem } from '../../operator/index.ts';
 import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
@@ -73,9 +72,4 @@ export function recoveryKeyNeeded(parts: ControlSources): readonly Problem[] {
   ]);
   const labels = payload.members.filter(({ fp }) => keys.has(fp)).map(({ label }) => label);
   return labels.length === 0 ? [] : [problemOf('recovery-key-needed', labels)];
-}
-
-/** @deprecated `status` advises the recovery key, and no standby. */
-export function unheardStandbys(_parts: ControlSources, _payload: Payload): readonly Advice[] {
-  return [];
 }

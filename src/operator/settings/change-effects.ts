@@ -13,7 +13,7 @@ import {
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Value } from '../../protocol/types.ts';
 import { naturalOrder, secretIn } from '../../text/index.ts';
-import type { CompleteControl } from '../complete-control.ts';
+import type { CompleteControl } from '../control.ts';
 import type { Published } from './types.ts';
 
 /** Notes about one change, and the members and the params in one note. */

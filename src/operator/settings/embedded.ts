@@ -3,7 +3,6 @@
 import type * as z from 'zod';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
-import { type CompleteControl, completeControl } from '../complete-control.ts';
 import {
   contract,
   type MethodName,
@@ -11,7 +10,8 @@ import {
   type RequestOf,
   type ResultOf,
 } from '../contract/methods.ts';
-import type { NodeControl } from '../control.ts';
+import type { CompleteControl, NodeControl } from '../control.ts';
+import { completeControl } from '../released.ts';
 import { ownWords } from '../schema-words.ts';
 import { refuseShape } from '../schemas.ts';
 import { applySettings, setParam, unsetParam } from './apply.ts';

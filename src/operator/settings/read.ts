@@ -2,9 +2,9 @@
 
 import { type ChangeProgress, groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
 import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
-import type { CompleteControl } from '../complete-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
+import type { CompleteControl } from '../control.ts';
 import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';

@@ -19,9 +19,8 @@ import {
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
-import type { CompleteControl } from '../complete-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
-import type { HistoryEntry } from '../control.ts';
+import type { CompleteControl, HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';

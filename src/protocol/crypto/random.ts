@@ -48,14 +48,6 @@ export function nextBelow(bound: number, state: RandomState): Drawn<number> {
   return [Math.floor(fraction * bound), next];
 }
 
-/** A random item of a non-empty list. */
-export function pick<Item>(items: readonly Item[], state: RandomState): Drawn<Item> {
-  const [index, next] = nextBelow(items.length, state);
-  const item = items[index];
-  assert(item !== undefined, 'a list to pick from holds no undefined');
-  return [item, next];
-}
-
 /** A new list in random order (Fisher and Yates). */
 export function shuffle<Item>(items: readonly Item[], state: RandomState): Drawn<Item[]> {
   const shuffled: Item[] = [];

@@ -4,7 +4,7 @@ import type { Json } from '../types.ts';
 import { canonicalText } from './canonical.ts';
 import { decodeStrictly, parseStrictText } from './strict-json.ts';
 
-type JsonObject = { readonly [key: string]: Json };
+export type JsonObject = { readonly [key: string]: Json };
 type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
 
 // g[impl read.canonical]
@@ -19,12 +19,11 @@ export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObje
   return fields === null ? null : readPrinted(`{${fields}}`, canonicalText, limits);
 }
 
-/** @deprecated Use `parseStrictJson`, which also reads an object with spaces in it. */
-export function readCompactObject(bytes: Uint8Array): JsonObject | null {
-  return readPrinted(decodeStrictly(bytes), JSON.stringify, payloadLimits);
-}
-
-function readPrinted(text: string | null, print: (value: Json) => string, limits: Limits): JsonObject | null {
+export function readPrinted(
+  text: string | null,
+  print: (value: Json) => string,
+  limits: Limits,
+): JsonObject | null {
   if (text === null || !text.startsWith('{')) return null;
   const read = parseStrictText(text, limits);
   return read.ok && print(read.value.value) === text ? (read.value.value as JsonObject) : null;

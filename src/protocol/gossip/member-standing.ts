@@ -14,7 +14,7 @@
 import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { appObstacle } from './app-readiness.ts';
-import { type HeardReport, type Loss, lossesOf, timestampStepMs } from './member-losses.ts';
+import { type Loss, timestampStepMs } from './member-losses.ts';
 import { detailsOf, knowsLevels } from './report-details.ts';
 import { isFailing, type ReportHistory } from './report-history.ts';
 
@@ -75,7 +75,7 @@ export interface MemberVerdict {
   readonly hasConfirmed: boolean;
 }
 
-type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
+export type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 
 /** Nobody would report the loss of a member (`cut-off.ts`). */
 export interface CutOff {
@@ -284,42 +284,4 @@ export function isThrough(own: MemberVerdict | null, others: readonly MemberVerd
     holdsUpWait({ state, lostAfterSeq: lostAfter?.seq ?? null }, { seq, all: false });
   if (own === null || holdsUp(own) || others.some(holdsUp)) return false;
   return others.some(({ hasConfirmed }) => hasConfirmed) || others.every(({ state }) => state === 'invited');
-}
-
-// Exports of version 0.1.0, which knew versions by their numbers alone.
-
-export interface MemberFacts {
-  readonly report: Omit<Said, 'hash'> | null;
-  readonly heardMs: number;
-  readonly linkedSeq: number | null;
-  readonly lostMs: number | null;
-  readonly isAwaited: boolean;
-  readonly hasJoined: boolean;
-}
-
-export type NewestVersion = Pick<PublishedVersion, 'seq' | 'publishedMs'>;
-
-/** @deprecated Use `judgeMember`, which tells two payloads with one number apart. */
-export function judgeStanding(facts: MemberFacts, version: NewestVersion, nowMs: number): MemberState {
-  const { report, heardMs, linkedSeq, lostMs, isAwaited, hasJoined } = facts;
-  const named = (seq: number) => ({ seq, hash: String(Math.min(seq, version.seq)) });
-  const newest = { ...version, ...named(version.seq), changed: [] };
-  const member: MemberEvidence = {
-    heard:
-      report === null ? null : { report: { ...report, ...named(report.seq) }, heardMs, sinceMs: heardMs },
-    link: linkedSeq === null ? null : { holds: named(linkedSeq), boot: null, sendsReports: false },
-    loss: lostMs === null ? null : { sinceMs: lostMs, knownMs: lostMs, hasLeft: false },
-    ...{ isAwaited, hasJoined, hasConflict: false, lacksKey: false },
-  };
-  return judgeMember(member, { newest, versions: [newest], needsFeatures: false }, nowMs).state;
-}
-
-/** @deprecated Use `holdsUpWait`, which knows of members that a version took down. */
-export function isSettled(state: MemberState): boolean {
-  return !holdsUpWait({ state, lostAfterSeq: null }, { seq: 0, all: false });
-}
-
-/** @deprecated Use `lossesOf`. */
-export function lostMembers(heard: readonly HeardReport[]): ReadonlyMap<string, number> {
-  return new Map([...lossesOf(heard, null)].map(([fingerprint, { sinceMs }]) => [fingerprint, sinceMs]));
 }

@@ -24,18 +24,6 @@ export interface Line {
   readonly steps: readonly LineStep[];
 }
 
-// g[impl terms.order]
-/** Positive when `left` is newer, negative when `right` is, zero for the same payload. */
-export function compareVersions(left: Version, right: Version): number {
-  if (left.line !== right.line) {
-    const byTerms = compareLines(left.line, right.line);
-    if (byTerms !== 0) return byTerms;
-  }
-  if (left.seq !== right.seq) return left.seq - right.seq;
-  if (left.hash === right.hash) return 0;
-  return left.hash < right.hash ? 1 : -1;
-}
-
 /** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
 export function isLater(left: Version, right: Version): boolean {
   const byTerms = left.line === right.line ? 0 : compareLines(left.line, right.line);
@@ -47,7 +35,8 @@ export function isSameLine(left: Version, right: Version): boolean {
   return left.line === right.line || compareLines(left.line, right.line) === 0;
 }
 
-/** As `compareVersions`, by the terms alone. */
+// g[impl terms.order]
+/** Positive when `left` has the later terms, negative when `right` has, zero for the same terms. */
 export function compareLines(left: string | undefined, right: string | undefined): number {
   const one = parseLine(left);
   const other = parseLine(right);

@@ -9,7 +9,7 @@ import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes } from '@noble/hashes/utils.js';
 import { assert } from '../assert.ts';
-import { type Agree, agreeWith, hpkeKeyBytes, hpkeOpen, hpkeSeal, type Sealing } from '../crypto/hpke.ts';
+import { type Agree, hpkeKeyBytes, hpkeOpen, hpkeSeal, type Sealing } from '../crypto/hpke.ts';
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -43,10 +43,6 @@ export interface KeyPlace {
 /** The private half of the Montgomery form of an Ed25519 seed. */
 export function agreementSecret(seed: Uint8Array): Uint8Array {
   return ed25519.utils.toMontgomerySecret(seed);
-}
-
-export function agreementOfSeed(seed: Uint8Array): Agree {
-  return agreeWith(agreementSecret(seed));
 }
 
 export interface Recipient {

@@ -47,7 +47,7 @@ export function firstWave(choosing: Choosing, wanted: readonly string[] | number
 }
 
 /** The places with the fewest followers choose first, and others prefer their members, which keeps the trial small. */
-function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
+export function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
   const followers = new Map(choosing.changed.all.map((place): [Place, JudgedMember[]] => [place, []]));
   for (const member of choosing.members.filter(isReachable))
     for (const place of followedPlaces(member, choosing.changed)) followers.get(place)?.push(member);
@@ -162,21 +162,4 @@ function bestFirst(
     .map((member) => ({ member, key: drawbacks(member).map(Number).join('') + member.label }))
     .sort((left, right) => (left.key < right.key ? -1 : 1))
     .map(({ member }) => member);
-}
-
-// Exports of version 0.2.0, which did not tell the levels of a param apart.
-
-export interface TrialChoice extends Omit<Choosing, 'changed'> {
-  /** The params whose value the change alters for a member. */
-  readonly changedFor: (fingerprint: string) => readonly string[];
-}
-
-/** @deprecated Use `firstWave`, which finds members for each level of a param. */
-export function chooseMembers(choice: TrialChoice, count: number): readonly string[] {
-  const all = [...new Set(choice.members.flatMap(({ fp }) => choice.changedFor(fp)))].map((name) => ({
-    name,
-  }));
-  const of = (fp: string) => all.filter(({ name }) => choice.changedFor(fp).includes(name));
-  const choosing = { ...choice, changed: { all, of } };
-  return [...new Set([...forEachPlace(choosing, 1), ...forEachPlace(choosing, count)])].slice(0, count);
 }

@@ -281,8 +281,3 @@ function asJudgement(trial: Trial, testers: readonly Tester[], outcome: Outcome)
     members: testers.map(({ fp: fingerprint, label, state, text }) => ({ fingerprint, label, state, text })),
   };
 }
-
-/** @deprecated An export of version 0.2.0. The `reason` of a judgement names its member. */
-export function trialMemberText({ label, text }: Pick<TrialMember, 'label' | 'text'>): string {
-  return /^(undid|is|has|does|runs|cannot) /.test(text) ? `${label} ${text}` : `${label}: ${text}`;
-}

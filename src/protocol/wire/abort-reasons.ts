@@ -13,16 +13,6 @@ export const knownAbortReasons: readonly KnownAbortReason[] = [
   'payload_too_large',
 ];
 
-export const otherAbortReasons: readonly OtherAbortReason[] = [
-  'fork_detected',
-  'created_in_future',
-  'malformed',
-  'revoked',
-  'unsupported_protocol_version',
-  'recovery_key_differs',
-  'busy',
-];
-
 export function otherReason(other: OtherAbortReason): AbortReason {
   return { other };
 }

@@ -3,14 +3,9 @@ import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type AppDefinition, spreadShareMs } from '../../../src/apps/rules/index.ts';
 import { retriedMembers } from '../../../src/daemon/control/retry-control.ts';
-import {
-  createPureSigner,
-  payloadView,
-  retriesMax,
-  toJson,
-  unknownParts,
-} from '../../../src/protocol/index.ts';
+import { payloadView, retriesMax, toJson, unknownParts } from '../../../src/protocol/index.ts';
 import type { RetryScope } from '../../../src/protocol/types.ts';
+import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 

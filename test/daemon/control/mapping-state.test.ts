@@ -1,6 +1,6 @@
 /** The state of a mapping, derived from its stored fields. */
 import { describe, expect, it } from 'vitest';
-import { mappingState } from '../../../src/daemon/control/mapping-views.ts';
+import { mappingState } from '../../../src/released/exports/mapping-views.ts';
 
 type Standing = NonNullable<Parameters<typeof mappingState>[1]>;
 

@@ -2,13 +2,13 @@
 import { createPublicKey, verify } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import {
-  createPureSigner,
   decodeHex,
   publicKeyRefusal,
   signatureRefusal,
   spkiOfKey,
   verifyEd25519,
 } from '../../../src/protocol/index.ts';
+import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { signatureCases } from '../../contract/ed25519-vectors.ts';
 import { signerContract } from '../../contract/signer-contract.ts';
 

@@ -6,11 +6,11 @@ import {
   nextBelow,
   nextFloat,
   nextUint32,
-  pick,
   type RandomState,
   seedRandom,
   shuffle,
 } from '../../../src/protocol/index.ts';
+import { pick } from '../../../src/released/exports/random.ts';
 
 function draw<Value>(
   count: number,

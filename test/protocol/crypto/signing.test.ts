@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import {
   canonicalBytes,
   canonicalText,
-  createPureSigner,
   digestPayload,
   type Json,
   payloadHash,
@@ -13,6 +12,7 @@ import {
   signPayload,
   verifyDigest,
 } from '../../../src/protocol/index.ts';
+import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { examplePayload, leader, reordered, wireJson } from '../fixtures.ts';
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

@@ -1,7 +1,6 @@
 /** A grove of five for the tests of the relay of reports, and the events that its member `own` receives. */
 import {
   ByFingerprint,
-  createPureSigner,
   handleInRelay,
   initialRelay,
   type RelayEvent,
@@ -10,6 +9,7 @@ import {
   signReport,
 } from '../../../src/protocol/index.ts';
 import type { Report } from '../../../src/protocol/types.ts';
+import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { groveId, leader } from '../fixtures.ts';
 
 export const signers = ['02', '03', '04', '05'].map((byte) => createPureSigner(byte.repeat(32)));

@@ -2,14 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import {
   type Change,
-  compareVersions,
-  createPureSigner,
   digestPayload,
   draftPayload,
   handOverMs,
   nextRecovery,
   type Payload,
-  type PureSigner,
   pinsOf,
   signRecovery,
   toJson,
@@ -17,6 +14,8 @@ import {
   verifyTerms,
   versionOf,
 } from '../../../src/protocol/index.ts';
+import { compareVersions } from '../../../src/released/exports/payload-order.ts';
+import { createPureSigner, type PureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { example, groveId, noon } from '../fixtures.ts';
 
 const [founder, second, third, paper] = ['a1', 'a2', 'a3', 'a4'].map((byte) =>

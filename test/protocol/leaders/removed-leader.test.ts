@@ -1,7 +1,6 @@
 /** When a node raises the alarm that a removed key leads, and what ends it. */
 import { expect, it } from 'vitest';
 import {
-  createPureSigner,
   nextRecovery,
   type Payload,
   type RemovedLeader,
@@ -10,6 +9,7 @@ import {
   signRecovery,
 } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
+import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { Grove, leader, member, other, type Signer, start } from '../drafted-grove.ts';
 
 const paper = createPureSigner('b7'.repeat(32));

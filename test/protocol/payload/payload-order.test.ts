@@ -1,14 +1,8 @@
 /** Which of two payloads is newer: one total order, whatever the terms. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  compareVersions,
-  formatLine,
-  isLater,
-  type LineStep,
-  parseLine,
-  type Version,
-} from '../../../src/protocol/index.ts';
+import { formatLine, isLater, type LineStep, parseLine, type Version } from '../../../src/protocol/index.ts';
+import { compareVersions } from '../../../src/released/exports/payload-order.ts';
 import { fingerprints } from '../fixtures.ts';
 
 const [one = '', two = '', three = ''] = fingerprints;

@@ -1,14 +1,20 @@
 /** `grove apply` against a node of an earlier release, which publishes whatever it is sent: the difference is worked out here. */
-import { kindOfValue, plainValue, refusalOf, secretsOf } from '../../protocol/index.ts';
-import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
-import type { SettingsPlan } from '../../settings/index.ts';
-import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes, refusedError } from '../exit.ts';
+
+import { CtlError, exitCodes, refusedError } from '../cli/exit.ts';
+import type { AnswerOf, MethodName, RequestOf } from '../operator/index.ts';
+import { kindOfValue, plainValue, refusalOf, secretsOf } from '../protocol/index.ts';
+import type { Json, ParamKind, Payload } from '../protocol/types.ts';
+import type { SettingsPlan } from '../settings/index.ts';
 
 /** The fields of a request beside its settings. */
 export type RequestOptions = { readonly [field: string]: Json | undefined };
 
-export async function isOlderNode({ request }: CommandContext): Promise<boolean> {
+/** The part of a command's context that reaches the node. */
+interface Asking {
+  request<Name extends MethodName>(method: Name, params?: RequestOf<Name>): Promise<AnswerOf<Name>>;
+}
+
+export async function isOlderNode({ request }: Asking): Promise<boolean> {
   try {
     await request('/grove/groups');
     return false;
@@ -21,7 +27,7 @@ export async function isOlderNode({ request }: CommandContext): Promise<boolean>
 // i[impl settings.older-node]
 /** Answers as `/grove/params/apply` does on a node of this release. */
 export async function applyOnOlderNode(
-  { request }: CommandContext,
+  { request }: Asking,
   { plan, payload }: { readonly plan: SettingsPlan; readonly payload: Payload },
   { dry_run, prune, ...options }: RequestOptions,
 ): Promise<Json> {

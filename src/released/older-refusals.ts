@@ -3,8 +3,8 @@
  * `details.is_unknown`. Their wording is released and cannot change, so both are recovered from it.
  */
 
+import { CtlError } from '../cli/exit.ts';
 import type { Refusal } from '../protocol/types.ts';
-import { CtlError } from './exit.ts';
 
 type Details = NonNullable<Refusal['details']>;
 

@@ -3,16 +3,11 @@
  * server and `settingsOf` complete it here, and the methods need every member. Such a control reads no reports of members, its
  * trials have one wave, and it remembers no failures.
  */
-import { changedPlaces, completed, refusalOf } from '../protocol/index.ts';
-import type { AppsControl } from './app-control.ts';
-import type { ChangeControl } from './change-control.ts';
-import type { NodeControl } from './control.ts';
-import { refuse } from './errors.ts';
 
-export type CompleteControl = Required<NodeControl> & {
-  readonly apps: Required<AppsControl>;
-  readonly changes: Required<ChangeControl>;
-};
+import type { ChangeControl } from '../operator/change-control.ts';
+import type { CompleteControl, NodeControl } from '../operator/control.ts';
+import { refuse } from '../operator/errors.ts';
+import { changedPlaces, completed, refusalOf } from '../protocol/index.ts';
 
 type Later = {
   [Name in keyof NodeControl]-?: undefined extends NodeControl[Name] ? Name : never;

@@ -1,9 +1,10 @@
 /** `applyBrake` in the form of version 0.2.0, for programs that import it. The node does not use it. */
-import type { GroveEvent } from '../../machines/grove-events.ts';
-import { type AppAsk, applyBrake, safetyOfPhase } from '../../src/apps/rules/index.ts';
-import type { AppRow, SafetyChange } from '../../src/ports/index.ts';
-import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
-import { holdEvents } from './operator-events.ts';
+
+import { holdEvents } from '../../../actors/apps/operator-events.ts';
+import type { GroveEvent } from '../../../machines/grove-events.ts';
+import { type AppAsk, applyBrake, safetyOfPhase } from '../../apps/rules/index.ts';
+import type { AppRow, SafetyChange } from '../../ports/index.ts';
+import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 
 export interface HoldStep {
   readonly change: SafetyChange;

@@ -4,7 +4,9 @@
  *
  * A stand-in never says that all is well when it cannot know. It derives its answer from the released members, or it refuses.
  */
-import type { AppDefinition } from '../src/apps/rules/index.ts';
+
+import type { GrovePorts, NodePorts } from '../../actors/grove-ports.ts';
+import type { AppDefinition } from '../apps/rules/index.ts';
 import type {
   AppChanges,
   AppListing,
@@ -16,9 +18,8 @@ import type {
   DefinitionVerifier,
   GroveStore,
   OfferRefusal,
-} from '../src/ports/index.ts';
-import { appOfParam, completed } from '../src/protocol/index.ts';
-import type { GrovePorts, NodePorts } from './grove-ports.ts';
+} from '../ports/index.ts';
+import { appOfParam, completed } from '../protocol/index.ts';
 
 const nothing = () => {};
 

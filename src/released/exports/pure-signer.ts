@@ -1,8 +1,8 @@
 /** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
 
-import { decodeHex } from '../encoding/hex.ts';
-import { agreementOfSeed } from '../secrets/secret-values.ts';
-import { type SeedSigner, signerOfSeed } from './ed25519.ts';
+import { type SeedSigner, signerOfSeed } from '../../protocol/crypto/ed25519.ts';
+import { decodeHex } from '../../protocol/encoding/hex.ts';
+import { agreementOfSeed } from './secret-values.ts';
 
 /** Fits the signer port. */
 export interface PureSigner extends SeedSigner {

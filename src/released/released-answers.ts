@@ -7,9 +7,9 @@
  */
 
 import * as z from 'zod';
+import { CtlError, exitCodes } from '../cli/exit.ts';
 import type { MethodName } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
-import { CtlError, exitCodes } from './exit.ts';
 
 const nullableText = z.string().nullable();
 const namedMember = () => z.object({ fingerprint: z.string(), label: z.string() });

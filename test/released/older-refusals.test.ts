@@ -1,6 +1,6 @@
 /** What the command line learns of a refused field, from this release and from 0.2.0. */
 import { expect, it } from 'vitest';
-import { completedDetails } from '../../src/cli/older-refusals.ts';
+import { completedDetails } from '../../src/released/older-refusals.ts';
 
 // i[verify ctl.older-node]
 it('reads the message of a refusal only when the node sent no problem as data', () => {

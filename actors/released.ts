@@ -1,0 +1,2 @@
+/** What the actors take from `src/released`. */
+export { completePorts, completeStore } from '../src/released/complete-ports.ts';
