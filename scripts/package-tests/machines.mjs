@@ -222,7 +222,9 @@ export class Machine {
       '--capability=CAP_NET_ADMIN',
       ...own,
     ];
-    const nspawn = spawn('sh', argv, { stdio: ['ignore', output, output] });
+    // As on a real machine, root may set the kernel's options of its network, which is this namespace alone.
+    const env = { ...process.env, SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' };
+    const nspawn = spawn('sh', argv, { env, stdio: ['ignore', output, output] });
     this.#nspawn = nspawn;
     await until(`${this.name} boots`, async () => {
       assert.equal(nspawn.exitCode, null, readFileSync(log, 'utf8'));

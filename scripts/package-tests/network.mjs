@@ -98,13 +98,26 @@ export async function tryFullDisk(site, image) {
   assert.equal(await member.run(rules), '');
   say('a first firewall that cuts the member off is taken out of force, without an earlier file');
 
-  await publish('grove-net 192.0.2.0/24', 0);
-  await leader.run(`seedling-ctl grove param set ${cutting}`);
-  await member.shows('seedling-ctl apps list', /probation/);
-  // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
-  await member.reboot();
-  await member.run('journalctl --relinquish-var');
-  assert.match((await member.attempt('cat /dev/zero >/filler')).output, /No space left/);
+  /** @param {string} good the value that the undo has to bring back */
+  async function cutOffWithFullDisk(good) {
+    await publish(`grove-net ${good}`, 0);
+    await leader.run(`seedling-ctl grove param set ${cutting}`);
+    await member.shows('seedling-ctl apps list', /probation/);
+    // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
+    await member.reboot();
+    await member.run('journalctl --relinquish-var');
+    assert.match((await member.attempt('cat /dev/zero >/filler')).output, /No space left/);
+  }
+
+  await cutOffWithFullDisk('192.0.2.0/26');
+  await undone(pair, 'grove-net');
+  assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/26/);
+  await member.run('rm /filler');
+  say('on a full disk the reserve makes room for an undo');
+
+  await cutOffWithFullDisk('192.0.2.0/24');
+  await member.run('truncate --size=0 /var/lib/seedling/reserve');
+  assert.match((await member.attempt('cat /dev/zero >>/filler')).output, /No space left/);
   await member.shows(
     'journalctl -u seedlingd; seedling-ctl apps show firewall',
     /(?:undo|verdict|probation).*(?:full|space)/i,
@@ -116,7 +129,7 @@ export async function tryFullDisk(site, image) {
   await undone(pair, 'grove-net');
   assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/24/);
   await publish('grove-net 192.0.2.0/25', 0);
-  say('an undo that a full disk stopped succeeds once there is room, and the next value arrives');
+  say('with the reserve used up, the undo succeeds once there is room, and the next value arrives');
 }
 
 /**
