@@ -4,12 +4,12 @@ import type { AnyActorLogic } from 'xstate';
 import {
   actuatorMachine,
   applierMachine,
-  appMachine,
   dialAttemptMachine,
   dialMachine,
   joinMachine,
   linksMachine,
   peerMachine,
+  phaseMachine,
   publisherMachine,
   supervisorMachine,
   trialMachine,
@@ -96,7 +96,7 @@ function provideSupervisor() {
     actors: {
       registry: actorOfEachNode(registryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
-      app: appMachine.provide({
+      app: phaseMachine.provide({
         actors: { worker, health: actorOfEachNode(healthActor), awaitRetry: actorOfEachNode(awaitLinkActor) },
       }),
     },

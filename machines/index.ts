@@ -4,7 +4,7 @@ export * from './actor-of-node.ts';
 export { appliedOf, storeInput, verifiedOf, verifyInput } from './applier/applier-context.ts';
 export { applierMachine } from './applier/applier-machine.ts';
 export { actuatorMachine, healthOfApp } from './apps/actuator-machine.ts';
-export { appMachine } from './apps/app-machine.ts';
+export { phaseMachine } from './apps/phase-machine.ts';
 export { workerMachine } from './apps/worker-machine.ts';
 export { appDelays, retryDelay } from './delays.ts';
 export { dialAttemptMachine } from './dial/dial-attempt-machine.ts';

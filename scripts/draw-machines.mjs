@@ -23,7 +23,7 @@ const machines = [
   { title: 'Broadcast tree', file: '../actors/gossip/tree-actor', exported: 'treeActor' },
   { title: 'Reports', file: '../actors/gossip/reports-actor', exported: 'reportsActor' },
   { title: 'Param actuator', file: 'apps/actuator-machine', exported: 'actuatorMachine' },
-  { title: 'App', file: 'apps/app-machine', exported: 'appMachine' },
+  { title: 'App', file: 'apps/phase-machine', exported: 'phaseMachine' },
   { title: 'Worker of an app', file: 'apps/worker-machine', exported: 'workerMachine' },
 ];
 

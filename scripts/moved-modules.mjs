@@ -51,7 +51,8 @@ export const movedModules = {
   'machines/actuator-machine': 'machines/apps/actuator-machine',
   'machines/app-context': 'machines/apps/app-context',
   'machines/app-events': 'machines/apps/app-events',
-  'machines/app-machine': 'machines/apps/app-machine',
+  'machines/app-machine': 'src/released/app-machine',
+  'machines/apps/app-machine': 'src/released/app-machine',
   'machines/app-steps': 'machines/apps/app-steps',
   'machines/applier-actors': 'machines/applier/applier-actors',
   'machines/applier-context': 'machines/applier/applier-context',
@@ -281,6 +282,7 @@ export const movedExports = {
   'actors/operation-actor': { 'actors/apps/record-actor': ['recordOperationActor'] },
   'actors/parts': { 'actors/apps/app-resources': ['type OperationOutcome', 'type OperationOutcomes'] },
   'machines/index': {
+    'src/released/app-machine': ['appMachine'],
     'actors/gossip/reports-actor': ['reportsActor as reportsMachine'],
     'actors/gossip/tree-actor': ['treeActor as treeMachine'],
   },

@@ -18,7 +18,7 @@ import type {
   RegistryToActuator,
   SupervisorToActuator,
 } from './app-events.ts';
-import { appMachine } from './app-machine.ts';
+import { phaseMachine } from './phase-machine.ts';
 
 export interface ActuatorContext {
   /** Apps that have a machine. */
@@ -52,7 +52,7 @@ const base = setup({
   actors: {
     registry: unprovidedActor<Record<never, never>, ActuatorToRegistry>('registry'),
     offerDefinitions: unprovidedActor<Record<never, never>>('offerDefinitions'),
-    app: appMachine,
+    app: phaseMachine,
   },
   guards: {
     unmaps: ({ event }) => event.type === 'app.request' && event.what === 'unmap',

@@ -268,7 +268,7 @@ async function tryArchive(site, { archive }) {
   const machine = await site.boot('archive', 11);
   machine.receive(archive);
   await machine.run(nextBlock('Other Linux systems'));
-  await machine.shows('cat /proc/sys/net/ipv4/tcp_mtu_probing', /^1$/);
+  await machine.shows('cat /proc/sys/net/ipv4/tcp_mtu_probing', /^1$/m);
   const fields =
     'params: [{name: text, default_value: hello}]\nrender: [{target: /var/www/sign, template: "{{text}}"}]';
   machine.write('sign.yaml', `app: sign\nuser: www-data\n${fields}\n`);

@@ -2,7 +2,12 @@
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
-import { createGroveSystem, type NodeSystem, type SettledRequest } from '../../actors/index.ts';
+import {
+  createGroveSystem,
+  type GroveSystemOptions,
+  type NodeSystem,
+  type SettledRequest,
+} from '../../actors/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
@@ -66,6 +71,7 @@ export interface NodeOptions {
   /** Default: within the call, since nothing here may depend on other threads. */
   readonly flushFile?: FlushFile;
   readonly announceFirstBytes?: number;
+  readonly supervisor?: GroveSystemOptions['supervisor'];
   readonly strictTimestampWindow?: boolean;
   /** Changes the store as the node sees it. */
   readonly wrapStore?: (store: GroveStore) => GroveStore;
@@ -195,6 +201,7 @@ export class TestNode {
       listensOnLoopback: false,
       strictTimestampWindow: options.strictTimestampWindow ?? false,
       ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
+      ...(options.supervisor === undefined ? {} : { supervisor: options.supervisor }),
       failed: (detail) => this.failures.push(detail),
     });
     this.system.supervisor.on('request.settled', ({ requestId }) => this.settled.push(requestId));

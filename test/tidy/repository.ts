@@ -31,10 +31,10 @@ export function checkMigrations(tree: Tree): readonly Finding[] {
   return [...findings, ...stale.map((name) => `${listing}:1 lists ${name}, which is gone`)];
 }
 
-/** Only actors/provide.ts may call `provide` on a machine. Tests may provide replacements. */
+/** Only actors/provide.ts may call `provide` on a machine. Tests may provide replacements, and so may what stands in for a released export. */
 export function checkProvide(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
-    .filter(([path]) => /^(src|machines|actors)\//.test(path) && path !== 'actors/provide.ts')
+    .filter(([path]) => /^(src(?!\/released\/)|machines|actors)\//.test(path) && path !== 'actors/provide.ts')
     .flatMap(([path, text]) => {
       const findings: Finding[] = [];
       walk(parse(path, text), (node) => {

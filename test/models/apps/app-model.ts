@@ -1,14 +1,14 @@
 /** The chart of an app, whose worker may store any phase after any other. */
 import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
-import { appMachine } from '../../../machines/apps/app-machine.ts';
+import { phaseMachine } from '../../../machines/apps/phase-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Possible } from '../model.ts';
 import { judgePhase } from './app-oracle.ts';
 
-type AppMachine = typeof appMachine;
+type AppMachine = typeof phaseMachine;
 
 const app = 'web';
-const phases = Object.keys(appMachine.states) as AppPhaseName[];
+const phases = Object.keys(phaseMachine.states) as AppPhaseName[];
 
 const alphabet: readonly Possible<AppMachine>[] = [
   ...phases.map((phase) => ({
@@ -24,7 +24,7 @@ const alphabet: readonly Possible<AppMachine>[] = [
 ];
 
 export const appModel: Model<AppMachine, AppPhaseName> = {
-  machine: appMachine,
+  machine: phaseMachine,
   starts: [
     {
       name: 'at the start of the node',
@@ -48,21 +48,21 @@ export const appModel: Model<AppMachine, AppPhaseName> = {
   mutants: [
     {
       mistake: 'a probation whose probes never pass has no end',
-      machine: redefined(appMachine, (root) => {
+      machine: redefined(phaseMachine, (root) => {
         state(root, 'probation').after = {};
       }),
       complaint: /time limit/,
     },
     {
       mistake: 'a confirmed value is undone when its service dies later',
-      machine: redefined(appMachine, (root) => {
+      machine: redefined(phaseMachine, (root) => {
         state(root, 'settled').on = { 'health.failed': { actions: 'judgeBad' } };
       }),
       complaint: /tells the worker/,
     },
     {
       mistake: 'the chart stays behind when newer values end a phase',
-      machine: appMachine.provide({ guards: { startsOver: () => false } }),
+      machine: phaseMachine.provide({ guards: { startsOver: () => false } }),
       complaint: /should know|at work|time limit/,
     },
   ],

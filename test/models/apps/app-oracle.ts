@@ -4,10 +4,10 @@
  */
 import type { EventFrom } from 'xstate';
 import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
-import type { appMachine } from '../../../machines/apps/app-machine.ts';
+import type { phaseMachine } from '../../../machines/apps/phase-machine.ts';
 import { demand, type Happening, to } from '../model.ts';
 
-type AppEvent = EventFrom<typeof appMachine>;
+type AppEvent = EventFrom<typeof phaseMachine>;
 
 export function judgePhase(
   before: AppPhaseName,

@@ -88,7 +88,7 @@ const base = setup({
   delays: { within: ({ context }) => context.withinMs },
 });
 
-export const appMachine = base
+export const phaseMachine = base
   .extend({
     actions: {
       passToWorker: base.sendTo('worker', ({ event }) => event),

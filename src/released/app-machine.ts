@@ -1,0 +1,84 @@
+/**
+ * `appMachine` as a program of 0.2.0 provides it: with the actors of the worker, and with `probeChange` and `awaitLink`. The machine
+ * is today's chart. Its `provide` hands each source to the part that has it now.
+ */
+import { type AnyActorLogic, type AnyActorRef, sendParent, setup } from 'xstate';
+import type { AppContext, ProbeInput } from '../../machines/apps/app-context.ts';
+import type { HealthToApp, ToHealth } from '../../machines/apps/app-events.ts';
+import { pauseMs } from '../../machines/apps/app-steps.ts';
+import { phaseMachine } from '../../machines/apps/phase-machine.ts';
+import { workerMachine } from '../../machines/apps/worker-machine.ts';
+import { unprovidedActor } from '../../machines/unprovided.ts';
+
+type WorkerSources = Parameters<typeof workerMachine.provide>[0];
+type DelayName = 'storeRetry' | 'operationRetry' | 'restAndSpread' | 'within' | 'holdFor';
+
+interface ReleasedSources extends Pick<WorkerSources, 'actions' | 'guards'> {
+  readonly actors?: WorkerSources['actors'] & {
+    readonly [Name in 'probeChange' | 'awaitLink']?: AnyActorLogic;
+  };
+  readonly delays?: { readonly [Name in DelayName]?: number | ((args: { context: AppContext }) => number) };
+}
+
+type AppMachine = { provide(sources: ReleasedSources): AppMachine } & typeof phaseMachine;
+
+/** Stands in for the health actor, which such a program does not have: it runs `probeChange` during each probation. */
+const probingMachine = setup({
+  types: { context: {} as ProbeInput, events: {} as ToHealth | HealthToApp, input: {} as ProbeInput },
+  actors: { probeChange: unprovidedActor<ProbeInput>('probeChange') },
+  guards: { isProbation: ({ event }) => event.type === 'health.pace' && event.pace === 'probation' },
+}).createMachine({
+  id: 'health',
+  context: ({ input }) => input,
+  initial: 'resting',
+  states: {
+    resting: { on: { 'health.pace': { guard: 'isProbation', target: 'probing' } } },
+    probing: {
+      invoke: { src: 'probeChange', id: 'probe', input: ({ context }) => context },
+      on: {
+        'health.pace': [{ guard: 'isProbation' }, { target: 'resting' }],
+        'probation.expired': 'resting',
+        'probation.passed': { actions: sendParent(({ event }) => event) },
+      },
+    },
+  },
+});
+
+export const appMachine: AppMachine = providedWith({});
+
+function providedWith(sources: ReleasedSources): AppMachine {
+  const { actors = {}, delays = {} } = sources;
+  const { probeChange = unprovidedActor('probeChange'), awaitLink = unprovidedActor('awaitLink') } = actors;
+  const delayOf = (name: DelayName, context: AppContext) =>
+    typeof delays[name] === 'function' ? delays[name]({ context }) : delays[name];
+  const worker = workerMachine.provide({
+    ...sources,
+    delays: {
+      ...delays,
+      pause: ({ context }) => delayOf(pauseName(context), context) ?? pauseMs(context) ?? 0,
+    },
+  });
+  const health: AnyActorLogic = probingMachine.provide({ actors: { probeChange } });
+  const chart = phaseMachine.provide({
+    actors: { worker, health, awaitRetry: awaitLink },
+    delays: { within: ({ context, self }) => delayOf('within', workerContextOf(self)) ?? context.withinMs },
+  });
+  const provide = (more: ReleasedSources) =>
+    providedWith({
+      actors: { ...actors, ...more.actors },
+      delays: { ...delays, ...more.delays },
+      actions: { ...sources.actions, ...more.actions },
+      guards: { ...sources.guards, ...more.guards },
+    });
+  return Object.assign(chart, { provide });
+}
+
+function workerContextOf(app: AnyActorRef): AppContext {
+  return app.getSnapshot().children.worker.getSnapshot().context;
+}
+
+/** The released name of the delay that the worker's `pause` stands for. */
+function pauseName({ waitMs, failed }: AppContext): DelayName {
+  if (waitMs !== null) return 'restAndSpread';
+  return failed ? 'operationRetry' : 'holdFor';
+}
