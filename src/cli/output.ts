@@ -84,6 +84,7 @@ export function createOutput(options: {
 /** Released words of columns and fields, with the word that the manual has for the same thing. */
 const terminalWords = new Map([
   ['settings', 'grove'],
+  ['setting', 'option'],
   ['follower', 'member'],
   ['following', 'joined'],
   ['followed', 'up to date'],

@@ -125,7 +125,7 @@ describe('a command of apps', () => {
       ['apps param set web greeting hei', 'set greeting of web, generation 2; on_change runs'],
       ['apps param unset web greeting', 'unset greeting of web, generation 3; on_change runs'],
       ['grove map web greeting hail', 'greeting of web follows hail and has its value now; on_change runs'],
-      ['grove unmap web greeting', 'greeting of web no longer follows a param, and keeps its value'],
+      ['grove unmap web greeting', 'greeting of web no longer follows the grove, and keeps its value'],
       ['apps remove web', 'removed web'],
     ] as const)
       expect(await done(words)).toBe(`${line}\n`);

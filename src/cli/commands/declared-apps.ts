@@ -175,7 +175,7 @@ function showPreview(output: Output, answer: AppPreviewed): void {
     output.line(`${safe(app_param)} would follow ${safe(grove_param)}`);
   for (const { app_param, grove_param } of unmapped)
     output.line(`${safe(app_param)} would no longer follow ${safe(grove_param)}`);
-  for (const name of dropped) output.line(`the value of ${safe(name)} would be removed`);
+  for (const name of dropped) output.line(`the value of ${safe(name)} would go`);
   showFiles(output, files);
   showRuns(output, runs);
 }
@@ -231,7 +231,7 @@ async function ask({ request, output }: CommandContext, what: 'run' | 'retry', n
 
 async function cancelApp({ request, output }: CommandContext, name: string): Promise<void> {
   output.result(await request('/apps/cancel', { app: name }));
-  output.line(`stopping the running change of ${safe(name)}: \`apps retry ${safe(name)}\` begins it again`);
+  output.line(`ending what runs for ${safe(name)}: \`apps retry ${safe(name)}\` begins it again`);
 }
 
 async function holdApp(
@@ -258,7 +258,7 @@ async function resumeApp({ request, output }: CommandContext, name: string): Pro
   const answer = await request('/apps/resume', { app: name });
   output.result(answer);
   if (output.json) return;
-  const runs = answer.schedule === 'accepted' ? '; applying the waiting changes' : '';
+  const runs = answer.schedule === 'accepted' ? '; applying what waited' : '';
   output.line(`${safe(name)} is not held${runs}`);
 }
 

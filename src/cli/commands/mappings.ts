@@ -47,7 +47,7 @@ async function map(
 
 async function unmap({ request, output }: CommandContext, app: string, param: string): Promise<void> {
   output.result(await request('/grove/unmap', { app, app_param: param }));
-  output.line(`${safe(param)} of ${safe(app)} no longer follows a param, and keeps its value`);
+  output.line(`${safe(param)} of ${safe(app)} no longer follows the grove, and keeps its value`);
 }
 
 async function mappings({ request, output }: CommandContext): Promise<void> {

@@ -4,7 +4,7 @@ import { readNodeFingerprint } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
-import { duration, fields, safe, showWarnings, table } from '../output.ts';
+import { duration, fields, safe, shownWord, showWarnings, table } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 import { askRolloutIfKnown, showSentences } from './rollout.ts';
@@ -77,7 +77,8 @@ async function reload({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const { applied, after_restart, apps, refused, warnings } = answer;
   showWarnings(output, warnings);
-  if (applied.length + after_restart.length === 0) output.line('no option has changed');
+  if (applied.length + after_restart.length === 0)
+    output.line(`no ${shownWord(output.style, 'setting')} has changed`);
   if (applied.length > 0) output.line(`in force now: ${safe(applied.join(', '))}`);
   if (after_restart.length > 0) output.line(`after a restart of the node: ${safe(after_restart.join(', '))}`);
   if (apps.length > 0) output.line(`definitions applied: ${safe(apps.join(', '), 2_000)}`);

@@ -112,7 +112,7 @@ async function handOverTo(
   });
   output.result(answer);
   if (output.json) return;
-  output.line(`${safe(member)} leads as soon as it has this version: version ${answer.seq}`);
+  output.line(`${safe(member)} leads as soon as it has heard of it: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
   if (recovery === undefined)
     output.line(
