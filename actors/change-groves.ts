@@ -70,7 +70,7 @@ export function foundGroveAgain(
     return;
   }
   inPlaceOfGrove(system, planned.found, (founded) =>
-    answer(founded.ok ? { ok: true, value: { ...founded.value, ...planned.told } } : founded),
+    answer(founded.ok ? { ok: true, value: { ...founded.value, ...planned.summary } } : founded),
   );
 }
 
@@ -79,7 +79,7 @@ function planGrove(
   store: GroveStore,
   { requestId, actor, from, keepsLeader }: FoundAgain,
 ):
-  | { readonly ok: true; readonly found: Found; readonly told: StartingPoint & LeftBehind }
+  | { readonly ok: true; readonly found: Found; readonly summary: StartingPoint & LeftBehind }
   | Extract<SettledRequest, { ok: false }> {
   const snapshot = system.supervisor.getSnapshot();
   const { standing, input } = snapshot.context;
@@ -105,7 +105,7 @@ function planGrove(
   const listed = new Set(
     (held === null ? payload : payloadView(held.signed.payload)).members.map(({ fp }) => fp),
   );
-  const told = {
+  const summary = {
     from_seq: version.seq,
     left_out: gone.filter((gone) => payload.members.some(({ fp }) => fp === gone)).map(named),
     // g[impl membership.back-named]
@@ -120,7 +120,7 @@ function planGrove(
       return { name, kind, ...level, for: readers?.map(named) ?? null, is_carried };
     }),
   };
-  return { ok: true, found: { type: 'found', requestId, label: own.label, like, actor }, told };
+  return { ok: true, found: { type: 'found', requestId, label: own.label, like, actor }, summary };
 }
 
 // g[impl membership.leaders-left-out]

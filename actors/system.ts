@@ -122,7 +122,7 @@ export interface GroveSystem {
   readonly healthRecords?: HealthReader;
   /** Puts the refused definition files into the node's report. Null: the files are not read yet. */
   reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
-  /** Makes a new report if something that it says has changed. */
+  /** Makes a new report if any reported fact has changed. */
   reportFacts?(): void;
   /** Links that are up. */
   linkCount(): number;

@@ -46,7 +46,7 @@ export interface Standing {
   readonly trial?: StandingTrial;
 }
 
-/** The course of the trial in the payload in force. Its members and values stay in the payload. */
+/** The progress of the trial in the payload in force. Its members and values stay in the payload. */
 export interface StandingTrial {
   /** Number of the payload that began the trial. */
   readonly id: number;
@@ -333,7 +333,7 @@ export type GroveResume = {
 export type ReopenDue = { readonly type: 'store.reopen-due' };
 /** The state of a store that was just opened. */
 export interface OpenedStore {
-  /** Of a member that has healed, until it has the version that it had confirmed. */
+  /** How a member with a healed store reaches its grove, until it has its last confirmed version again. */
   readonly wayBack: WayToGrove | null;
   /** Why the store is a copy in memory. */
   readonly unwritable: string | null;
@@ -365,4 +365,4 @@ export type RequestSettled = {
 };
 
 /** The bookkeeper stores which members say that this node was removed. */
-export type VoicesSave = { readonly type: 'voices.save'; readonly voices: readonly string[] };
+export type RemovalReportersSave = { readonly type: 'removal-reporters.save'; readonly reporters: readonly string[] };

@@ -27,7 +27,7 @@ interface EffectScope<Context> {
   readonly self: AnyActorRef;
   /** The context with the changes of the step. */
   after(): Context;
-  /** Sends the event to the node's actor of that name. An actor that does not run gets nothing. */
+  /** Sends the event to the node's actor of that name. An event for a stopped actor is dropped. */
   tell(name: string, event: AnyEventObject): void;
 }
 
@@ -87,9 +87,9 @@ export function interpreter<
         const scope: EffectScope<Context> = {
           self,
           after: () => (after ??= { ...context, ...changes }),
-          tell: (name, told) => {
+          tell: (name, message) => {
             const receiver: AnyActorRef | undefined = system.get(name);
-            if (receiver !== undefined) enqueue.sendTo(receiver, told);
+            if (receiver !== undefined) enqueue.sendTo(receiver, message);
           },
         };
         for (const effect of effects) carryOut(enqueue, effect, scope);

@@ -1,7 +1,7 @@
 /**
  * The leader's publisher turns changes into signed payloads.
  *
- * Members order a leader's payloads by their numbers, so a number that is signed twice gives members different settings under one
+ * Members order a leader's payloads by their numbers, so a number that is signed twice gives members different values under one
  * version. A leader cannot tell from its own disk that it was restored from an old backup: only the members know of later payloads.
  * So after a start the publisher holds all changes until members have said which payload they have, and again whenever one claims a
  * newer payload. The wait has a time-out, and an operator can skip it, because the members may be off or may lie.

@@ -178,7 +178,7 @@ export const movedModules = {
  * @type {{ readonly [released: string]: { readonly [today: string]: readonly string[] } }}
  */
 export const movedExports = {
-  'src/demo/story': { 'src/demo/demo-node': ['Cast'] },
+  'src/demo/story': { 'src/demo/demo-node': ['type Cast'] },
   'src/settings/read-flat': { 'src/protocol/payload/names': ['paramNameOf'] },
   'actors/apps/app-summary': { 'actors/apps/app-signs': ['failedApps', 'lacksOwnValue'] },
   'machines/supervisor/supervisor-context': { 'machines/links/links-context': ['toLinks'] },

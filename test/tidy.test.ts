@@ -24,7 +24,7 @@ import {
 } from './tidy/repository.ts';
 import { checkImports } from './tidy/rooms.ts';
 import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
-import { checkWords } from './tidy/words.ts';
+import { checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkXState } from './tidy/xstate.ts';
 
 const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
@@ -52,6 +52,7 @@ describe('the project', () => {
     ['lists in docs/operating/problems.md exactly the problems a node reports', checkProblemCodes],
     ['gives a reason for every dependency', checkDependencies],
     ['uses one word for one thing in what operators read', checkWords],
+    ['has no private words in its comments', checkCommentWords],
     ['has no dead link between its pages', checkLinks],
     ['has a page without scripts and styles in its text', checkPage],
     ['names no path of one machine', checkMachinePaths],
@@ -74,6 +75,15 @@ describe('the check of words', () => {
     ['docs/operating/a.md', 'Send the invitation.'],
   ])('finds a banned word in %s', (path, text) => {
     expect(checkWords(treeOf({ [path]: text }))).toHaveLength(1);
+  });
+
+  it.each([
+    ['// A run is owed.', 1],
+    ['/**\n * Reads the settings\n * of its companions.\n */', 2],
+    ['// The leader is told, of course, by `witness`. Setting it fails: i[impl settings.apply]', 0],
+    ["const owed = 'course';", 0],
+  ])('counts the private words in the comments of %j', (text, count) => {
+    expect(checkCommentWords(treeOf({ 'actors/a.ts': text }))).toHaveLength(count);
   });
 
   it('lets names, commands, comments, assertions and the specification pass', () => {

@@ -44,7 +44,7 @@ export function listApps(
     const assignment = assigned.find((one) => one.app === app);
     const status = statuses.get(app) ?? well;
     const state = status.listed;
-    const isUntold = status.troubles.some(({ code }) => code === 'changing');
+    const isChanging = status.troubles.some(({ code }) => code === 'changing');
     const reason =
       trouble !== undefined && status.troubles.some(({ problem }) => problem) && index < troublesMax
         ? reasonOf(apps, trouble, assignment, live)
@@ -52,7 +52,7 @@ export function listApps(
     const sealedReason = reason && live.seal(app, reason);
     const digest = state === 'running' ? undefined : otherDigest(apps, assignment);
     const isCurrent =
-      state === 'running' && !isUntold && (assignment !== undefined || row?.follows.length !== 0);
+      state === 'running' && !isChanging && (assignment !== undefined || row?.follows.length !== 0);
     return {
       app,
       state,

@@ -114,7 +114,7 @@ export class AppPace {
         turn.isOwn = true;
         turn.granted();
       });
-      // The app may have given the turn up within `granted`.
+      // `granted` may have cancelled the app's turn: release the slot in that case.
       if (this.#turns.get(name) !== turn) turn.release();
     }
   }
@@ -125,7 +125,7 @@ export class AppPace {
     turn?.release();
   }
 
-  /** The course of an app while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
+  /** What the app's worker has to do while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
   follow(
     app: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>,
     target = app.definition,

@@ -41,11 +41,11 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   for (const [app, misfit] of ofPresent(apps.misfits())) mark(app, { misfit });
   for (const app of apps.differingApps()) mark(app, { filesDiffer: true });
   for (const { app, installed } of followers) if (!installed) mark(app, { lacksInstall: true });
-  const untold = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
-  const mayLackValue = apps.listing.needingOwnValues([...untold]);
-  for (const app of untold)
+  const undelivered = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
+  const mayLackValue = apps.listing.needingOwnValues([...undelivered]);
+  for (const app of undelivered)
     mark(app, {
-      isUntold: true,
+      isUndelivered: true,
       lacksValue: mayLackValue.has(app) && !awaited.has(app) && lacksOwnValue(apps, app),
     });
   for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
@@ -118,7 +118,11 @@ export function failedApps(
         ...triesOf(apps.app(app)),
       };
     // An attempt that runs now has not failed yet.
-    return { ...how, count: Math.max(1, attempts - Number(running.has(app))), ...untoldParams(apps, app) };
+    return {
+      ...how,
+      count: Math.max(1, attempts - Number(running.has(app))),
+      ...undeliveredParams(apps, app),
+    };
   });
 }
 
@@ -130,7 +134,7 @@ function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
-function untoldParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'params'> {
+function undeliveredParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'params'> {
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps
     .values(app)
@@ -144,10 +148,10 @@ function untoldParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'pa
 /** The params for a trouble. A signed definition that has not worked yet comes first. */
 function withDefinition(apps: CompleteAppStore, app: string, params: readonly string[]): readonly string[] {
   const row = apps.assignments.of(app)?.is === 'taken' ? apps.app(app) : null;
-  const isUntold =
+  const isUndelivered =
     row !== null &&
     (row.owed === 'definition' || !row.hasGoodValues || (row.lastGood ?? row).revision < row.revision);
-  return [...(isUntold ? [paramOfApp(app)] : []), ...params].slice(0, troubleParamsMax);
+  return [...(isUndelivered ? [paramOfApp(app)] : []), ...params].slice(0, troubleParamsMax);
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */

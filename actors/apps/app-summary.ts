@@ -65,8 +65,8 @@ export function reportedApps(
   const checked = [...apps.checkedParams(), ...checkedAssignments(apps, assigned)];
   const required = apps.requiredParams();
   const changing = waiting.filter((app) => {
-    const { isUntold, lacksInstall, lacksValue } = signs.get(app) ?? {};
-    return isUntold && !lacksInstall && !lacksValue;
+    const { isUndelivered, lacksInstall, lacksValue } = signs.get(app) ?? {};
+    return isUndelivered && !lacksInstall && !lacksValue;
   });
   const waitsMs = Math.max(
     takesMsOf(apps, assigned),

@@ -319,9 +319,9 @@ function postpone(
 ): ChangeDone {
   const notes = pace.of(app);
   const reason = `waiting: ${why}`;
-  const told = notes.isWaiting === true ? [] : values;
+  const deferred = notes.isWaiting === true ? [] : values;
   notes.isWaiting ||= values.length > 0;
-  const events = told.map(
+  const events = deferred.map(
     ({ name }): GroveEvent => ({ type: 'grove.param-deferred', app, app_param: name, reason }),
   );
   return { type: 'change.postponed', waitMs, events };
@@ -355,8 +355,8 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
   const operation = operationOf(parts, decided);
   const step = stepOf(parts, decided);
   // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
-  const isRunOwed = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
-  const owed = redefinition?.owed ?? (isRunOwed ? 'run' : null);
+  const isRunDue = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
+  const owed = redefinition?.owed ?? (isRunDue ? 'run' : null);
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const id = ports.store.apps.changeApp({
     app,
@@ -556,9 +556,9 @@ function operationOf(parts: ChangeNeeds, decided: Decided): NewOperation | null 
 /** The app's own values stay through an undo, as the record of what was undone. */
 function undoneParams(parts: ChangeNeeds, { row, wanted }: Decided): readonly string[] {
   const good = lastGoodOf(parts, row)?.values ?? effectiveValues(wanted.definition, {});
-  const untold = untoldChanges(wanted).map(({ name }) => name);
+  const undelivered = untoldChanges(wanted).map(({ name }) => name);
   return Object.entries(effectiveValues(wanted.definition, wanted.values)).flatMap(([name, value]) =>
-    untold.includes(name) || value !== (good[name] ?? null) ? [name] : [],
+    undelivered.includes(name) || value !== (good[name] ?? null) ? [name] : [],
   );
 }
 

@@ -61,7 +61,7 @@ export class FileWatch {
   #shared: ReadonlySet<string> | null = null;
   #unwatch: () => void = () => {};
   /** When a file of each app was last repaired, in monotonic milliseconds. */
-  readonly #told = new Map<string, number>();
+  readonly #repairedMs = new Map<string, number>();
   /** Apps that were repaired less than a minute ago: a difference is noted, and the periodic comparison repairs it. */
   readonly #noted = new Set<string>();
   /** By signed app. The first comparison after a start finds them again. */
@@ -164,7 +164,7 @@ export class FileWatch {
         const heard = [...this.#heard];
         this.#heard.clear();
         for (const app of heard) {
-          if (this.#wasJustTold(app)) this.#noted.add(app);
+          if (this.#wasJustRepaired(app)) this.#noted.add(app);
           else this.#noted.delete(app);
           this.look(app);
         }
@@ -174,8 +174,8 @@ export class FileWatch {
   }
 
   /** Keeps the node from a loop with another program that rewrites the same file: the periodic comparison repairs it then. */
-  #wasJustTold(app: string): boolean {
-    const at = this.#told.get(app);
+  #wasJustRepaired(app: string): boolean {
+    const at = this.#repairedMs.get(app);
     return at !== undefined && this.#parts.ports.clock.monotonicMs() - at < appDelays.filesPause;
   }
 
@@ -301,7 +301,7 @@ export class FileWatch {
     }
     if (keepsGood) store.apps.changeSafety(app, afterGoodFilesDrifted(now));
     else if (now.owed === null || now.owed === 'drift') store.apps.owe(app, byOthers ? 'drift' : 'template');
-    this.#told.set(app, clock.monotonicMs());
+    this.#repairedMs.set(app, clock.monotonicMs());
     this.#differs?.(app);
   }
 

@@ -10,7 +10,7 @@ import { groveValueOf } from './grove-value.ts';
 // g[impl healing.followed-values]
 export function mendFollowedValues(parts: Needs<'log', 'store' | 'signer' | 'secrets'>, app: string): void {
   const { apps } = parts.ports.store;
-  // Any other mapping has a value that the payload no longer has, and may have.
+  // Only mappings that are up to date can be compared with the payload: the others rightly hold an older value.
   const current = apps
     .mappingsOf(app)
     .filter(
@@ -27,12 +27,12 @@ export function mendFollowedValues(parts: Needs<'log', 'store' | 'signer' | 'sec
     const published = apps.groveParam(groveParam);
     const verified = published && groveValueOf(parts, published);
     if (verified === null) continue;
-    const isTold = held.generation <= row.toldGeneration;
-    const isSound = held.value === verified.value && (!isTold || held.toldValue === verified.value);
+    const isDelivered = held.generation <= row.toldGeneration;
+    const isSound = held.value === verified.value && (!isDelivered || held.toldValue === verified.value);
     if (isSound || boundValueProblem(param, verified) !== null) continue;
     const sealed = sealValues(parts, definition, [{ name, value: verified.value }]);
     if (!sealed.ok) continue;
-    for (const { value } of sealed.value) apps.rewriteValue(app, { name, value }, isTold);
+    for (const { value } of sealed.value) apps.rewriteValue(app, { name, value }, isDelivered);
     parts.log.warn('a followed value was damaged, and is taken from the signed version again', {
       app,
       param: name,

@@ -130,7 +130,7 @@ export class AppHealth {
     this.#plan();
   }
 
-  /** Nobody checks the app from now on, so it must not go on reading as healthy. */
+  /** The app's checks end here, so its last healthy verdict must not stay. */
   stop(): void {
     const { healthRecords, ports } = this.#needs;
     this.#halt();

@@ -24,7 +24,7 @@ export interface CheckNeeds {
 
 export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
 
-/** The times of the checks: those of the state that is being put in force, or else of the one that runs. */
+/** The `confirm` times of the definition that is being put in force, or else of the running definition. */
 export function checkedConfirm(row: AppRow): AppConfirm | null {
   const isJudged = row.phase.is === 'probation' || isGoingBack(row.phase);
   return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;

@@ -113,13 +113,15 @@ export function copyLastGood(
 ): LastGoodCopy | null {
   if (!row.hasGoodValues || !isRunFor(next)) return null;
   const { definition, revision, toldGeneration: generation } = row;
-  const told = needs.ports.store.apps.values(definition.name).map(({ name, toldValue }) => [name, toldValue]);
+  const delivered = needs.ports.store.apps
+    .values(definition.name)
+    .map(({ name, toldValue }) => [name, toldValue]);
   const secrets = definition.params.flatMap(({ name, secret }) => (secret ? [name] : []));
   const copy: LastGoodCopy = row.lastGood ?? {
     definition,
     revision,
     generation,
-    values: Object.fromEntries(told),
+    values: Object.fromEntries(delivered),
     sealed: secrets,
   };
   const sealed = new Set(copy.sealed.filter((name) => !Object.hasOwn(replaced, name)));

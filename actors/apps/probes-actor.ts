@@ -16,14 +16,14 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
   return fromCallback<ProbeHeard, Record<never, never>>(({ receive, self, system }) => {
     const favours = new Slots(favoursAtOnceMax);
     /** By link id: the requests that wait for the result of the running probe. */
-    const owed = new Map<string, number[]>();
+    const unanswered = new Map<string, number[]>();
     /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
     const dialBack = (link: Link) => {
       const release = favours.take(() =>
         probes.dial(link, (reached) => {
-          for (const id of owed.get(link.id) ?? [])
+          for (const id of unanswered.get(link.id) ?? [])
             sendFrom<ProbeMessage>(self, wireOfLink(system, link.id), { type: 'probe', id, reached });
-          owed.delete(link.id);
+          unanswered.delete(link.id);
           release();
         }),
       );
@@ -32,8 +32,8 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
       if (reached !== undefined) return probes.answered(linkId, id, reached);
       const link = links.get(linkId);
       if (link === null) return;
-      const earlier = owed.get(linkId);
-      owed.set(linkId, [...(earlier ?? []), id].slice(-peersAskedMax));
+      const earlier = unanswered.get(linkId);
+      unanswered.set(linkId, [...(earlier ?? []), id].slice(-peersAskedMax));
       if (earlier === undefined) dialBack(link);
     });
   });

@@ -32,7 +32,7 @@ export interface BegunChange {
   readonly redefinition:
     | (DefinitionChange & {
         readonly redefined: AppRedefinition;
-        /** Params that lose their value, which the app's commands are told. */
+        /** Params that lose their value. The app's commands receive the loss as a change. */
         readonly unset?: AppPlan['values'];
       })
     | null;

@@ -31,7 +31,7 @@ import { operationFinished, rolledBack } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
 
 type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
-type Told = {
+type Handled = {
   readonly verdict: Answer;
   readonly events: readonly GroveEvent[];
   readonly seed?: AppSeed;
@@ -171,7 +171,7 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
     const step = trial && recoverUntried({ ports }, row, trial);
     if (step !== null) apps.changeSafety(row.definition.name, step);
   }
-  const untold = new Set(apps.untoldApps());
+  const undelivered = new Set(apps.untoldApps());
   const seeds = apps.apps().map((row): AppSeed => {
     const name = row.definition.name;
     const seed = seedOf(
@@ -180,14 +180,14 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
     );
     const isStopped = row.phase.is === 'stopped';
     // An interrupted or failed operation waits for its back-off. A newer param value starts an operation immediately.
-    const isTriedAgain = !isStopped && row.attempts > 0 && (untold.has(name) || seed.installAgain);
+    const isTriedAgain = !isStopped && row.attempts > 0 && (undelivered.has(name) || seed.installAgain);
     return {
       ...seed,
       failed: isTriedAgain,
       work:
         fresh.has(name) ||
-        (untold.has(name) && row.attempts === 0) ||
-        hasCourse(row) ||
+        (undelivered.has(name) && row.attempts === 0) ||
+        needsDecision(row) ||
         isAwaited(assignmentOf(apps, row)),
     };
   });
@@ -200,8 +200,8 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
   return { apps: seeds, events: [...events, ...undone] };
 }
 
-/** Whether the stored state needs a decision at the start, from which the app's machine learns its course. */
-function hasCourse(row: AppRow): boolean {
+/** Whether the stored state needs a decision at the start, so that the app's machine resumes the stored phase. */
+function needsDecision(row: AppRow): boolean {
   return (
     row.isRetryDue === true ||
     row.phase.is !== 'settled' ||
@@ -245,9 +245,9 @@ export function seedOf(
   };
 }
 
-function answer(parts: RegistryNeeds, { requestId, app }: AppRequest): Told {
+function answer(parts: RegistryNeeds, { requestId, app }: AppRequest): Handled {
   const kept = parts.asks.get(requestId);
-  return whenStoreFails<Told>(
+  return whenStoreFails<Handled>(
     () => {
       if (kept?.ask.what === 'create' || kept?.ask.what === 'apply')
         return create(parts, kept.ask, kept.actor);
@@ -263,7 +263,7 @@ function create(
   parts: RegistryNeeds,
   { what, definition }: Extract<AppAsk, { readonly what: 'create' | 'apply' }>,
   actor: RequestActor,
-): Told {
+): Handled {
   const { store, clock } = parts.ports;
   const app = definition.name;
   if (store.apps.app(app) !== null) {
@@ -291,7 +291,7 @@ function create(
   if (Object.keys(definition.follow ?? {}).length > 0) store.apps.markMissed();
   // An app that a healing had lost comes back with its earlier state.
   const stored = storedApp(parts.ports, app);
-  const work = store.apps.pendingOf(app).length > 0 || stored.owed !== null || hasCourse(stored);
+  const work = store.apps.pendingOf(app).length > 0 || stored.owed !== null || needsDecision(stored);
   const begun = { created: true, changed: [], schedule: work ? 'accepted' : 'not_scheduled' };
   return {
     verdict: { ok: true, value: { app, generation: 1, ...(what === 'apply' ? begun : {}) } },
@@ -324,7 +324,7 @@ export function creationEvents({ name: app, follow = {} }: AppDefinition, actor:
 }
 
 // g[impl mapping.unmap]
-function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: RequestActor): Told {
+function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: RequestActor): Handled {
   const { apps } = ports.store;
   const refusal = assignedRefusal(apps, app);
   if (refusal !== null) return refused(refusal);
@@ -340,7 +340,7 @@ function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: R
   };
 }
 
-function refused(reason: Refusal): Told {
+function refused(reason: Refusal): Handled {
   return { verdict: { ok: false, reason }, events: [] };
 }
 

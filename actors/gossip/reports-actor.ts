@@ -57,7 +57,7 @@ export const reportsActor = reducerActor<
 >({
   id: reportsName,
   begin: ({ ownFingerprint: fingerprint, known: stored, standing }, system) => {
-    // The input has the reports of the node's start. A replacement goes on with those of the actor that failed.
+    // The input has the reports of the node's start. After a failure, the new actor takes the newer reports that its predecessor posted.
     const posted = system && noticesOf(system).reports;
     const state = posted?.standing
       ? { ...initialRelay({ fingerprint, known: posted.known }), lost: posted.lost }

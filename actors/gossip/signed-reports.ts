@@ -84,7 +84,7 @@ export function verifyReports({
 }
 
 /**
- * Members hand all reports that they know to a new leader. One from before its term is no sign of life, and only its
+ * Members hand all reports that they know to a new leader. A report from before its term is no sign of life, and only the
  * author's clock says how old it is.
  */
 function dateIfOld(

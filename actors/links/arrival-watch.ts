@@ -1,4 +1,4 @@
-/** Watches the bytes of a payload arrive over a link, for the join and for the tree. It counts only while one of them waits. */
+/** Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only while one of the two waits for a payload. */
 import { fromCallback } from 'xstate';
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/ports/index.ts';

@@ -35,7 +35,7 @@ export class SendSlots {
     this.#clock = clock;
   }
 
-  /** Whether the link may send the line now. If not, `retry` is called when its turn has come. */
+  /** Whether the link may send the line now. If not, `retry` is called when a slot is free for this link. */
   ask(linkId: string, size: LineSize, retry: () => void): boolean {
     if (this.#fits(size)) return true;
     this.#queue.set(linkId, { size, retry });

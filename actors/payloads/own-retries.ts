@@ -51,10 +51,11 @@ function names(
 ): boolean {
   if (param === undefined) return app === undefined || app === name;
   if (param === paramOfApp(name)) return true;
-  const untold = apps.values(name).filter(({ generation }) => generation > toldGeneration);
+  const undelivered = apps.values(name).filter(({ generation }) => generation > toldGeneration);
   return apps
     .mappingsOf(name)
     .some(
-      ({ appParam, groveParam }) => groveParam === param && untold.some((value) => value.name === appParam),
+      ({ appParam, groveParam }) =>
+        groveParam === param && undelivered.some((value) => value.name === appParam),
     );
 }

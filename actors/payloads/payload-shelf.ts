@@ -9,7 +9,7 @@ import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const shelvedMax = 8;
-/** Members that come back together have missed the same few versions. */
+/** Members that reconnect after one outage have missed the same few versions. */
 const catchUpsMax = 16;
 
 export interface ShelvedPayload {

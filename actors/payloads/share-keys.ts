@@ -54,7 +54,7 @@ export function shareKeys(parts: SharingParts): { close(): void } {
     return lacking.size > 0 && leads() ? lacking : nobody;
   }
 
-  // A new payload, which may change the leader or the keys, is told as an event.
+  // A new payload, which may change the leader or the keys, arrives as an event.
   const events = system.events.subscribe(null, () => {
     lookLater();
     return true;

@@ -141,12 +141,12 @@ class ClaimRelay {
     const own = new Map(rows.filter(isToTell).map((row) => [keyOf(claimOf(row)), claimOf(row)]));
     for (const [key, { dueMs }] of this.#claims)
       if (dueMs !== null && !own.has(key)) this.#claims.delete(key);
-    for (const [key, told] of own) {
-      const claim = this.#claims.get(key) ?? this.#open(told);
+    for (const [key, ours] of own) {
+      const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
       // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false `held`.
-      if (!told.left_out && this.#sender !== null && lists(store, told, this.#sender))
+      if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.wakeIn(firstWaitMs);
     }
@@ -203,8 +203,8 @@ class ClaimRelay {
     } else if ('signature' in message) {
       if (claim !== undefined) this.#hearVerdict(standing, claim, message, peer);
     } else {
-      const told = claim ?? (this.#hasRoomFor(peer) ? this.#open(message) : null);
-      if (told !== null) this.#hearClaim(standing, told, peer);
+      const opened = claim ?? (this.#hasRoomFor(peer) ? this.#open(message) : null);
+      if (opened !== null) this.#hearClaim(standing, opened, peer);
     }
   }
 

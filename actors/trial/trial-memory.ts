@@ -118,7 +118,7 @@ export function failuresKnown(ports: MemoryPorts, held: Payload): readonly Faile
 }
 
 // g[impl trial.left-out]
-/** Notes that these places of the change from `before` to `after` were left out. Returns those whose value was not left out before. */
+/** Notes that these places of the change from `before` to `after` were left out. Returns the places whose value is left out for the first time. */
 export function noteLeftOut(
   ports: MemoryPorts,
   before: Payload,
@@ -134,7 +134,7 @@ export function noteLeftOut(
   const values = places.flatMap((place) => changed.get(placeKey(place)) ?? []);
   const untouched = [...earlier.values()].filter((value) => !changed.has(placeKey(value)));
   const leftOut = [...untouched, ...values].slice(-leftOutMax);
-  // If the disk takes no note, the next run only tells of these values again.
+  // A failed write is harmless: the next run reports these left-out values a second time.
   whenStoreFails(
     () => ports.store.keepNotes({ trials: { ...notes, leftOut } }),
     () => {},

@@ -27,7 +27,7 @@ export function watchTrialActor({
 }: Needs<'shelf' | 'reporter', 'clock' | 'store' | 'verifier'>) {
   return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
     const node = { supervisor: system.get(supervisorName), shelf, reporter };
-    let told = '';
+    let lastSent = '';
     let bake: Bake | null = null;
     let timer: unknown = null;
     let isSoon = false;
@@ -59,8 +59,8 @@ export function watchTrialActor({
       const leftMs = (judgement.bake?.endsMs ?? 0) - running.nowMs;
       if (leftMs > 0 && leftMs < lookMs) lookIn(Math.ceil(leftMs));
       const text = JSON.stringify(judgement);
-      if (text === told) return;
-      told = text;
+      if (text === lastSent) return;
+      lastSent = text;
       sendBack({ type: 'trial.judged', judgement, now: running.nowMs } satisfies TrialJudged);
     }
 

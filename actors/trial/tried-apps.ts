@@ -66,7 +66,7 @@ function definitionSigns(apps: CompleteAppStore, { app, failure }: TriedApp): Ap
   const assignment = apps.assignments.of(app);
   // The trial removes the app, and it has ended.
   if (assignment === null) return {};
-  if (isAwaited(assignment)) return { isUntold: true, isHeld: apps.app(app)?.hold != null };
+  if (isAwaited(assignment)) return { isUndelivered: true, isHeld: apps.app(app)?.hold != null };
   if (assignment.is === 'refused') return { refusal: refusalOf(assignment) };
   if (failure !== undefined) return { failure };
   const missing = paramsByApp(apps.missingFollows()).get(app);
@@ -83,7 +83,7 @@ function valueSigns(
   if (row === null) return null;
   const { isHeld = false, isOnProbation = false } = storedSigns(row, undefined);
   const ofMachine = { isHeld, lacksInstall: !row.installed };
-  if (mappings.some(({ pendingSeq }) => pendingSeq !== null)) return { ...ofMachine, isUntold: true };
+  if (mappings.some(({ pendingSeq }) => pendingSeq !== null)) return { ...ofMachine, isUndelivered: true };
   const misfits = mappings.filter(({ misfit }) => misfit !== null);
   if (misfits.length > 0) return misfitSigns(needs, app, misfits);
   if (isAtRest(row)) return row.definition.confirm?.command ? healthSigns(needs, trial, app) : {};
@@ -92,7 +92,7 @@ function valueSigns(
     failure: failure !== undefined && hasRunWith(apps, app, mappings) ? failure : undefined,
     isOnProbation,
     lacksValue: !isOnProbation && lacksOwnValue(apps, app),
-    isUntold: true,
+    isUndelivered: true,
   };
 }
 

@@ -49,7 +49,7 @@ export interface ApplierContext {
   now: number;
   /** Payloads the leader signed and we refused. */
   refused: readonly RefusedHash[];
-  /** Payloads parked and why (`parkedKey`), so that a sender is told once. */
+  /** Payloads parked and why (`parkedKey`), so that a sender gets one refusal for each. */
   parked: readonly string[];
   /** The operator's request to accept a parked payload, until the parked payloads are read from the store. */
   accepting: { readonly requestId: string; readonly seq: number } | null;

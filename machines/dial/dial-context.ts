@@ -38,7 +38,7 @@ export interface DialInput {
   readonly at: string;
 }
 
-/** Address changes that linked peers will be told together. */
+/** Address changes that wait to be sent to the linked peers in one message. */
 export interface Untold {
   /** True: send the full list of addresses. False: send the addresses of `members` only. */
   readonly everything: boolean;

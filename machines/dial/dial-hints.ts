@@ -115,7 +115,7 @@ function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow
 }
 
 // g[impl hint.when] g[impl hint.routine]
-/** Whether the other peers are told of a linked peer whose addresses changed. */
+/** Whether the changed addresses of a linked peer are announced to the other peers. */
 function isNews(
   { book, linked, members }: DialContext,
   {

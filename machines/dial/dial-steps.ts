@@ -247,8 +247,9 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   const own = wasDialled === context.wasDialled ? [] : [context.fingerprint];
   const isKnown = provenList(row) === provenList({ addresses });
   if (isKnown && hasReach(row, 'dialled') === hasReach({ addresses }, 'dialled')) {
-    const told = own.length === 0 ? tellLinks({ ...proved, linked }) : tellLater(context, newsOf(...own));
-    return join(up, remember(proved, [fingerprint]), told);
+    const announced =
+      own.length === 0 ? tellLinks({ ...proved, linked }) : tellLater(context, newsOf(...own));
+    return join(up, remember(proved, [fingerprint]), announced);
   }
   // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no address
   // of its grove.
@@ -259,8 +260,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 
 // g[impl hint.routine]
 /**
- * Whether peers need not be told of a new link at once. That holds in a large grove, where most new links lead to members never met before,
- * unless the member may have moved or links are missing. Otherwise a hub would tell all its members of each other.
+ * Whether the announcement of a new link can wait. It can in a large grove, where most new links lead to members never met before,
+ * unless the member may have moved or links are missing. Otherwise a hub would send every member's address to all its other members.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -332,11 +333,11 @@ function redial(context: DialContext, { fingerprint, error }: LinkDown, row: Boo
  * if the old addresses are dead.
  */
 export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold, 'rows'>): DialStep {
-  const told = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
-  if (told.length === 0) return nothing;
-  const names = told.map(({ fingerprint }) => fingerprint);
+  const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
+  if (given.length === 0) return nothing;
+  const names = given.map(({ fingerprint }) => fingerprint);
   const before = Object.fromEntries(names.map((name) => [name, context.book[name] ?? emptyRow]));
-  const learnt = { ...before, ...mergeConfigured(before, told), ...markedByOperator(context, told) };
+  const learnt = { ...before, ...mergeConfigured(before, given), ...markedByOperator(context, given) };
   const apart = names.filter(
     (name) => context.linked[name] === undefined && before[name]?.phase !== 'settling',
   );
@@ -358,10 +359,10 @@ export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold
 /** A linked member is not dialled, so the leader takes its operator's word that the source of that link can be dialled. */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
-    rows.flatMap(({ fingerprint, addresses: told }) => {
+    rows.flatMap(({ fingerprint, addresses: given }) => {
       const row = book[fingerprint];
       if (!leads || row === undefined || linked[fingerprint] === undefined) return [];
-      const addresses = told.map(({ address }) => address);
+      const addresses = given.map(({ address }) => address);
       const word = { addresses, isThePeer: false, dialled: true };
       return [
         [fingerprint, { ...row, addresses: markAddresses(addConfigured(row.addresses, addresses), word) }],
@@ -371,7 +372,7 @@ function markedByOperator({ leads, linked, book }: DialContext, rows: readonly S
 }
 
 // g[impl dial.introduction]
-/** A member that answered at a way in is dialled there. Any other node has to be listed first. */
+/** A member that answered at a way in is dialled there. A node that is no member yet is dialled only once a payload lists it. */
 export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
   return inOrder(
     context,
@@ -471,7 +472,7 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
   const ownAddresses = normalisePeerAddresses(event.ownAddresses);
   const same =
     listensOnLoopback === context.listensOnLoopback && sameTexts(ownAddresses, context.ownAddresses);
-  // After a sleep without a changed network the addresses are the same, so peers are told nothing.
+  // After a sleep without a changed network the addresses are the same, so they are not announced again.
   return same
     ? nothing
     : join(

@@ -122,12 +122,12 @@ export function askUnlisted(
   context: DialContext,
   { rows }: { readonly rows: readonly SavedRow[] },
 ): DialStep {
-  const told = rows.filter(
+  const given = rows.filter(
     ({ fingerprint }) => fingerprint !== context.fingerprint && !isOther(context, fingerprint),
   );
-  if (told.length === 0) return nothing;
+  if (given.length === 0) return nothing;
   const added = Object.fromEntries(
-    told.map(({ fingerprint, addresses }) => {
+    given.map(({ fingerprint, addresses }) => {
       const row = context.unlisted[fingerprint] ?? emptyRow;
       const texts = addresses.map(({ address }) => address);
       return [fingerprint, { ...row, addresses: addConfigured(row.addresses, texts) }];

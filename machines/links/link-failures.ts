@@ -33,14 +33,14 @@ function cutOff(link: LinkRecord): LinkEffect[] {
   const code = closeCodes.protocolError;
   const reason = 'internal mistake on this link';
   const greeted = greetedAt !== null;
-  const told: LinkEffect = {
+  const notice: LinkEffect = {
     do: 'emit',
     event: { type: 'grove.peer-disconnected', fp: fingerprint, reason },
   };
   return [
     { do: 'endpoint', event: { type: 'link.reject', linkId, code, reason } },
     ...endOf(link, { by: 'us', code, reason }),
-    ...(greeted ? [told] : []),
+    ...(greeted ? [notice] : []),
     { do: 'dialLoop', event: { type: 'link.down', linkId, fingerprint, greeted, error: true, reason } },
   ];
 }

@@ -33,7 +33,7 @@ import {
   type LinkStep,
   membersToDial,
   nothing,
-  voicesAfter,
+  removalReportersAfter,
 } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 import { endOf } from './subscribers.ts';
@@ -147,7 +147,7 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   // peer's newer payload lists this node again, that payload clears all such reports.
   if (record.ahead !== undefined || !context.revocationVoices.includes(fingerprint))
     return { changes: {}, effects };
-  const revocationVoices = context.revocationVoices.filter((voice) => voice !== fingerprint);
+  const revocationVoices = context.revocationVoices.filter((reporter) => reporter !== fingerprint);
   return { changes: { revocationVoices }, effects };
 }
 
@@ -308,9 +308,9 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
   // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn and loses anyway.
   const takesHandedOver = publishes && standing?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
-  const voices = context.revocationVoices.filter((voice) => voice !== event.fingerprint);
+  const reporters = context.revocationVoices.filter((reporter) => reporter !== event.fingerprint);
   return {
-    changes: { revocationVoices: [...voices, event.fingerprint].slice(-revocationVoicesMin) },
+    changes: { revocationVoices: [...reporters, event.fingerprint].slice(-revocationVoicesMin) },
     effects: [],
   };
 }
@@ -328,7 +328,7 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
 }
 
 /** Forgets the reports of this node's removal that a new payload outdates. */
-export function forgetVoices(
+export function forgetRemovalReports(
   { revocationVoices, standing, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
@@ -337,7 +337,7 @@ export function forgetVoices(
   if (isStarting || revocationVoices.length === 0 || node.revoked || node.standing === standing)
     return nothing;
   return {
-    changes: { revocationVoices: voicesAfter({ revocationVoices, standing }, node.standing) },
+    changes: { revocationVoices: removalReportersAfter({ revocationVoices, standing }, node.standing) },
     effects: [],
   };
 }

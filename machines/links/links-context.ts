@@ -167,7 +167,7 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
  * The members whose report of this node's removal still counts under the next payload. A payload of another leader, or of a new line, lists
  * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
  */
-export function voicesAfter(
+export function removalReportersAfter(
   { revocationVoices, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,
   next: Standing | null,
 ): readonly string[] {
@@ -176,5 +176,5 @@ export function voicesAfter(
     next?.role === 'leader' &&
     standing.groveId === next.groveId &&
     isSameLine(standing.version, next.version);
-  return goesOnLeading ? revocationVoices.filter((voice) => isListed(next.members, voice)) : [];
+  return goesOnLeading ? revocationVoices.filter((reporter) => isListed(next.members, reporter)) : [];
 }

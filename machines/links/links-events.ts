@@ -14,7 +14,7 @@ export type NodeChanged = {
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationVoices'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };
-/** The subscriber has just started, and needs to be told of the open links. */
+/** The subscriber has just started, and needs an event for each open link. */
 export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
 /** The links in the table were those of a links actor that failed: close them. */
 export type LinksInherit = { readonly type: 'links.inherit' };

@@ -4,7 +4,7 @@
  * Several actors keep something for each link: the tree knows whether it is eager, the reports how far it is from the leader,
  * the dial loop whom it need not dial. Each of them can fail and be replaced while the links stay open, and an actor that
  * misses a link is silent on it for ever. So one actor owns the table of links and the peer actor of each, and the others
- * subscribe to it: they hear of every link that opens or closes, and a new subscriber is first told of the open ones.
+ * subscribe to it: they hear of every link that opens or closes, and a new subscriber first gets an event for each open link.
  *
  * The states are the trust gate. The supervisor says what the node is in its grove (`node.changed`), and the state that follows
  * from it says whose links are accepted. Three things must always hold: every link that is handed to this actor gets a peer
@@ -152,7 +152,7 @@ export const linksMachine = base
       passVerdict: on('candidate.judged', steps.passVerdict),
       passSought: on('members.sought', steps.passSought),
       hearFarewell: on('peer.closed', chain(steps.hearRevocation, steps.forgetLink)),
-      forgetVoices: on('node.changed', steps.forgetVoices),
+      forgetRemovalReports: on('node.changed', steps.forgetRemovalReports),
       forgetLink: on('peer.closed', steps.forgetLink),
 
       greetInviter: on('join.reached', joins.greetInviter),
@@ -219,9 +219,9 @@ export const linksMachine = base
           'node.changed': [
             { guard: 'concernsNoLink', actions: 'noteNode' },
             { guard: 'isOutside', target: 'shut', actions: ['closeLeaving', 'trustNobody', 'noteNode'] },
-            { guard: 'changesListing', target: '.deciding', actions: ['forgetVoices', 'noteNode'] },
-            { guard: 'changesMembers', actions: ['forgetVoices', 'noteNode', 'trustMembers'] },
-            { actions: ['forgetVoices', 'noteNode'] },
+            { guard: 'changesListing', target: '.deciding', actions: ['forgetRemovalReports', 'noteNode'] },
+            { guard: 'changesMembers', actions: ['forgetRemovalReports', 'noteNode', 'trustMembers'] },
+            { actions: ['forgetRemovalReports', 'noteNode'] },
           ],
           'link.accepted': admission,
           'link.dialled': admission,
@@ -260,7 +260,7 @@ function nodeIn(event: LinksEvent) {
 }
 
 /**
- * Completes a step: its changes are posted and told to the supervisor, and the gate that it sets is kept for a new endpoint.
+ * Completes a step: its changes are posted and sent to the supervisor, and the gate that it sets is kept for a new endpoint.
  * The supervisor hears before the publisher, which may answer at once with a payload that removes the peer.
  */
 function announced(_before: LinksContext, step: Step<LinksContext, Effect>): Step<LinksContext, Effect> {
@@ -268,8 +268,8 @@ function announced(_before: LinksContext, step: Step<LinksContext, Effect>): Ste
   let { changes, effects } = step;
   if (hasChanges(changes) || events.length > 0) {
     const first = effects.findIndex((effect) => effect.do === 'publisher');
-    const told: Effect = { do: 'supervisor', event: { type: 'links.changed', changes, events } };
-    effects = [{ do: 'post' }, ...effects.toSpliced(first === -1 ? effects.length : first, 0, told)];
+    const notice: Effect = { do: 'supervisor', event: { type: 'links.changed', changes, events } };
+    effects = [{ do: 'post' }, ...effects.toSpliced(first === -1 ? effects.length : first, 0, notice)];
   }
   for (const effect of effects)
     if (effect.do === 'endpoint' && effect.event.type === 'trust.set')

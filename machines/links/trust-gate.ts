@@ -25,7 +25,7 @@ export function beginMembership({ standing }: LinkFacts): LinkStep {
 }
 
 // g[impl membership.trust] g[impl gossip.revocation]
-/** Removed members are told first, and then the gate closes for them. */
+/** Removed members get the notice of their removal first, and then the gate closes for them. */
 export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeChanged): LinkStep {
   const { links, standing } = context;
   if (standing === null) return nothing;

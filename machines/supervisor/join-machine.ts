@@ -35,7 +35,7 @@ export interface JoinInput {
 }
 
 export interface JoinContext extends JoinInput {
-  /** At most one for each address. */
+  /** At most one failure for each address. */
   readonly failures: readonly JoinFailure[];
   /** How often members that did not know the invitation were asked again. */
   readonly retries: number;
@@ -207,7 +207,7 @@ function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext):
   });
 }
 
-/** The first failure of a link is the cause. The end of the link only follows from it. */
+/** The first failure of a link is the cause. The close of the link is only its consequence, and is not recorded. */
 function failLink(
   { link, failures }: JoinContext,
   failure: Omit<JoinFailure, 'address'>,

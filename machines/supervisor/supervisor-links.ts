@@ -11,12 +11,12 @@ import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supe
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;
   const isRunning = join != null && join.requestId === context.join?.requestId;
-  const { revocationVoices: voices } = changes;
+  const { revocationVoices: reporters } = changes;
   // g[impl removal.no-take-over]
   const saving: SupervisorEffect[] =
-    voices === undefined || context.standing === null
+    reporters === undefined || context.standing === null
       ? []
-      : [{ do: 'bookkeeper', event: { type: 'voices.save', voices } }];
+      : [{ do: 'bookkeeper', event: { type: 'removal-reporters.save', reporters } }];
   return {
     changes: isRunning ? { ...changes, join } : changes,
     effects: saving.concat(event.events.map((happened) => ({ do: 'emit', event: happened }))),
@@ -68,7 +68,7 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
 
 // g[impl membership.return]
 /**
- * A revoked node without companions dials only the leader, because the leader always knows a new invitation. The pauses
+ * A revoked node that remembers no former members dials only the leader, because the leader always knows a new invitation. The pauses
  * between its dials grow with each refusal.
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {

@@ -4,7 +4,7 @@
  * A node may be a day's travel away, so neither a mistake in one actor nor a request at the wrong moment may leave it stuck.
  * What the node is (outside, leader, follower or revoked) follows from the stored payload alone, and only the state `deciding`
  * works it out. Everything that may change the answer ends there, whether it succeeds or fails: a start, a founding, a join,
- * a takeover, a departure, a new payload. A child that throws is replaced and told what it missed. When children fail too
+ * a takeover, a departure, a new payload. A child that throws is replaced and gets the events that it missed. When children fail too
  * often, the node gives up, so that its service manager starts a new process from the disk.
  *
  * A member whose database is damaged passes through `healing`. If it has lost its payload, it is `rejoining` until a member sends one.
@@ -395,7 +395,7 @@ export const supervisorMachine = base
           'xstate.error.actor.departGrove': { target: decide, actions: 'settleLeaveBroken' },
         },
       },
-      // The node has left for another grove. The store keeps the old one until the first payload of the next replaces it.
+      // The node has left for another grove. The store keeps the old grove until the new grove's first payload replaces it.
       changingGroves: {
         entry: 'requestNext',
         on: {

@@ -22,7 +22,7 @@ import type {
   PublishUnchanged,
   StoreDegraded,
 } from '../events.ts';
-import { isCatchingUp, voicesAfter } from '../links/links-context.ts';
+import { isCatchingUp, removalReportersAfter } from '../links/links-context.ts';
 import {
   nothing,
   type SupervisorContext,
@@ -50,7 +50,7 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { standing, revokesUs } = event;
   // g[impl terms.removed]
-  const companions = revokesUs && standing.succession !== undefined ? companionsOf(context) : [];
+  const companions = revokesUs && standing.succession !== undefined ? formerMembersOf(context) : [];
   const book = companions.length > 0 ? {} : bookAfter(context, event);
   const taken = { standing, revoked: revokesUs, companions, ...book };
   const reports = reportTaken(context, event);
@@ -66,7 +66,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
   // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose its next state.
   return {
-    changes: { revocationVoices: voicesAfter(context, standing), ...taken },
+    changes: { revocationVoices: removalReportersAfter(context, standing), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
   };
 }
@@ -78,7 +78,7 @@ export function reportTaken(context: SupervisorContext, event: PayloadApplied): 
 }
 
 /** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
-function companionsOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
+function formerMembersOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
   return revoked ? companions : (standing?.members ?? []);
 }
 
@@ -91,7 +91,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
       standing,
       revoked: false,
       companions: [],
-      revocationVoices: voicesAfter(context, standing),
+      revocationVoices: removalReportersAfter(context, standing),
       ...bookAfter(context, event),
     },
     effects: [
@@ -130,7 +130,7 @@ function bookAfter(
 }
 
 // g[impl membership.trust]
-/** Removed members are told first, then the trust gate closes, then the remaining peers learn of the new payload. */
+/** Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the new payload. */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
   const { standing, membersAdded, membersRemoved } = event;
   const { version, role, lineBytes } = standing;

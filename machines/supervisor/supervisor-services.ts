@@ -37,7 +37,7 @@ export function startServices(context: SupervisorContext): SupervisorStep {
   };
 }
 
-/** Replaces all children of a node that does not lead. `after` is the context that the new ones begin with. */
+/** Replaces all children of a node that does not lead. `after` is the context from which the new children get their input. */
 export function restartServices(before: SupervisorContext, after: SupervisorContext): SupervisorStep {
   const stops = runningIn(before).map((id): SupervisorEffect => ({ do: 'stop', id }));
   const answers = [

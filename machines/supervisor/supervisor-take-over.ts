@@ -74,8 +74,8 @@ export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorSt
 
 /** Another member has just said that this node was removed. */
 export function hearsOfRemoval({ revocationVoices }: SupervisorContext, event: SupervisorEvent): boolean {
-  const voices = event.type === 'links.changed' ? event.changes.revocationVoices : undefined;
-  return voices?.some((voice) => !revocationVoices.includes(voice)) ?? false;
+  const reporters = event.type === 'links.changed' ? event.changes.revocationVoices : undefined;
+  return reporters?.some((reporter) => !revocationVoices.includes(reporter)) ?? false;
 }
 
 /** The leader hands the grove over to this node. */

@@ -35,9 +35,9 @@ export interface BackedUp {
   readonly bytes: number;
   /** Names in the data directory. */
   readonly files: readonly string[];
-  /** Paths of the service's settings. */
+  /** Paths of the service's config files. */
   readonly settings: readonly string[];
-  /** Settings that could not be read, each with its reason. */
+  /** Config files that could not be read, each with its reason. */
   readonly leftOut: readonly string[];
 }
 
@@ -124,7 +124,7 @@ function noNode(directory: string): BackupError {
   );
 }
 
-/** A link in the place of a setting is left out and named. A backup without one of the node's keys would be of no use. */
+/** A link in the place of a config file is left out and named. A backup without one of the node's keys would be of no use. */
 function readSmallFiles(directory: string): { others: ArchivedFile[]; links: string[] } {
   const others: ArchivedFile[] = [];
   const links: string[] = [];

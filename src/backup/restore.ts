@@ -47,7 +47,7 @@ export interface RestoreOptions {
   readonly replace: boolean;
   /** When the tokens of the backup count as withdrawn. Default: when the backup was made. */
   readonly now?: Date;
-  /** For the machine's service: the directory that has `etc`. Absent: the settings in the backup are not written. */
+  /** For the machine's service: the directory that has `etc`. Absent: the config files in the backup are not written. */
   readonly settingsRoot?: string;
   /**
    * For a node that systemd runs. Installing the package has started one, which is replaced without `replace` while it is
@@ -62,7 +62,7 @@ export interface Restored extends Revival {
   readonly files: readonly string[];
   /** The directory to which the replaced files were moved. Null: there were none. */
   readonly replaced: string | null;
-  /** Paths of the service's settings that were written. Null: the backup has some, and they were not asked for. */
+  /** Paths of the service's config files that were written. Null: the backup has some, and they were not asked for. */
   readonly settings: readonly string[] | null;
 }
 

@@ -1,4 +1,4 @@
-/** The settings of the machine's service, which lie outside its data directory: `/etc/seedling` and `/etc/default/seedlingd`. */
+/** The config files of the machine's service, which lie outside its data directory: `/etc/seedling` and `/etc/default/seedlingd`. */
 import {
   chmodSync,
   chownSync,

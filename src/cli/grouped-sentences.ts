@@ -12,20 +12,20 @@ export function groupedSentences(
   members: readonly Member[],
 ): readonly Sentence[] {
   const troubled = members.filter(({ state }) => state !== 'up-to-date');
-  const untold = new Set(troubled);
+  const unnamed = new Set(troubled);
   let hasGroup = false;
   return sentences.flatMap((sentence) => {
     const member = troubled.find(({ fingerprint }) => fingerprint === sentence.fingerprint);
     if (member === undefined) {
       if (!hasGroup || sentence !== sentences.findLast(({ mood }) => mood === 'bad')) return sentence;
-      return untold.size === 0 ? [] : { ...sentence, text: `And ${untold.size} more.` };
+      return unnamed.size === 0 ? [] : { ...sentence, text: `And ${unnamed.size} more.` };
     }
     const alike = troubled.filter((other) => likenessOf(other) === likenessOf(member));
-    const isFirst = untold.delete(member);
+    const isFirst = unnamed.delete(member);
     if (alike.length < groupedMin) return sentence;
     if (!isFirst) return [];
     hasGroup = true;
-    for (const other of alike) untold.delete(other);
+    for (const other of alike) unnamed.delete(other);
     const isShared = sentence.next === null || alike.every(({ next }) => next === member.next);
     return {
       ...sentence,

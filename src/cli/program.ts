@@ -44,9 +44,9 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
         await withSecretAdvice(context, async (advised) => action(advised, ...(given as never[])));
       } catch (error) {
         // Programs get the node's own name of a field.
-        const told = options.json === true ? error : withFlagName(error, command);
-        if (!(told instanceof CtlError) || told.code !== 'not_found') throw told;
-        throw await (await import('./nearest-name.ts')).withNearestName(told, command, context);
+        const shown = options.json === true ? error : withFlagName(error, command);
+        if (!(shown instanceof CtlError) || shown.code !== 'not_found') throw shown;
+        throw await (await import('./nearest-name.ts')).withNearestName(shown, command, context);
       }
     };
   const hangUp = (): void =>

@@ -64,7 +64,7 @@ export function sourceOf(io: CtlIo, file: string): string {
   return expandHome(file.endsWith(signedSuffix) ? file.slice(0, -signedSuffix.length) : file, io.env);
 }
 
-/** The settings with the text that `read` gives in place of each `{kind: app, file: …}`. Paths are relative to the settings file. */
+/** The values with the text that `read` gives in place of each `{kind: app, file: …}`. Paths are relative to the params file. */
 export async function withAppFiles(
   io: CtlIo,
   settingsPath: string,

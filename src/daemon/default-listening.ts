@@ -1,5 +1,5 @@
 /**
- * Where a node listens when no setting says so. It begins on loopback, so that trying Grove opens no port to the network. Dials leave
+ * Where a node listens when no option says so. It begins on loopback, so that trying Grove opens no port to the network. Dials leave
  * from the listening socket, so such a node cannot reach another machine either. When it is told to join one, it moves to all addresses
  * of its machine. A file records that before the join, because a member that came back on loopback after a restart would be cut off.
  * When the join fails, the node moves back and deletes the file.
@@ -24,7 +24,7 @@ export class DefaultListening {
   #isEverywhere = false;
   /** The file is from a join that has not succeeded yet. */
   #isProvisional = false;
-  /** The setting `join` makes the node ask again after a failure. */
+  /** The option `join` makes the node ask again after a failure. */
   #keepsAsking = false;
   #lastStep: Promise<unknown> = Promise.resolve();
 
@@ -39,7 +39,7 @@ export class DefaultListening {
     if (isRecorded || existsSync(this.#path)) await this.#move();
   }
 
-  /** For the token of the setting `join`. Writes no file, because the setting is read at each start. Throws `ListenError`. */
+  /** For the token of the option `join`. Writes no file, because the option is read at each start. Throws `ListenError`. */
   async keepReaching(invite: Invite): Promise<void> {
     this.#keepsAsking = !isOnLoopback(invite);
     if (this.#keepsAsking) await this.#move();

@@ -37,7 +37,7 @@ const turnMsMax = 50;
 /** The system apps that root has installed, or why the helper could not tell. Null: the node has no helper. */
 type Installed = () => Promise<InstalledApps | string> | null;
 
-/** Is told of the refused files after each reading, and null before the first. */
+/** Called with the refused files after each reading, and with null before the first. */
 type Report = (files: readonly RefusedFile[] | null) => void;
 
 export class DefinitionsDirectory {

@@ -1,4 +1,4 @@
-/** Makes a node that is in no grove a member, with the enrolment token of its `join` setting. */
+/** Makes a node that is in no grove a member, with the enrolment token of its `join` option. */
 import { hostname } from 'node:os';
 import { readTextFile } from '../files/index.ts';
 import {
@@ -105,7 +105,7 @@ export function enrolNode(options: EnrolNodeOptions): NodeEnrolment {
   };
 }
 
-/** A node that left stays outside when it is started again with the same settings. */
+/** A node that left stays outside when it is started again with the same options. */
 function wasMember({ invite }: EnrolmentToken, store: EnrolNodeOptions['store']): boolean {
   return invite.grove_id !== null && store.floor(invite.grove_id, invite.leader_fp) !== null;
 }

@@ -27,7 +27,7 @@ const warning = (summary: string): Trouble => ({ level: 'warn', summary });
 const error = (summary: string): Trouble => ({ level: 'error', summary });
 
 // i[impl daemon.log-levels]
-/** Null for the ordinary course of things. */
+/** Null for routine events. */
 function troubleOf(event: GroveEvent): Trouble | null {
   switch (event.type) {
     case 'OperationFinished': {

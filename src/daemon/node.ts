@@ -71,7 +71,7 @@ export { listenDefault };
 
 /** What a running node can change. */
 export interface ReloadableNode {
-  /** Applies the definitions in a directory. Null when the setting was removed: the apps stay. */
+  /** Applies the definitions in a directory. Null when the option was removed: the apps stay. */
   applyDefinitions(directory: string | null): Promise<DefinitionsOutcome>;
 }
 
@@ -103,7 +103,7 @@ export interface NodeOptions {
   readonly join?: string;
   /** Called when `join` is no token. A node whose token the leader refuses asks again. */
   readonly joinRefused?: (message: string) => void;
-  /** Answers `seedling-ctl reload`. Absent: the settings are a program's, and the request is refused. */
+  /** Answers `seedling-ctl reload`. Absent: the options are a program's, and the request is refused. */
   readonly reload?: (node: ReloadableNode) => Promise<MethodOutcome>;
   readonly log?: NodeLog;
   readonly limits?: Partial<TransportLimits>;
@@ -453,7 +453,7 @@ function whenAppsStart({ supervisor }: NodeSystem, begin: () => void): void {
   look(supervisor.getSnapshot());
 }
 
-/** Links are told before the sockets close, and the store stays open until no command of an app runs. */
+/** Peers get a goodbye before the sockets close, and the store stays open until no command of an app runs. */
 async function closeEnds({
   system,
   apps,

@@ -1,5 +1,5 @@
 /**
- * Every setting of `seedlingd`, declared once. From its row follow its flag and help, its variable, its key in the config file, its field
+ * Every option of `seedlingd`, declared once. From its row follow its flag and help, its variable, its key in the config file, its field
  * of `Configuration`, and what `reload` and a bug report say of it. The row `log_level` is `SEEDLING_LOG_LEVEL` and `logLevel`.
  */
 import * as z from 'zod';
@@ -28,17 +28,17 @@ export interface Setting {
   /** How a text is read before the schema judges it. A `switch` may be `true` or `false`, and a `path` may begin with `~`. */
   readonly form: 'text' | 'path' | 'list' | 'number' | 'switch';
   readonly schema: z.ZodType;
-  /** The value of the field when no source has the setting. Without a default, a setting that is missing or `false` gives no field. */
+  /** The value of the field when no source has the option. Without a default, an option that is missing or `false` gives no field. */
   readonly default?: Json;
-  /** The value to show for a setting that is not set and has no `default`. */
+  /** The value to show for an option that is not set and has no `default`. */
   readonly whenAbsent?: Json;
   /** The address that `true` stands for. */
   readonly whenTrue?: string;
-  /** `reload` puts a new value in force. Other settings wait for a restart. */
+  /** `reload` puts a new value in force. Other options wait for a restart. */
   readonly changesAtOnce?: true;
   /** For a value that may hold a secret: what a bug report shows. No error message repeats such a value. */
   readonly redact?: (value: string) => string;
-  /** The settings of the page have no field each: they lie together in `inspector`. */
+  /** The options of the page have no field each: they lie together in `inspector`. */
   readonly ofPage?: (page: InspectorSettings) => Json | undefined;
 }
 
@@ -233,7 +233,7 @@ type ValueOf<Name extends keyof Table> = z.output<Table[Name]['schema']>;
 /** What one source says, by the names of the config file. */
 export type GivenSettings = { readonly [Name in keyof Table]?: ValueOf<Name> | undefined };
 
-/** The settings as a node takes them, without those of the page. */
+/** The options as a node takes them, without those of the page. */
 export type SettingFields = { readonly [Name in NamesWith<'default'> as FieldOf<Name>]: ValueOf<Name> } & {
   readonly [Name in Exclude<keyof Table, NamesWith<'default' | 'ofPage'>> as FieldOf<Name>]?: Exclude<
     ValueOf<Name>,
@@ -274,7 +274,7 @@ interface Configured {
   readonly inspector?: InspectorSettings;
 }
 
-/** Null for a setting that has no value. */
+/** Null for an option that has no value. */
 export function valueIn(configured: Configured, row: SettingRow): Json {
   const { inspector } = configured;
   const value: Json | undefined =
@@ -283,7 +283,7 @@ export function valueIn(configured: Configured, row: SettingRow): Json {
 }
 
 // i[impl daemon.settings-hidden]
-/** For a bug report: every setting that has a value, without secrets. */
+/** For a bug report: every option that has a value, without secrets. */
 export function describeSettings(configured: Configured): { readonly [field: string]: Json } {
   const { dataDir, inspector } = configured;
   const fields = rowsWithField.flatMap((row) => {

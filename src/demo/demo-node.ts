@@ -96,7 +96,7 @@ export class DemoNode {
     return this.#inTime(this.#watched().applied(seq), `has not applied version ${seq}`);
   }
 
-  /** Resolves with what the command of the node's app wrote last, once it was told of `seq`. */
+  /** Resolves with what the command of the node's app wrote last, once the app has run with version `seq`. */
   async told(seq: number): Promise<string> {
     await this.#inTime(this.#watched().told(seq), `has not run its app with version ${seq}`);
     return this.signLines.at(-1) ?? '';

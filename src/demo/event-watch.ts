@@ -22,7 +22,7 @@ export interface Applied {
 export interface EventWatch {
   /** Resolves with the moment the node said that it holds `seq` or something newer. */
   applied(seq: number): Promise<number>;
-  /** Resolves when an app of the node was told of the change numbered `seq` or of something newer. */
+  /** Resolves when an app of the node has run with version `seq` or a later one. */
   told(seq: number): Promise<void>;
   /** Resolves when the node has had a link to each of `fingerprints`. */
   linked(fingerprints: readonly string[]): Promise<void>;

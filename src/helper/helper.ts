@@ -216,8 +216,8 @@ export class Helper {
     if (installs) this.#installing.add(app);
     const definition = isInstalled ? { ...request.definition, install: null } : request.definition;
     const task = this.#users.perform({ method: 'change', request: { ...request, definition } }, (answer) => {
-      const told = answer.type === 'begins' ? answer : ended(answer);
-      return isCancelled ? null : hear(told);
+      const reply = answer.type === 'begins' ? answer : ended(answer);
+      return isCancelled ? null : hear(reply);
     });
     return {
       stop: () => task.stop(),

@@ -90,7 +90,7 @@ export async function execute<Field extends string>(
 }
 
 // i[impl grove.not-leader]
-/** Only the leader publishes: who sent the change elsewhere is told where to go. */
+/** Only the leader publishes: on another node, the refusal names the leader. */
 export function namingTheLeader(call: Pick<Caller, 'control'>, reason: Refusal): Refusal {
   const leader = reason.details?.leader_fp;
   if (typeof leader !== 'string') return reason;

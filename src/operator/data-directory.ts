@@ -12,7 +12,7 @@ import { isService, startService, serviceDirectory as systemDirectory } from './
 const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
-/** Exists once a node without the setting `listen` was told to join another machine. */
+/** Exists once a node without the option `listen` was told to join another machine. */
 export const listenEverywhereFileName = 'listen-everywhere';
 export const fingerprintFileName = 'oi.fingerprint';
 export const localKeyFileName = 'local.key';

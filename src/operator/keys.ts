@@ -64,7 +64,7 @@ export interface AuthorisedKeysOptions {
   readonly store: OperatorKeyStore;
   /** The fingerprint of `local.key`; null when this node has none. */
   readonly localFingerprint: string | null;
-  /** Told in plain words, with the line number, what in the file could not be used. */
+  /** Called with a sentence, which has the line number, for each unusable part of the file. */
   readonly report: (problem: string) => void;
   readonly timers?: Timers;
   /**

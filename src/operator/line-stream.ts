@@ -58,7 +58,7 @@ export class LineStream {
     if (!this.#isClosed) this.#stream.resume();
   }
 
-  /** Drops unsent lines. Idempotent. As on a WebSocket, the handler is told later, so that its own code can close the stream. */
+  /** Drops unsent lines. Idempotent. As on a WebSocket, the handler is called later, so that its own code can close the stream. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -21,7 +21,7 @@ import type { NodeControl } from './control.ts';
 
 /**
  * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.
- * `publishChange` describes the changes of settings, also in a dry run.
+ * `publishChange` describes the changes of params, also in a dry run.
  */
 export function watchReaders(control: NodeControl, change: Change): () => Omit<Changed, 'seq'> {
   const before = change.kind === 'settings' || change.kind === 'trial' ? null : payloadInForce(control);

@@ -53,7 +53,7 @@ export interface OperatorServerOptions {
   debug(seconds: number): Promise<{ readonly [part: string]: Json }>;
   /** See `MethodNode`. */
   reload(): Promise<MethodOutcome>;
-  /** Told of faults of this node while it answered, for its log. */
+  /** Called with each internal error during a request, for the node's log. */
   reportFault(method: string, error: unknown): void;
   readonly limits?: Partial<OperatorLimits>;
   readonly timers?: Timers;

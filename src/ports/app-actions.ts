@@ -173,7 +173,7 @@ export interface AppActions {
   watchFiles(paths: readonly string[], changed: (path: string) => void): () => void;
   /** One name for a file, whatever links its directory has. One synchronous step. */
   placeOf(target: string): string;
-  /** Sends the signal to the process named in the pid file, and to nobody when the file is missing or stale as far as can be told. */
+  /** Sends the signal to the process named in the pid file, and to nobody when the file is missing or known to be stale. */
   signalProcess(
     signal: AppSignal,
     done: (outcome: ActionOutcome<{ readonly pid: number }>) => void,

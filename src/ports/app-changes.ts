@@ -29,7 +29,7 @@ export interface AppTask {
   readonly filesOfOthers?: readonly string[];
 }
 
-/** What the commands of a change are told besides the values. */
+/** What the commands of a change receive besides the values. */
 export interface ChangeNews {
   readonly reason: HookReason;
   readonly groveSeq: number | null;

@@ -227,7 +227,7 @@ export interface AppStore {
   removeApp(name: string): void;
   /** Returns the operation's number, or null without one. A change by the grove survives a killed process, and is made again after a power failure. */
   changeApp(change: AppChange): number | null;
-  /** The app's values count as told, or its error is kept. Survives a killed process. Nothing happens to an operation that does not run. */
+  /** The app's values count as delivered, or its error is kept. Survives a killed process. Nothing happens to an operation that does not run. */
   finishOperation(end: OperationEnd): void;
   /** Durable. */
   changeSafety(app: string, change: PhaseChange | SafetyChange): void;
@@ -242,8 +242,8 @@ export interface AppStore {
   noteRestart(operation: number): void;
   /** Adds them to the operation, in place of earlier ones with the same name and result. */
   noteChecks?(operation: number, checks: readonly CheckResult[]): void;
-  /** Replaces the damaged copy of a value, and with `isTold` also the value that the app was given. No change follows. Durable. */
-  rewriteValue?(app: string, param: Pick<AppParamRow, 'name' | 'value'>, isTold: boolean): void;
+  /** Replaces the damaged copy of a value, and with `isDelivered` also the value that the app was given. No change follows. Durable. */
+  rewriteValue?(app: string, param: Pick<AppParamRow, 'name' | 'value'>, isDelivered: boolean): void;
   /** Pauses retries for the app until an operator asks or a newer value arrives. */
   hold(app: string, why: string): void;
   /** Records that a command has to run for the app. */
@@ -276,7 +276,7 @@ export interface AppStore {
     readonly exitCode: number | null;
     readonly isUndone: boolean;
   }[];
-  /** Names of installed apps that were not told of their newest values, ascending. */
+  /** Names of installed apps that have not received their newest values, ascending. */
   untoldApps(): readonly string[];
   /** Names of the apps with `isRetryDue`, ascending. */
   dueRetries?(): readonly string[];

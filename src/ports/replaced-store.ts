@@ -15,7 +15,7 @@ export interface ReplacedRow {
   readonly state: ReplacedState;
   /** RFC 3339 UTC. */
   readonly noticedAt: string;
-  /** Fingerprint of the peer that told of it; null when this node held it. */
+  /** Fingerprint of the peer that reported the replaced version; null when this node held it. */
   readonly heardFrom: string | null;
   /** Null unless the state is `undone`. */
   readonly undone: UndoneChanges | null;

@@ -225,7 +225,7 @@ export interface VersionMessage {
   readonly leader_key?: string;
 }
 
-/** A `version` whose payload is told as the difference to another one. */
+/** A `version` whose payload is sent as the difference to another one. */
 export interface PatchMessage {
   readonly type: 'patch';
   /** Hash of the payload to patch. */

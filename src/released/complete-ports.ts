@@ -2,7 +2,7 @@
  * Programs may bring ports that were written for 0.2.0, so every member that came later is optional in `GrovePorts`. This file is
  * the one place that deals with a missing member: inside a node every member is required.
  *
- * A stand-in never says that all is well when it cannot know. It derives its answer from the released members, or it refuses.
+ * The substitute for a missing member never reports a success that it cannot check. It derives its answer from the released members, or it refuses.
  */
 
 import type { GrovePorts, NodePorts } from '../../actors/grove-ports.ts';

@@ -6,7 +6,7 @@ import { kindOfValue, plainValue, refusalOf, secretsOf } from '../protocol/index
 import type { Json, ParamKind, Payload } from '../protocol/types.ts';
 import type { SettingsPlan } from '../settings/index.ts';
 
-/** The fields of a request beside its settings. */
+/** The fields of a request beside its values and groups. */
 export type RequestOptions = { readonly [field: string]: Json | undefined };
 
 /** The part of a command's context that reaches the node. */

@@ -1,4 +1,4 @@
-/** Exports of the settings file. */
+/** Exports of the params file. */
 
 export { choicesProblem, isChosen, type SecretChoices } from './choose-secrets.ts';
 export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';

@@ -1,4 +1,4 @@
-/** Reads the text that `grove apply` is given. Its content tells the form: a settings file with levels, a .env file, or a flat map. */
+/** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
 import { paramNameOf, paramsMax } from '../protocol/index.ts';
 import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';

@@ -1,5 +1,5 @@
 /**
- * Makes the request for `/grove/params/apply` of a settings file and the version in force. The leader decides what differs, and
+ * Makes the request for `/grove/params/apply` of a params file and the version in force. The leader decides what differs, and
  * refuses the same mistakes, but it knows no lines.
  */
 

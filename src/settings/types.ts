@@ -1,8 +1,8 @@
-/** What a settings file says, whichever of its three forms it has. Lines count from 1. */
+/** What a params file says, whichever of its three forms it has. Lines count from 1. */
 import type { ParamKind } from '../protocol/types.ts';
 import type { FileProblem } from '../text/yaml/index.ts';
 
-/** A file, relative to the settings file, or a variable of the environment. */
+/** A file, relative to the params file, or a variable of the environment. */
 export type ValueSource = { readonly file: string } | { readonly env: string };
 
 export type WantedParam = {

@@ -1,4 +1,4 @@
-/** Writes the settings of a version as a file. Reading it gives exactly the same groups, kinds and values. */
+/** Writes the params and groups of a version as a file. Reading it gives exactly the same groups, kinds and values. */
 import { Document, Scalar, visit } from 'yaml';
 import { allValues, isFingerprint, isSealed, type ListRecord, readRecord } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';

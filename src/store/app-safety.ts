@@ -53,7 +53,7 @@ export function safetyTable({
      FROM apps WHERE phase_json ->> 'is' != 'settled' OR hold_json IS NOT NULL
        OR preparing_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,
   );
-  const untold = durable.prepare<{ readonly name: string }>(
+  const undelivered = durable.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings AS mapping
        JOIN app_params ON app_params.app_name = mapping.app_name AND app_params.name = app_param_name
        JOIN apps ON apps.name = mapping.app_name
@@ -95,7 +95,7 @@ export function safetyTable({
       undone:
         cause === undefined
           ? null
-          : { step: cause.step, reason: cause.message, params: untold.all(app).map(({ name }) => name) },
+          : { step: cause.step, reason: cause.message, params: undelivered.all(app).map(({ name }) => name) },
       isHeldByOperator: hold_json !== null,
       isOnProbation: phase.is === 'probation',
       takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + queuedMs + (confirm?.within_ms ?? 0),
@@ -197,7 +197,7 @@ function wantedWriter(connection: Writer): (app: string, generation: number | nu
   };
 }
 
-/** After an undo. Tried values counted as told, and so did a definition that came during their trial. */
+/** After an undo. Tried values counted as delivered, and so did a definition that came during their trial. */
 function putBackWriter(connection: Writer): (app: string) => void {
   const read = connection.prepare<{ readonly copy: string | null; readonly params: string }>(
     `SELECT last_good_json AS copy, definition_json -> 'params' AS params FROM apps

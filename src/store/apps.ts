@@ -92,7 +92,7 @@ export function appsTable(
     'UPDATE apps SET attempts = attempts + 1, last_error = ?, failed_step = NULL, failed_exit_code = NULL WHERE name = ?',
   );
   const rewrite = durable.prepare(
-    'UPDATE app_params SET value = @value, told_value = iif(@isTold, @value, told_value) WHERE app_name = @app AND name = @name',
+    'UPDATE app_params SET value = @value, told_value = iif(@isDelivered, @value, told_value) WHERE app_name = @app AND name = @name',
   );
   const writeProgress = progressWriter(durable);
   const follow = ({ definition }: NewAppRow) => {
@@ -136,8 +136,8 @@ export function appsTable(
     createApp: (row) => durable.write(() => insertApp(row)),
     removeApp: (name) => durable.write(() => deleteApp(name)),
     changeApp: (change) => (change.durable ? changeDurably(change) : changeRelaxed(change)),
-    rewriteValue: (app, param, isTold) => {
-      rewrite.run({ app, ...param, isTold: Number(isTold) });
+    rewriteValue: (app, param, isDelivered) => {
+      rewrite.run({ app, ...param, isDelivered: Number(isDelivered) });
     },
     noteFailure: (app, detail) => {
       noteFailure.run(detail, app);
@@ -161,7 +161,7 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const values = connection.prepare<AppParamRow>(
     'SELECT name, value, told_value AS toldValue, generation FROM app_params WHERE app_name = ? ORDER BY name',
   );
-  const untold = connection.prepare<{ readonly name: string }>(
+  const undelivered = connection.prepare<{ readonly name: string }>(
     `SELECT name FROM apps WHERE installed = 1 AND (told_generation < generation OR owed IS NOT NULL)
      ORDER BY name`,
   );
@@ -206,7 +206,7 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
     },
     appsCount: () => count.get()?.apps ?? 0,
     values: (app) => values.all(app),
-    untoldApps: () => untold.all().map(({ name }) => name),
+    untoldApps: () => undelivered.all().map(({ name }) => name),
     dueRetries: () => due.all().map(({ name }) => name),
     differingCount: () => differing.all().length,
     differingApps: () => differing.all().map(({ name }) => name),

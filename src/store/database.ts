@@ -132,7 +132,7 @@ export class Connection {
     this.#beforeDurable = prepare;
   }
 
-  /** Sets a function that is told when the log could not be copied into the database file. Writes go on. */
+  /** Sets a function that is called when the log could not be copied into the database file. Writes go on. */
   whenRewindFails(failed: (error: StoreError) => void): void {
     this.#rewindFailed = failed;
   }

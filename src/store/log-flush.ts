@@ -13,7 +13,7 @@ export type FlushFile = (descriptor: number, done: (error: Error | null) => void
 export interface LogFlushOptions {
   readonly databasePath: string;
   readonly clock: Pick<Clock, 'setTimeout' | 'clearTimeout'>;
-  /** Told why a flush failed. */
+  /** Called with the error of a failed flush. */
   readonly failed: (error: Error) => void;
   /** Default: by the system, on another thread. */
   readonly flushFile?: FlushFile | undefined;

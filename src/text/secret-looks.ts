@@ -25,7 +25,7 @@ const aboutSecret =
 const qualifiers =
   /(?:-(?:base|base64|b64|hex|pem|hash|old|new|previous|prod|production|staging|dev|test|live|v\d)|-?\d{1,4}){1,3}$/;
 
-/** Settings and paths, whatever the name says. */
+/** Values that are no secrets, whatever the name says. */
 const plainValues =
   /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})$|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|(?:sk-)?(?:ssh-(?:rsa|ed25519)|ecdsa-sha2-nistp\d{3})(?:@openssh\.com)? )/i;
 

@@ -1,4 +1,4 @@
-/** Decides which mistakes in a file or a setting are printed together with the value that was given. */
+/** Decides which mistakes in a file or an option are printed together with the value that was given. */
 
 /** The fields of a zod issue that tell its kind. */
 interface SchemaIssue {

@@ -9,7 +9,7 @@ export interface WireTarget {
   readonly address: Address;
   /** The listen address the dial leaves from. */
   readonly source: ListenAddress;
-  /** Any key may answer, so the peer is not told where this node listens. */
+  /** Any key may answer, so this node does not send its listening port. */
   readonly isUnpinned?: boolean;
   /** The path may drop long packets. */
   readonly isNarrow?: boolean;

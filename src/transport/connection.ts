@@ -205,7 +205,7 @@ export class CarriedConnection implements Connection {
   /** Drops the connection at once without a close message. */
   discard(end: LinkClosed): void {
     if (this.#phase === 'gone') return;
-    const told = this.#phase === 'lingering';
+    const isEndReported = this.#phase === 'lingering';
     this.#phase = 'gone';
     this.#wire?.discard();
     this.#wire = null;
@@ -213,7 +213,7 @@ export class CarriedConnection implements Connection {
     this.#timer = null;
     this.#options.unacknowledged.withdraw(this.#setTimerLater);
     this.#options.gone(this);
-    if (!told) this.#tell(this.#end ?? end);
+    if (!isEndReported) this.#tell(this.#end ?? end);
   }
 
   /** Calls `discard` in the next turn of the event loop. */

@@ -112,7 +112,7 @@ class NameRace {
     this.#dials.delete(address);
     this.#failures.push({ ...failure, detail: `${address}: ${failure.detail}` });
     if (this.#waiting.length > 0) this.#next();
-    else if (this.#dials.size === 0) this.#fail(mostTelling(this.#failures));
+    else if (this.#dials.size === 0) this.#fail(mostInformative(this.#failures));
   }
 
   #fail(failure: DialFailure): void {
@@ -132,7 +132,7 @@ function dialableOf(found: readonly string[], port: number): string[] {
 }
 
 /** Prefers the error of a node that answered over a time-out. */
-function mostTelling(failures: readonly DialFailure[]): DialFailure {
+function mostInformative(failures: readonly DialFailure[]): DialFailure {
   const silent = ['unreachable', 'timeout'];
   const answered = failures.find(({ kind }) => !silent.includes(kind)) ?? failures[0];
   const detail = failures.map((failure) => failure.detail).join('; ');

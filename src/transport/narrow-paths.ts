@@ -28,7 +28,7 @@ export class NarrowPaths {
     return this.#signOf(address) !== undefined;
   }
 
-  /** Those that are worth telling an operator of: an outage alone does not explain them. */
+  /** The narrow paths that are reported to the operator: an outage alone does not explain them. */
   list(): readonly NarrowPath[] {
     return [...this.#signs.keys()].flatMap((address) => {
       const sign = this.#signOf(address);

@@ -236,7 +236,7 @@ export class CarriedStream implements Stream {
     }
   }
 
-  /** Told to the handler from the connection's next round, never from inside a call of the handler's owner. */
+  /** Delivered to the handler from the connection's next round, never from inside a call of the handler's owner. */
   #break(error: unknown): void {
     if (!(error instanceof StreamBroken)) throw error;
     this.#broken ??= error.message;

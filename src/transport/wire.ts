@@ -73,7 +73,7 @@ export interface Wire extends StreamWire {
   readonly silence?: string | null;
   /** The peer answers short packets, and long ones do not reach it. Absent where the idle time-out ends such a connection. */
   readonly dropsLongPackets?: boolean;
-  /** Called once, by the connection. Nothing is told before. */
+  /** Called once, by the connection. No event is delivered before this call. */
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */
   admitted(): void;

@@ -11,7 +11,7 @@ const single: readonly AppSigns[] = [
   { filesDiffer: true },
   { lacksInstall: true },
   { isOnProbation: true },
-  { isUntold: true },
+  { isUndelivered: true },
 ];
 
 // g[verify apps.status]

@@ -92,7 +92,7 @@ describe('what somebody wrote into a file', () => {
   );
 
   // i[verify app.compare]
-  it('is told from a template that changed, without reading a file that nobody touched', async () => {
+  it('is distinguished from a template that changed, without reading a file that nobody touched', async () => {
     const { write, compare } = open();
     const target = join(temporaryDirectory(), 'site.conf');
     expect(await compare(target, 'one\n')).toMatchObject({ result: { how: 'is missing', found: null } });

@@ -173,7 +173,7 @@ describe('apps on the page', () => {
   });
 
   // w[verify view.actions]
-  it('are created from a text or a file, whose mistakes are told with their lines', async ({
+  it('are created from a text or a file, whose mistakes are shown with their lines', async ({
     place,
     browser,
   }) => {

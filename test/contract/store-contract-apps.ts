@@ -185,7 +185,7 @@ export function operations(store: () => GroveStore): void {
     expect(store().apps.values('web')).toMatchObject([{ toldValue: 'kia ora' }]);
   });
 
-  it('that fails leaves the app untold, with the reason', () => {
+  it('that fails leaves the values undelivered, with the reason', () => {
     const id = begun();
     store().apps.finishOperation({ ...ending, id, state: 'failed', exitCode: 3, detail: 'exited with 3' });
     expect(store().apps.app('web')).toMatchObject({

@@ -20,7 +20,7 @@ function writeConfig(name: string, text: string): string {
   return path;
 }
 
-describe('what the daemon is told', () => {
+describe('the options of the daemon', () => {
   // i[verify daemon.configuration]
   it('is taken setting by setting from wherever it stands', async () => {
     writeConfig('seedling.yaml', 'advertise: [192.0.2.7:7891]\n');

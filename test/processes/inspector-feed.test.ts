@@ -66,7 +66,7 @@ describe('a page that follows the machines', () => {
 
   afterAll(() => feed.close());
 
-  it('is first told every actor that runs, parents before their children', () => {
+  it('first receives every actor that runs, parents before their children', () => {
     const names = actors.map(({ name }) => name.replace(/^peer\..*/, 'peer'));
     for (const name of [
       'supervisor',

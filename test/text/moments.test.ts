@@ -10,12 +10,12 @@ it('a time is shown as hours and minutes today, with its weekday in the last wee
   expect(times).toEqual(['11:00', 'Wednesday 23:00', '27 April 12:00']);
 });
 
-it('a moment is told in the time zone of whoever reads it', () => {
+it('a moment is written in the time zone of whoever reads it', () => {
   expect(momentText(now, now, 'Pacific/Auckland')).toBe('00:00');
   expect([isTimeZone('Pacific/Auckland'), isTimeZone('Middle/Earth')]).toEqual([true, false]);
 });
 
-it('a span is told in its largest unit', () => {
+it('a span is written in its largest unit', () => {
   expect([20_000, 150_000, 3 * hour, 80 * hour].map(spanText)).toEqual([
     'less than a minute',
     '2 min',

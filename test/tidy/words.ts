@@ -1,6 +1,6 @@
 /**
  * One word for one thing in the sentences that operators read: help, messages, problems, log lines and the manual.
- * JSON fields, codes, events and commands keep their released names, and the specification its technical terms.
+ * JSON fields, codes, events and commands keep their released names, and the specification its technical terms. Comments have a list of their own.
  */
 import { codeFiles, type Finding, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
@@ -28,6 +28,17 @@ const bannedInCode: typeof banned = [
   [/(?:`|(?:see|run|next:) seedling-ctl )grove (?!--)[a-z]+/g, 'the command without grove'],
 ];
 
+/** Words that a comment cannot use without a glossary. Released names keep some of them, and may be quoted in backticks. */
+const bannedInComments: typeof banned = [
+  [word('untold|told of|told (?:values?|generations?)|counts? as told'), 'sent, announced or delivered'],
+  [word('ow(?:es?|ed|ing)'), 'due, or pending'],
+  [word('witness(?:es)?'), 'upstream'],
+  [word('voices?'), 'reports of the removal'],
+  [word('companions?'), 'former members'],
+  [word('(?<!of )course'), 'phase, progress or history'],
+  [word('settings|(?:an?|the|no|every) setting'), 'param, option or params file'],
+];
+
 /** The page has its own tests, and the simulation speaks to developers. */
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
 /** The reference of the methods is for programmers, and has the comments of the code. */
@@ -51,13 +62,24 @@ export function checkWords(tree: Tree): readonly Finding[] {
   return [...inCode, ...inManual];
 }
 
-function findingsIn(text: string, place: () => string): readonly Finding[] {
-  return matchesOf(banned, text.replace(/`[^`]*`/g, '…'), place);
+/** Reads the comments that have a line of their own, which are nearly all. */
+export function checkCommentWords(tree: Tree): readonly Finding[] {
+  return codeFiles(tree)
+    .filter(([path]) => /^(?:machines|actors|src)\//.test(path))
+    .flatMap(([path, text]) =>
+      [...text.matchAll(/^ *(?:\/\/|\/?\*).*/gm)].flatMap(({ 0: comment, index }) =>
+        findingsIn(comment, () => `${path}:${lineAt(text, index)}`, bannedInComments),
+      ),
+    );
+}
+
+function findingsIn(text: string, place: () => string, rules = banned): readonly Finding[] {
+  return matchesOf(rules, text.replace(/`[^`]*`/g, '…'), place);
 }
 
 function matchesOf(rules: typeof banned, prose: string, place: () => string): readonly Finding[] {
   return rules.flatMap(([pattern, instead]) =>
-    [...prose.matchAll(pattern)].map(([found]) => `${place()} says "${found}" to operators: say ${instead}`),
+    [...prose.matchAll(pattern)].map(([found]) => `${place()} says "${found}": say ${instead}`),
   );
 }
 

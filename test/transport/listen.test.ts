@@ -19,7 +19,7 @@ import {
 
 onBothCarriers('listening', (carrier) => {
   // t[verify listen.addresses]
-  it.each([['127.0.0.1:0'], ['[::1]:0']])('works on %s, with the real port told', async (address) => {
+  it.each([['127.0.0.1:0'], ['[::1]:0']])('works on %s, and reports the real port', async (address) => {
     const server = await startEndpoint({ listen: [address] });
     const client = await startEndpoint({ listen: [address] });
     const { connections } = serve(server);

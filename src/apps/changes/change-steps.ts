@@ -137,12 +137,12 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const unsaved = definition.render.filter(({ target }) => !saved.some((file) => file.target === target));
   const drafts = values === null ? [] : yield* draftAll(run, unsaved, values, stamp);
   if (!Array.isArray(drafts)) return drafts;
-  const told = {
+  const received = {
     ...request,
     values: values ?? effectiveValues(definition, {}),
     operation: 'on_change',
   } as const;
-  const news = newsOf(run, told, open);
+  const news = newsOf(run, received, open);
   const refusal = yield* checkCandidates(run, drafts, news);
   if (refusal !== null) return refusal;
 
@@ -478,7 +478,7 @@ function* place(
   return placed;
 }
 
-/** Commands that received unconfirmed values are told what differs from those. */
+/** If the commands last received unconfirmed values, the changes are calculated against those values. */
 function newsOf(
   run: TaskRun,
   { operation, reason, groveSeq, values, changes }: Omit<HookNews, 'app'>,

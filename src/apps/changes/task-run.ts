@@ -86,7 +86,7 @@ export class TaskRun {
   leftFiles: readonly string[] | null = null;
   isTouched = false;
   hasNewFiles = false;
-  /** The secret values that the task was told of; null before it was told any values, as in a recovery. */
+  /** The secret values that the task has received; null before it received any values, as in a recovery. */
   secrets: readonly string[] | null;
   readonly #id: string;
   readonly #knownSecrets: readonly string[];

@@ -167,16 +167,22 @@ function afterUndo(app: AppFacts, { failure, isTouched, isLinkDown = false }: Ru
     : app.phase;
   const isFirst = phase.failures === 0;
   // The leader hears of the bad change now, because `prepare` and the probation may take long.
-  const told = isFirst && phase.is === 'undoing' && { failure: phase.cause };
+  const firstFailure = isFirst && phase.is === 'undoing' && { failure: phase.cause };
   if (failure !== null) {
     const mayNeedPrepare = isFirst && lacksGoodPrepare(app);
-    return mayNeedPrepare ? { phase: { ...phase, steps: 'failed' }, ...told } : afterFailing(app, failure);
+    return mayNeedPrepare
+      ? { phase: { ...phase, steps: 'failed' }, ...firstFailure }
+      : afterFailing(app, failure);
   }
   const isNeedless = !app.hasGoodValues || (phase.is === 'mending' && isFirst && !isTouched);
   const steps = lacksGoodPrepare(app) ? 'unprepared' : 'done';
   if (isNeedless || (steps === 'done' && lastGoodDefinition(app).confirm === undefined))
     return afterPassing({ ...app, phase });
-  return { phase: { ...phase, steps }, ...told, ...(phase.is === 'undoing' && { runsWith: 'last-good' }) };
+  return {
+    phase: { ...phase, steps },
+    ...firstFailure,
+    ...(phase.is === 'undoing' && { runsWith: 'last-good' }),
+  };
 }
 
 // g[impl apps.prepare] g[impl change.undo-prepare]

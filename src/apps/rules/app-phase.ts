@@ -92,7 +92,7 @@ export interface AppFacts {
   readonly failedStep: AppStepName | null;
   /** The app has a last good state. */
   readonly hasGoodValues: boolean;
-  /** Null while the wanted definition and the told values are the last good ones. */
+  /** Null while the wanted definition and the values that `on_change` last received are the last good ones. */
   readonly lastGood: LastGoodCopy | null;
   /** The params whose value came with a trial and was not promoted. */
   readonly triedParams: readonly string[];

@@ -146,7 +146,7 @@ export function planChange(
   }
   const differing = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
   // g[impl apps.defaults]
-  const changes = differing.length === 0 && app.isUnwritten === true ? untoldValues(after) : differing;
+  const changes = differing.length === 0 && app.isUnwritten === true ? undeliveredValues(after) : differing;
   const hasNews = (changes.length > 0 || owed !== null) && isRunFor(after.definition);
   const runs = after.installed && hasNews && missingValues(after.definition, after.values).length === 0;
   const seqs = seqOfParams(app, progress);
@@ -199,11 +199,13 @@ export function missingValues(
  * that has its old value again, because the failed command may have used the other value.
  */
 export function untoldChanges(app: HeldApp): ParamChange[] {
-  return untoldValues(app).filter(({ old_value, new_value }) => app.attempts > 0 || old_value !== new_value);
+  return undeliveredValues(app).filter(
+    ({ old_value, new_value }) => app.attempts > 0 || old_value !== new_value,
+  );
 }
 
 /** Every param that was set since the last success, also to its default or to its old value. */
-function untoldValues({ definition, values, toldGeneration }: HeldApp): ParamChange[] {
+function undeliveredValues({ definition, values, toldGeneration }: HeldApp): ParamChange[] {
   return definition.params.flatMap(({ name, default_value }): ParamChange[] => {
     const held = values[name];
     if (held === undefined || held.generation <= toldGeneration) return [];

@@ -36,7 +36,7 @@ export interface AppSigns {
   /** A required value that only an operator of the machine can set. */
   readonly lacksValue?: boolean;
   /** Values or a definition wait, and the app has not run with them. */
-  readonly isUntold?: boolean;
+  readonly isUndelivered?: boolean;
   /** Default: `unwatched`. */
   readonly health?: AppHealth;
   /** Of an unhealthy app: the params that may have made it so. */
@@ -106,7 +106,7 @@ const conditions: readonly Condition[] = [
   { when: (s) => s.lacksInstall,              show: 'not-installed',                         count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'not-installed' },
   { when: (s) => s.lacksValue,                                                               count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'value-missing' },
   { when: (s) => s.isOnProbation,             show: 'probation',                             count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'on-probation' },
-  { when: (s) => s.isUntold,                                                                 count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'changing' },
+  { when: (s) => s.isUndelivered,                                                                 count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'changing' },
   { when: (s) => s.failedCheck,                                                                                tried: 'waiting',                                        code: 'health-failing' },
   { when: (s) => s.health === 'unchecked',                                                   count: 'waiting', tried: 'waiting', listed: 'running', fleet: 'waiting',   code: 'health-awaited' },
   { when: (s) => s.health === 'healthy',                                                                                         listed: 'running', fleet: 'healthy' },

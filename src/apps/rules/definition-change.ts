@@ -56,7 +56,7 @@ export function changeDefinition(app: HeldApp, after: AppDefinition): Verdict<De
       }),
       mapped,
       unmapped,
-      owed: owedFor(before, after, values),
+      owed: reasonToRun(before, after, values),
     },
   };
 }
@@ -118,7 +118,7 @@ function changedFields(before: AppDefinition, after: AppDefinition): string[] {
 }
 
 /** A changed command, `prepare` included, or changed values run `on_change`; changed templates run it only when a rendered file differs. */
-function owedFor(
+function reasonToRun(
   before: AppDefinition,
   after: AppDefinition,
   values: { readonly [name: string]: HeldValue },

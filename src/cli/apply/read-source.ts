@@ -1,4 +1,4 @@
-/** Reads the values that a settings file names by a file or a variable, on the machine of the command line. */
+/** Reads the values that a params file names by a file or a variable, on the machine of the command line. */
 import { dirname, resolve } from 'node:path';
 import { expandHome, readTextFile } from '../../files/index.ts';
 import { paramValueBytesMax } from '../../protocol/index.ts';

@@ -1,4 +1,4 @@
-/** A version's settings and members. Nodes of every release answer this. */
+/** A version's values, groups and members. Nodes of every release answer this. */
 import { payloadView } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';

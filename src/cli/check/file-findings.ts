@@ -1,5 +1,5 @@
 /**
- * What is wrong with the grove of a settings file. A file knows less than the leader: which machines a token has put into a group,
+ * What is wrong with the grove of a params file. A file knows less than the leader: which machines a token has put into a group,
  * and which secrets were set by hand. A finding fails a job for good, so what may be right is only a note.
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * The grove that a settings file describes, for a check without a node. Its members are those that the file names. A stand-in
+ * The grove that a params file describes, for a check without a node. Its members are those that the file names. A stand-in
  * takes the place of those that it cannot name: one for each group that tokens fill, and one for the members of no group.
  */
 import {

@@ -60,7 +60,7 @@ export class Definitions {
     for (const sentence of sentences) this.mistakes.add(sentence);
   }
 
-  /** For a signed text that stands in the settings file, as `export` writes it, or in a file of its own. */
+  /** For a signed text that stands in the params file, as `export` writes it, or in a file of its own. */
   noteDoubts(name: string, value: string): void {
     const parsed = assignedDefinition(value);
     for (const doubt of parsed.ok ? parsed.warnings : []) this.mistakes.add(describeProblems([doubt], name));

@@ -1,4 +1,4 @@
-/** `grove apply`: a file of settings, published as one version, or not at all when nothing differs. */
+/** `grove apply`: a params file, published as one version, or not at all when nothing differs. */
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
@@ -255,7 +255,7 @@ function isOfGrove(change: ChangeAnswer): boolean {
   return isOfValue(change) && change.group === undefined && change.member === undefined;
 }
 
-/** The fields that a dry run had before there were levels: the grove's. They repeat the values that a settings file has in it. */
+/** The fields that a dry run had before there were levels: the grove's. They repeat the values that a params file has in it. */
 function releasedFields(changes: readonly AppliedChange[], { file }: ParsedSettings) {
   const written = new Map(file.set.flatMap((param) => ('value' in param ? [[param.name, param.value]] : [])));
   const ofGrove = changes.filter(isOfGrove);

@@ -285,9 +285,11 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     operation.detail ?? '',
   ]);
   output.line(table(output.style, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows));
-  const telling = app.operations.filter((run) => typeof run.output === 'string' || run.checks !== undefined);
+  const withDetails = app.operations.filter(
+    (run) => typeof run.output === 'string' || run.checks !== undefined,
+  );
   // After an undo, the output of the previous run shows the cause.
-  for (const operation of new Set([telling.find(({ reason }) => reason !== 'undo'), telling[0]])) {
+  for (const operation of new Set([withDetails.find(({ reason }) => reason !== 'undo'), withDetails[0]])) {
     if (operation === undefined) continue;
     output.line();
     showOperation(output, operation);

@@ -1,4 +1,4 @@
-/** `check`: the leader's check of apps against values, for a settings file. It needs no node, no key and no signature. */
+/** `check`: the leader's check of apps against values, for a params file. It needs no node, no key and no signature. */
 import type { Command } from 'commander';
 import { definitionFileBytesMax, type Finding } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';

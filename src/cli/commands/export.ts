@@ -1,4 +1,4 @@
-/** `grove export`: the settings of a version, as the file that `grove apply` reads. */
+/** `grove export`: the params and groups of a version, as the file that `grove apply` reads. */
 import { type Command, Option } from 'commander';
 import { exportSettings } from '../../settings/index.ts';
 import { readVersion } from '../apply/read-version.ts';

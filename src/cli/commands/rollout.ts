@@ -137,8 +137,8 @@ function appsText(style: Style, { followed, waiting, failing }: NonNullable<Roll
     [waiting, 'waiting'],
     [failing, 'failing'],
   ] as const;
-  const told = parts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`);
-  return told.length === 0 ? '-' : told.join(', ');
+  const shown = parts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`);
+  return shown.length === 0 ? '-' : shown.join(', ');
 }
 
 function askRollout({ request }: CommandContext): Promise<RolloutAnswer> {
@@ -184,8 +184,8 @@ export async function awaitRollout(
   let ended: EndedRollout | null = null;
   let wanted = seq;
   let appsSeconds = 0;
-  let told = '';
-  const toldFailures = new Set<string>();
+  let shown = '';
+  const shownFailures = new Set<string>();
   const retried = new RetriedApps();
   for (;;) {
     let answer: RolloutAnswer;
@@ -217,22 +217,22 @@ export async function awaitRollout(
     if (ended.isThrough || progress?.state === 'overtaken' || isOver || isHopeless || isInterrupted())
       return ended;
     const headline = answer.sentences[0]?.text ?? '';
-    if (headline !== told) context.output.note(safe(headline, 2_000));
-    told = headline;
-    showFailures(context.output, awaited, toldFailures);
+    if (headline !== shown) context.output.note(safe(headline, 2_000));
+    shown = headline;
+    showFailures(context.output, awaited, shownFailures);
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
 }
 
 // i[impl ctl.wait]
 /** Prints each failure once, with the members that first reported it. A further failed attempt of the same step is no news. */
-function showFailures(output: Output, awaited: readonly RolloutMember[], told: Set<string>): void {
+function showFailures(output: Output, awaited: readonly RolloutMember[], shown: Set<string>): void {
   const failures = new Map<string, RolloutMember[]>();
   for (const member of awaited.filter(({ state }) => state === 'failing')) {
     const { app, code, step, exit } = member.troubles?.[0] ?? {};
     const failure = [app, code, step, exit, member.problems].join();
-    if (told.has(`${member.label} ${failure}`)) continue;
-    told.add(`${member.label} ${failure}`);
+    if (shown.has(`${member.label} ${failure}`)) continue;
+    shown.add(`${member.label} ${failure}`);
     failures.set(failure, [...(failures.get(failure) ?? []), member]);
   }
   for (const members of failures.values())

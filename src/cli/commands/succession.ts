@@ -104,24 +104,24 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
 }
 
 /** Prints which content a recovery or a new grove kept, and which it dropped. */
-function showTrusted(output: CommandContext['output'], told: Partial<Recovered & FoundedAgain>): void {
-  if ((told.from_seq ?? null) === null) return;
-  const names = (members: typeof told.standbys = []) =>
+function showTrusted(output: CommandContext['output'], answer: Partial<Recovered & FoundedAgain>): void {
+  if ((answer.from_seq ?? null) === null) return;
+  const names = (members: typeof answer.standbys = []) =>
     members.map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
-  output.line(`it goes on from version ${told.from_seq}`);
+  output.line(`it goes on from version ${answer.from_seq}`);
   const lists: readonly (readonly [string, readonly string[]])[] = [
-    ['left out', names(told.left_out)],
-    ['no standbys any more', names(told.dropped_standbys)],
-    ['still standbys', names(told.standbys)],
+    ['left out', names(answer.left_out)],
+    ['no standbys any more', names(answer.dropped_standbys)],
+    ['still standbys', names(answer.standbys)],
     [
       'dropped, because this program does not know them',
-      (told.dropped_parts ?? []).map((part) => safe(part)),
+      (answer.dropped_parts ?? []).map((part) => safe(part)),
     ],
     [
       'the trial has ended, and its members go back to the values before it',
-      (told.dropped_trial ?? []).map((name) => safe(name)),
+      (answer.dropped_trial ?? []).map((name) => safe(name)),
     ],
-    ['members again', names(told.members_back)],
+    ['members again', names(answer.members_back)],
   ];
   for (const [title, list] of lists) if (list.length > 0) output.line(`${title}: ${list.join(', ')}`);
 }

@@ -9,7 +9,7 @@ export type LookUp = (name: string) => Promise<readonly string[]>;
 /** The system's own time-out is longer when no name server answers. */
 const lookUpMs = 5_000;
 
-/** `addresses`: those that others are told, IP addresses and names. */
+/** `addresses`: the IP addresses and names that this node advertises. */
 export async function nameFindings(
   addresses: readonly string[],
   lookUp: LookUp = systemLookUp,

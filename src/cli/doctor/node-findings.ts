@@ -56,10 +56,11 @@ function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status'
 function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
   const { listen, carriers } = status;
   const at = `listens on ${listen.join(', ')}`;
-  const told = addressFindings(status);
-  if (carriers === undefined) return [good('ports', at), ...told];
+  const ofAddresses = addressFindings(status);
+  if (carriers === undefined) return [good('ports', at), ...ofAddresses];
   const { quic, tcp } = carriers;
-  if (quic === null && tcp === null) return [good('ports', `${at}, on UDP (QUIC) and on TCP`), ...told];
+  if (quic === null && tcp === null)
+    return [good('ports', `${at}, on UDP (QUIC) and on TCP`), ...ofAddresses];
   // A node without QUIC is whole. Without TCP, machines that have no QUIC cannot reach it.
   const ports =
     tcp === null
@@ -69,7 +70,7 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
           `${at}, on UDP only: ${tcp}`,
           'members and operators without QUIC need TCP: free its port, or switch it on',
         );
-  return [ports, ...told];
+  return [ports, ...ofAddresses];
 }
 
 // i[impl nat.dialled]

@@ -66,10 +66,10 @@ export function stateOfMapping(
   if (misfit !== null) return { state: 'incompatible', last_error: misfit };
   if (appliedSeq === null)
     return { state: 'pending', last_error: `the grove has no param ${groveParam}: the app keeps its value` };
-  const isTold = (standing.generations.get(appParam) ?? 0) <= standing.toldGeneration;
+  const isDelivered = (standing.generations.get(appParam) ?? 0) <= standing.toldGeneration;
   // An app that is not installed receives every value with its installation.
   if (!standing.isInstalled) return { state: 'in-sync', last_error: null };
-  if (isTold && !standing.isOwed) return filesOf(standing);
+  if (isDelivered && !standing.isOwed) return filesOf(standing);
   return standing.untold === 'held'
     ? { state: 'pending', last_error: `${app} is held: \`apps resume ${app}\` ends that` }
     : { state: standing.untold, last_error: lastError };

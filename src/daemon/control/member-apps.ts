@@ -125,12 +125,12 @@ function reasonOf(
   const plain = plainReasons[state];
   if (plain === null || state === 'not-heard') return plain;
   const [first = plain, ...others] = troubles.map((trouble) => troubleReason(trouble).reason);
-  const isHealthUntold =
+  const lacksHealthReason =
     health === 'unhealthy' && state !== 'unhealthy' && !troubles.some(({ code }) => code === 'app-unhealthy');
   return [
     withOwnReason(first, own),
     ...others,
-    ...(isHealthUntold ? [plainReasons.unhealthy] : []),
+    ...(lacksHealthReason ? [plainReasons.unhealthy] : []),
     ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
     ...(isReasonCut ? ['the report has no room for the output'] : []),
   ].join('; ');

@@ -54,14 +54,14 @@ export interface Described {
   /** The words are for the leader's operator, and the member trusts a signer of apps. */
   readonly runsSignedApps?: boolean;
   /** What the member has sent the leader about the app in its first trouble. */
-  readonly told?: Told | null;
+  readonly reportedApp?: ReportedApp | null;
   /** The likely cause of a failure. */
   readonly likely?: LikelyCause | null;
   readonly healing?: ReportedHealing | null;
 }
 
 /** `own`: Grove's own reason, or empty. */
-export type Told = ListedApp & { readonly own: string };
+export type ReportedApp = ListedApp & { readonly own: string };
 
 export interface LostAfter extends Pick<PublishedVersion, 'seq' | 'changed'> {
   readonly isNewest: boolean;
@@ -243,7 +243,15 @@ const causesOfTroubles = ['upgrade-needed', 'disk-full', 'disk-read-only', 'vers
 const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove, which upgrades the Debian package`;
 
 function describeFailing(member: Described, machine: Machine): MemberWords {
-  const { cause, problems, troubles = [], failing = 0, told = null, likely = null, healing = null } = member;
+  const {
+    cause,
+    problems,
+    troubles = [],
+    failing = 0,
+    reportedApp = null,
+    likely = null,
+    healing = null,
+  } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
@@ -293,7 +301,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
     return described(head, isOfApps ? { ...words, next } : words);
   }
   const words = troubleReason(first, machine);
-  const reason = withOwnReason(words.reason, told?.own ?? '');
+  const reason = withOwnReason(words.reason, reportedApp?.own ?? '');
   const more = failing < 2 ? '' : ` (and ${failing - 1} more ${failing === 2 ? 'app' : 'apps'})`;
   const remedy = adviceOnLeader(first, member, machine) ?? words.next;
   const next =
@@ -329,8 +337,8 @@ function adviceWithoutRetry(
 function adviceWithRetry(trouble: AppTrouble, member: Described, machine: Machine): Wording | null {
   const { app, code } = trouble;
   const retry = (...apps: string[]) => run(ctlStep('retry', ...apps, '--on', member));
-  const { told = null } = member;
-  const more = moreAbout(trouble, told, machine);
+  const { reportedApp = null } = member;
+  const more = moreAbout(trouble, reportedApp, machine);
   switch (code) {
     case 'app-rolled-back':
       return say`publish another value, or mend the cause and ${retry(app)}${more}`;
@@ -342,19 +350,20 @@ function adviceWithRetry(trouble: AppTrouble, member: Described, machine: Machin
     case 'definition-refused':
       return say`correct the definition and ${retry()}${more}`;
     case 'mapping-incompatible':
-      return told?.hasOwnReason ? say`publish a value that fits${more}` : null;
+      return reportedApp?.hasOwnReason ? say`publish a value that fits${more}` : null;
     default:
       return null;
   }
 }
 
 /** Where the operator learns more than the sentence says. Empty when the leader has said all that the member knows. */
-function moreAbout(trouble: AppTrouble, told: Told | null, machine: Machine): Wording {
+function moreAbout(trouble: AppTrouble, reportedApp: ReportedApp | null, machine: Machine): Wording {
   const { app } = trouble;
-  if (told === null) return say`; ${onIt(machine, ctlStep('apps show', app))} says more`;
-  if (keepsOutput(told, trouble))
+  if (reportedApp === null) return say`; ${onIt(machine, ctlStep('apps show', app))} says more`;
+  if (keepsOutput(reportedApp, trouble))
     return say`; to see the command's output here, put \`tell_leader: true\` into the definition of ${app}`;
-  const isAllSaid = told.sealedReason === undefined || (told.own !== '' && told.tellsLeader !== true);
+  const isAllSaid =
+    reportedApp.sealedReason === undefined || (reportedApp.own !== '' && reportedApp.tellsLeader !== true);
   return isAllSaid ? say`` : say`; ${ctlStep('apps fleet', app)} says more`;
 }
 

@@ -8,7 +8,7 @@ import { type AskingNode, askWithToken } from '../enrol-node.ts';
 type Join = Extract<GroveCommand, { type: 'join' }>;
 
 interface JoiningNode extends AskingNode {
-  /** Null when a setting says where the node listens. */
+  /** Null when an option says where the node listens. */
   readonly listening: DefaultListening | null;
 }
 

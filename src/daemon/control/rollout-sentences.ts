@@ -42,18 +42,18 @@ export function leaderSentences(
   members: readonly MemberStanding[],
   ofTrial: readonly RolloutSentence[] = [],
 ): RolloutSentence[] {
-  const told = members
+  const notable = members
     .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
     .sort((left, right) => rankOf(left) - rankOf(right));
   const room = sentencesMax - ofTrial.length;
-  const rest = told.length - room;
+  const rest = notable.length - room;
   const more: RolloutSentence = {
     text: `And ${rest} more.`,
     ...nextSteps(run(ctlStep('grove rollout'))),
     mood: 'bad',
     fingerprint: null,
   };
-  const named = [headline(current), ...ofTrial, ...told.slice(0, room).map(sentenceOf)];
+  const named = [headline(current), ...ofTrial, ...notable.slice(0, room).map(sentenceOf)];
   return rest > 0 ? [...named, more] : [...named, ...olderSentence(current)];
 }
 

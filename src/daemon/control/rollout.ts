@@ -30,7 +30,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
 import { leftFileSentences } from './left-file-words.ts';
-import { describeMember, type LostAfter, type Told } from './member-words.ts';
+import { describeMember, type LostAfter, type ReportedApp } from './member-words.ts';
 import {
   doubtSentence,
   leaderSentences,
@@ -130,8 +130,8 @@ export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
 }
 
 function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> {
-  const course = runningCourse(parts);
-  return trial === undefined || course === null ? {} : { trial: { id: trial.id, state: course.state } };
+  const progress = runningCourse(parts);
+  return trial === undefined || progress === null ? {} : { trial: { id: trial.id, state: progress.state } };
 }
 
 function runsOlderProgram({ evidence: { heard, link } }: JudgedMember): boolean {
@@ -224,7 +224,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     lost: lostOf(scene, member, likely),
     likely,
     isHere,
-    told: toldOf(scene, member, current[0]),
+    reportedApp: reportedAppOf(scene, member, current[0]),
     listsApps: leads && heard !== null && 'runs' in heard.report,
     canRetry: leads && !cannotRetry(member),
     runsSignedApps: leads && appObstacle(heard?.report) === null,
@@ -263,11 +263,11 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
 }
 
 /** What the leader can read of why the app in this trouble fails. */
-function toldOf(
+function reportedAppOf(
   scene: Scene,
   { fp, evidence: { heard } }: JudgedMember,
   trouble: AppTrouble | undefined,
-): Told | null {
+): ReportedApp | null {
   const listed = listedApp(heard?.report, trouble?.app);
   if (listed === undefined || scene.standing.role !== 'leader') return null;
   const { reporter } = scene.parts.system;

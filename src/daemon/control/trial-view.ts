@@ -45,8 +45,8 @@ export async function trialStatusOf(
     if (before?.seq !== payload.seq) return trialStatusOf(parts, id);
     return { ok: true, value: ended === null ? null : endedStatus(parts, ended, payload) };
   }
-  const course = runningCourse(parts);
-  if (course === null) {
+  const progress = runningCourse(parts);
+  if (progress === null) {
     const message = `not the leader: a trial of ${trialSubject(payload, trial)} is running, and only the leader knows how it stands`;
     return {
       ok: false,
@@ -54,7 +54,7 @@ export async function trialStatusOf(
     };
   }
   const members = judgementOf(parts.system, parts.clock)?.members ?? [];
-  return { ok: true, value: { ...statusOf(parts, payload, trial, course, members), ended_seq: null } };
+  return { ok: true, value: { ...statusOf(parts, payload, trial, progress, members), ended_seq: null } };
 }
 
 /** Null without a trial, and on a node that does not lead. */
@@ -97,10 +97,10 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
     );
     return [{ text, mood: abort.hasFailed ? 'bad' : 'good', ...about }];
   }
-  const course = runningCourse(parts);
-  if (course !== null) {
-    const mood = course.state === 'paused' ? 'bad' : 'working';
-    const planned = { ...course, ...plannedCourse(parts, trial) };
+  const progress = runningCourse(parts);
+  if (progress !== null) {
+    const mood = progress.state === 'paused' ? 'bad' : 'working';
+    const planned = { ...progress, ...plannedProgress(parts, trial) };
     return [{ ...about, ...describeTrial(payload, trial, planned, context?.judgement?.members ?? []), mood }];
   }
   const names = triedNames(payload, parts.ownFingerprint);
@@ -115,13 +115,13 @@ function statusOf(
   { store }: TrialSources,
   payload: Payload,
   trial: Trial,
-  course: TrialCourse,
+  progress: TrialCourse,
   members: TrialStatus['members'],
 ) {
   const { trial: _trial, ...withoutTrial } = payload;
   const changes = listChanges(diffPayloads(withoutTrial, payload)).filter((change) => 'tried' in change);
   const startedMs = receivedMsOf(store, trial.id);
-  const planned = { ...course, ...plannedCourse({ store }, trial) };
+  const planned = { ...progress, ...plannedProgress({ store }, trial) };
   return {
     id: trial.id,
     ...planned,
@@ -134,7 +134,7 @@ function statusOf(
 }
 
 // g[impl trial.waves]
-function plannedCourse(
+function plannedProgress(
   { store }: Pick<TrialSources, 'store'>,
   trial: Trial,
 ): Pick<TrialStatus, 'promotes' | 'waves' | 'plan_lost'> {
@@ -222,12 +222,12 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
   // The message of a version is kept by the leader that published it.
   const ofAbort = entry.message ?? (entry.actor === null ? null : abortedWithoutReason);
   const reason = entry.changes.length > 1 ? abortedByChange : ofAbort;
-  const course: TrialCourse = isPromoted
+  const progress: TrialCourse = isPromoted
     ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
   const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
   const members = membersAtEnd(parts, ended, judged);
-  const plain = { ...statusOf(parts, payload, trial, course, members), ended_seq: entry.seq };
+  const plain = { ...statusOf(parts, payload, trial, progress, members), ended_seq: entry.seq };
   if (isPromoted) {
     const failing = judged.flatMap((member) => (failsOtherwise(member, payload) ? [member.label] : []));
     return failing.length === 0 ? plain : { ...plain, failing_otherwise: failing };

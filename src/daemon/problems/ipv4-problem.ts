@@ -23,7 +23,7 @@ function isIpv6Only(): boolean {
   try {
     return readFileSync(settingPath, 'utf8').trim() === '1';
   } catch {
-    // Systems without this file have no such setting, and `[::]` accepts IPv4 and IPv6.
+    // Systems without this file have no such switch, and `[::]` accepts IPv4 and IPv6.
     return false;
   }
 }

@@ -8,14 +8,14 @@ import { trialSubject } from '../control/trial-words.ts';
 
 // g[impl trial.paused]
 export function pausedTrial(parts: ControlSources): readonly Problem[] {
-  const course = runningCourse(parts);
+  const progress = runningCourse(parts);
   const payload = currentPayload(parts);
-  if (course?.state !== 'paused' || payload?.trial === undefined) return [];
+  if (progress?.state !== 'paused' || payload?.trial === undefined) return [];
   return [
     problemOf('trial-paused', {
       subject: trialSubject(payload, payload.trial),
-      reason: course.reason ?? '',
-      hasFailed: course.verdict === 'failed',
+      reason: progress.reason ?? '',
+      hasFailed: progress.verdict === 'failed',
       hasMembers: payload.trial.members.length > 0,
     }),
   ];

@@ -38,8 +38,8 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
     numbers.find(({ reach }) => reach === 'dialled') ?? numbers.find(({ reach }) => reach === 'marked');
   if (reached !== undefined) return { reached_at: reached.address };
   // A member that has just joined names its own addresses only after a moment.
-  const isUntold = row !== undefined && row.direction !== null && row.links === null;
-  return isBehindNat(row) && !isUntold ? { behind_nat: true } : {};
+  const lacksLinkCount = row !== undefined && row.direction !== null && row.links === null;
+  return isBehindNat(row) && !lacksLinkCount ? { behind_nat: true } : {};
 }
 
 // g[impl enrolment.reachable]

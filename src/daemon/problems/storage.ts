@@ -31,14 +31,14 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   if (damage !== null) return problems;
 
   const isRecent = ({ at }: { at: string }) => Math.abs(clock.now() - (parseTimestamp(at) ?? 0)) < shownMs;
-  const told = ({ at, ...healing }: ReportedHealing) => ({
+  const factsOf = ({ at, ...healing }: ReportedHealing) => ({
     at,
     lost: healing.lostCount > 0 ? describeLostParts(healing) : null,
   });
   if (standing?.role !== 'leader') {
     const own = openHealing(store);
     if (own === null || !isRecent(own)) return problems;
-    return [...problems, problemOf('store-healed', told({ ...own, lostCount: own.lost.length }), null)];
+    return [...problems, problemOf('store-healed', factsOf({ ...own, lostCount: own.lost.length }), null)];
   }
   const dismissed = store.notes().dismissedLosses ?? {};
   const open = healedMembers(parts)
@@ -47,7 +47,9 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     .slice(0, membersMax);
   return [
     ...problems,
-    ...open.map(({ label, healing }) => problemOf('store-healed', told(healing), { label, id: healing.id })),
+    ...open.map(({ label, healing }) =>
+      problemOf('store-healed', factsOf(healing), { label, id: healing.id }),
+    ),
   ];
 }
 

@@ -1,5 +1,5 @@
 /**
- * `seedlingd --check`: finds the mistakes in well-formed settings that would end a start. It runs beside the node whose next settings it
+ * `seedlingd --check`: finds the mistakes in well-formed options that would end a start. It runs beside the node whose next options it
  * tests, so it takes none of their ports and does not open the database.
  */
 import { createSocket } from 'node:dgram';

@@ -1,5 +1,5 @@
 /**
- * Reads the daemon's settings from the command line, the environment (`SEEDLING_…`), a config file in YAML or JSON,
+ * Reads the daemon's options from the command line, the environment (`SEEDLING_…`), a config file in YAML or JSON,
  * and defaults, in this order. Each source is checked before any is used.
  */
 import { existsSync } from 'node:fs';
@@ -31,7 +31,7 @@ export interface Configuration extends SettingFields {
   readonly dataDir: string;
   /** The socket of the helper for system apps. Only the environment names it, as the unit does. */
   readonly helper?: string;
-  /** Test the settings instead of starting the node. Only the command line can ask for this. */
+  /** Test the options instead of starting the node. Only the command line can ask for this. */
   readonly check?: true;
   /** Give the node a new key instead of starting it. Only the command line can ask for this. */
   readonly newIdentity?: true;
@@ -216,7 +216,7 @@ function noSuchSetting([key = '']: readonly string[]): string {
 
 const shownCharactersMax = 60;
 
-/** `sourceName`: the flag or the variable that contains the setting. */
+/** `sourceName`: the flag or the variable that contains the option. */
 function checked(settings: object, sourceName: (row: SettingRow) => string | undefined): GivenSettings {
   const parsed = settingsSchema.safeParse(settings, { error: ownWords });
   if (parsed.success) return parsed.data;

@@ -1,4 +1,4 @@
-/** The settings of the page and of the server for metrics, which are judged together. */
+/** The options of the page and of the server for metrics, which are judged together. */
 import { type InspectorSettings, inspectDefault, metricsDefault } from '../node-inspector.ts';
 import type { GivenSettings } from '../settings-table.ts';
 

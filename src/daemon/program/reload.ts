@@ -22,7 +22,7 @@ type Settings = { readonly [setting: string]: Json };
 
 export class ConfigurationReload {
   readonly #options: ReloadOptions;
-  /** The settings in force. A setting that needs a restart keeps its old value here, and the next reload names it again. */
+  /** The options in force. An option that needs a restart keeps its old value here, and the next reload names it again. */
   #inForce: Settings;
   #isUnderWay = false;
 

@@ -1,4 +1,4 @@
-/** How the command line, the environment and the config file spell the rows of the table of settings. Schemas judge the results. */
+/** How the command line, the environment and the config file spell the rows of the table of options. Schemas judge the results. */
 import { Option } from 'commander';
 import type { SettingRow } from '../settings-table.ts';
 
@@ -18,7 +18,7 @@ export function fromOptions(row: SettingRow, options: object): unknown {
   return option.negate && value === true ? undefined : value;
 }
 
-/** Reads a variable, or a text in the file. A text that does not have the setting's form stays as it is. */
+/** Reads a variable, or a text in the file. A text that does not have the option's form stays as it is. */
 export function fromText({ form }: SettingRow, text: string | undefined): unknown {
   if (text === undefined) return undefined;
   if (form === 'list') return text.split(/[\s,]+/).filter(Boolean);
@@ -32,7 +32,7 @@ export function fromFile(row: SettingRow, value: unknown): unknown {
   return row.form === 'list' && !Array.isArray(value) ? [value] : value;
 }
 
-/** The values that `read` finds, by the name of the setting. Settings without a value are left out. */
+/** The values that `read` finds, by the name of the option. Options without a value are left out. */
 export function gather(rows: readonly SettingRow[], read: (row: SettingRow) => unknown): object {
   return Object.fromEntries(
     rows.map((row) => [row.name, read(row)]).filter(([, value]) => value !== undefined),

@@ -22,7 +22,7 @@ type Links = readonly PeerHolding[];
 
 // w[impl feed.convergence]
 export class Convergence {
-  /** Told of every addition. */
+  /** Called after every addition. */
   onMark: ((mark: ReachedMark) => void) | null = null;
   readonly #now: () => number;
   readonly #ownFingerprint: string;

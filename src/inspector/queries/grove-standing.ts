@@ -22,9 +22,9 @@ export function createStanding(control: NodeControl): (rollout: Rollout) => Prom
     if (known?.version !== version)
       known = { version, recent: await recentVersions(control), trial: await readTrial() };
     const trial = running === undefined ? known.trial : await readTrial();
-    const told = new Set(sentences.map(({ fingerprint }) => fingerprint));
+    const mentioned = new Set(sentences.map(({ fingerprint }) => fingerprint));
     const named = members.filter(
-      (member) => member.is_self || member.is_leader || told.has(member.fingerprint),
+      (member) => member.is_self || member.is_leader || mentioned.has(member.fingerprint),
     );
     return {
       ...{ seq, published_at, is_complete, sentences, trial, ...known.recent },

@@ -67,7 +67,7 @@ export interface EnrolmentDeskOptions {
   now(): number;
   /** Milliseconds by a clock that nobody sets, and that goes on while the machine sleeps. Default: `now`. */
   readonly elapsedMs?: (() => number) | undefined;
-  /** Told when the store fails outside a request. */
+  /** Called when the store fails outside a request. */
   readonly failed?: (error: unknown) => void;
   /** The 32 random bytes of a secret. Default: the system's. */
   readonly randomBytes?: (length: number) => Uint8Array;

@@ -45,7 +45,7 @@ export function takePassedEnrolments(options: LeaderOptions): PassedEnrolments {
   const { lines, signer, desk, reportFault } = options;
   const allowance = new Allowance(options.elapsedMs, enrolmentLimits.passedPerMinuteMax);
   const knocks = new Allowance(options.elapsedMs, enrolmentLimits.knocksPerMinuteMax);
-  /** How long the tokens were valid when the members were last told. */
+  /** How long the tokens were valid when that time was last sent to the members. */
   let offeredMs = 0;
   let hasTokens = desk.hasTokens;
 

@@ -1,4 +1,4 @@
-/** `/grove/export` and `/grove/apply-file`: the settings file for clients that cannot read or write one themselves, such as the page. */
+/** `/grove/export` and `/grove/apply-file`: the params file for clients that cannot read or write one themselves, such as the page. */
 import type { Verdict } from '../../protocol/types.ts';
 import {
   changeWarnings,

@@ -1,4 +1,4 @@
-/** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the settings on their three levels, and trials. */
+/** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the params on their three levels, and trials. */
 import { implement, type Method } from '../method.ts';
 import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
 import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';

@@ -50,11 +50,11 @@ export const successionMethods = [
       const outcome = await change(call, wanted, { ...options, force: true }, membership);
       if (!outcome.ok || !before.ok) return outcome;
       const [former, { seq }] = [viewOf(before.value), outcome.value];
-      const told = recovery === undefined ? {} : await describeRecovery(call, former, seq, from);
+      const summary = recovery === undefined ? {} : await describeRecovery(call, former, seq, from);
       const held = call.control.version(seq);
       const isSuccessor = held.ok && former.leader_fp !== call.control.ownFingerprint;
       const notes = [...(outcome.value.notes ?? []), ...(isSuccessor ? leftBehindNotes(held.value) : [])];
-      return { ok: true, value: { ...outcome.value, ...told, ...(notes.length > 0 && { notes }) } };
+      return { ok: true, value: { ...outcome.value, ...summary, ...(notes.length > 0 && { notes }) } };
     },
   ),
   implement('/grove/recovery-key/create', (call, { recovery_key: key, ...options }) =>
@@ -108,8 +108,8 @@ export const successionMethods = [
     const invite = buildInvite(call);
     const text = invite.ok ? encodeInvite(invite.value) : null;
     const unreviewed = recent.filter(({ seq }) => seq <= Number(from_seq));
-    const told = { from_seq, left_out, members_back, dropped_parts, dropped_trial, unreviewed };
-    return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...told } };
+    const summary = { from_seq, left_out, members_back, dropped_parts, dropped_trial, unreviewed };
+    return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...summary } };
   }),
   ...undoneMethods,
 ] satisfies Method[];

@@ -1,4 +1,4 @@
-/** Turns the values and groups of a request into one edit of the settings. */
+/** Turns the values and groups of a request into one edit of the params. */
 
 import {
   allValues,

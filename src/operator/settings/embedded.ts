@@ -1,4 +1,4 @@
-/** The methods about settings as typed functions, for a program that runs a node inside itself. */
+/** The methods about params and groups as typed functions, for a program that runs a node inside itself. */
 
 import type * as z from 'zod';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';

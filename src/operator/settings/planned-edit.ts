@@ -1,4 +1,4 @@
-/** An edit of the settings on its way to the publisher. */
+/** An edit of the params on its way to the publisher. */
 import { byPlace, type Objections, placeKey } from '../../protocol/index.ts';
 import type { Place, SettingsEdit } from '../../protocol/types.ts';
 

@@ -1,5 +1,5 @@
 /**
- * The one way of a change of settings to the publisher: the choice of a trial's members, the preview, the guards that need the
+ * The one way of a change of params to the publisher: the choice of a trial's members, the preview, the guards that need the
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
 
@@ -168,11 +168,11 @@ export async function publishChange(
     if (options.dry_run === true) {
       const foreseen = foresee(call, wanted, after.value, options, objections);
       if (!foreseen.ok) return foreseen;
-      const told =
+      const summary =
         after.value === null
           ? unchangedAnswer(call, wanted, held.value)
           : describe(call, wanted, held.value, after.value, older, options, foreseen.value);
-      return { ok: true, value: { seq: held.value.seq, ...told } };
+      return { ok: true, value: { seq: held.value.seq, ...summary } };
     }
   }
   const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
@@ -265,7 +265,7 @@ function describe(
     ...(refusal?.message.split('\n') ?? []).map((line) => `This change would be refused: ${line}.`),
   ];
   const concerns = control.changes.concerns(before, after, changes);
-  const told = {
+  const summary = {
     changes,
     ...unfollowedNames(control, before, changes),
     ...emptyRequired(control, after, changes),
@@ -273,7 +273,7 @@ function describe(
     ...(concerns.length > 0 && { concerns }),
     ...(refusal?.details?.guards !== undefined && { guards: guardsOf(refusal) }),
   };
-  return notes.length === 0 ? told : { ...told, ...readers, notes };
+  return notes.length === 0 ? summary : { ...summary, ...readers, notes };
 }
 
 // i[impl roles.preview]

@@ -1,4 +1,4 @@
-/** Puts the settings of an earlier version back, as a new version. The members stay, and so do the groups unless they are asked for. */
+/** Puts the values of an earlier version back, as a new version. The members stay, and so do the groups unless they are asked for. */
 
 import {
   allValues,

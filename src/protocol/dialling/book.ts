@@ -25,12 +25,12 @@ export type AddressSource = 'configured' | 'verified' | 'hint';
 export type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
-  /** Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer told may be `name:port`. */
+  /** Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer advertises may be `name:port`. */
   readonly address: string;
   readonly source: AddressSource;
   /** True once a handshake there showed the right fingerprint. */
   readonly proven: boolean;
-  /** Who told us a hint; null when unknown, and for every other source. */
+  /** The peer that sent a hint; null when unknown, and for every other source. */
   readonly from: string | null;
   /** Absent: nothing is known. */
   readonly reach?: AddressReach;
@@ -270,7 +270,7 @@ export function addConfigured(
   known: readonly KnownAddress[],
   addresses: readonly string[],
 ): readonly KnownAddress[] {
-  const told = addresses.flatMap((text): KnownAddress[] => {
+  const given = addresses.flatMap((text): KnownAddress[] => {
     const address = normalisePeerAddress(text);
     if (address === null) return [];
     const earlier = known.find((candidate) => candidate.address === address);
@@ -282,7 +282,7 @@ export function addConfigured(
       ),
     ];
   });
-  return arrange([...told, ...known]);
+  return arrange([...given, ...known]);
 }
 
 // g[impl dial.bounds] g[impl hint.separate]

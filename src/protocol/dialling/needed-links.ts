@@ -89,7 +89,7 @@ export function knowsSilentMembers({ book = {} }: Pick<LinksView, 'book'>): bool
 
 /** Room for links that replace others, and for nodes that join. */
 const inboundLinksSpare = 256;
-/** The highest value of the setting that lowers the bound. */
+/** The highest value of the option that lowers the bound. */
 export const inboundLinksSettingMax = membersMax + inboundLinksSpare;
 
 // g[impl dial.hub-bound]

@@ -32,7 +32,7 @@ export interface Offer {
   readonly version: Version;
   /** Of its whole `version` line. */
   readonly lineBytes: number;
-  /** The payload before it, and the bytes of the patch from that one; null when there is no such patch. */
+  /** The previous payload, and the size of the patch against it; null when there is no such patch. */
   readonly patch: { readonly base: string; readonly lineBytes: number } | null;
 }
 
@@ -538,7 +538,7 @@ class Turn {
       this.state.source = linkOf(this.state, linkId)?.linkId ?? null;
     for (const link of this.state.links) {
       if (this.#isPushedOver(link, event)) this.#send(link.linkId);
-      else if (staysInGrove(link, event) && isBringer(link, event))
+      else if (staysInGrove(link, event) && hasDelivered(link, event))
         this.#noteHeld(link.linkId, offer.version);
     }
     this.#endSearch(offer.version);
@@ -554,7 +554,7 @@ class Turn {
 
   #isPushedOver(link: TreeLink, event: PayloadVerified): boolean {
     if (isTakenBack(this.state, event)) return false;
-    return this.#shouldSend(link, 'verified') && staysInGrove(link, event) && !isBringer(link, event);
+    return this.#shouldSend(link, 'verified') && staysInGrove(link, event) && !hasDelivered(link, event);
   }
 
   #store(claim: Claim, lineBytes: number): void {
@@ -778,7 +778,7 @@ class Turn {
     if (search === null) return;
     const announcers = search.announcers.filter(({ version }) => isLater(version, arrived));
     if (!isLater(search.wanted, arrived)) {
-      const nearer = nearerThanBringer(search, arrived);
+      const nearer = nearerThanSender(search, arrived);
       this.#stopSearch();
       if (nearer !== undefined) this.#swap(nearer.linkId);
       return;
@@ -1012,9 +1012,9 @@ function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: Paylo
 
 /**
  * Whether the peer delivered the payload, over this link or another one. The boot number has to match, because a
- * restarted process may have lost the payload. For a payload that was parked only the key is known.
+ * restarted process may have lost the payload. A parked payload records only its sender's key.
  */
-function isBringer(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
+function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);
 }
 
@@ -1023,7 +1023,7 @@ function isBringer(link: TreeLink, { fingerprint, boot }: PayloadVerified): bool
  * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or else the
  * first announcer. An eager link outside the tree would only announce the next long payload as well.
  */
-function nearerThanBringer({ asked, announcers }: Search, arrived: Version): Announcer | undefined {
+function nearerThanSender({ asked, announcers }: Search, arrived: Version): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];
   const known = asked === null ? announcers : [asked];
   return known.find(({ version, comes }) => sameVersion(version, arrived) && ways.includes(comes));

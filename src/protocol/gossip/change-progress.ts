@@ -98,11 +98,11 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
       members.some(({ verdict }) => verdict.hasConfirmed) ||
       members.some((member) => hasConfirmed(member, names, seq, now)),
   );
-  const witnesses = (values.length === 0 ? [{ name: '', receivers: concerned }] : values).flatMap(
-    witnessesOf,
+  const confirmers = (values.length === 0 ? [{ name: '', receivers: concerned }] : values).flatMap(
+    confirmersOf,
   );
   const unproven = () =>
-    [...new Set(witnesses.filter((some) => !some.some(confirms)).flat())].flatMap(({ members }) => members);
+    [...new Set(confirmers.filter((some) => !some.some(confirms)).flat())].flatMap(({ members }) => members);
   const awaited = new Set(holding.length > 0 ? holding.map(({ member }) => member) : unproven());
 
   const overtaken = new Set(values.filter(isOvertaken).map(({ name }) => name));
@@ -247,7 +247,7 @@ function holdsUp(member: JudgedMember, seq: number, isBystander: boolean): boole
 }
 
 /** One member of each list has to confirm the value: one whose app runs it, and one that shows that the version has left the leader. */
-function witnessesOf({
+function confirmersOf({
   name,
   receivers,
 }: {

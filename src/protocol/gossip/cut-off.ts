@@ -40,7 +40,7 @@ export function findCutOffs(
     if (!found.has(fingerprint)) {
       // Reports of different ages can name each other's authors. This entry ends the walk around such a circle.
       found.set(fingerprint, null);
-      const upstream = detailsOf(heard.report).upstream ?? heard.bringer;
+      const upstream = detailsOf(heard.report).upstream ?? heard.deliveredBy;
       if (upstream !== undefined) found.set(fingerprint, cutOffBy(upstream, heard));
     }
     return found.get(fingerprint) ?? null;

@@ -3,7 +3,7 @@
  *
  * The newest version is a bad guess: it may be an enrolment, or a change for another group, and an operator who undoes it has two
  * problems. So a version is a suspect only if it gave this member another value, and had not passed there before the trouble began.
- * For a loss it must also have come just before. For a failure the report has to name one of the values that it changed.
+ * For a lost member, the version must also have been published shortly before the loss. For a failure the report has to name one of the values that it changed.
  *
  * What must always hold: `undo` is advised and offered only for the version that this file names.
  */
@@ -27,7 +27,7 @@ export interface LikelyCause {
   readonly seq: number;
   /** The params that it changed for the member. */
   readonly changed: readonly string[];
-  /** A later version has given the member other values of all of them, so there is nothing to take back. */
+  /** A later version has given the member other values of all these params, so an undo would change nothing. */
   readonly isReplaced: boolean;
 }
 

@@ -106,7 +106,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
         heardMs,
         ...historyOf(before, report, heardMs, leads),
         isRelayed,
-        ...(leads && isRelayed && from?.process !== undefined && { bringer: from.process }),
+        ...(leads && isRelayed && from?.process !== undefined && { deliveredBy: from.process }),
         ...(ended !== undefined && { ended }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };

@@ -29,7 +29,7 @@ export interface HeardReport {
 export interface Loss {
   /** When its last link ended. */
   readonly sinceMs: number;
-  /** From when on this node can have known of the loss. The member counted as heard until then. */
+  /** The earliest time at which this node could learn of the loss. The member counted as heard until then. */
   readonly knownMs: number;
   readonly hasLeft: boolean;
   /** No node saw the member's link end. The leader has lost its way to the member, which may well run. */
@@ -84,7 +84,7 @@ export function lossesOf(
   return losses;
 }
 
-/** Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, since nobody else takes it back. */
+/** Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because its reporter has restarted and will never withdraw the loss. */
 function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
 }
@@ -101,8 +101,8 @@ export function lossesToTell(lost: readonly LostLink[]): readonly LostLink[] {
   );
 }
 
-export function markTold(lost: readonly LostLink[], told: Report['lost']): readonly LostLink[] {
-  return lost.map((link) => (told.some(({ fp }) => fp === link.fp) ? { ...link, isTold: true } : link));
+export function markTold(lost: readonly LostLink[], reported: Report['lost']): readonly LostLink[] {
+  return lost.map((link) => (reported.some(({ fp }) => fp === link.fp) ? { ...link, isTold: true } : link));
 }
 
 // g[impl report.lost-in-turn]

@@ -59,7 +59,7 @@ export type VerdictCause =
   | 'no-key'
   /** The last report is from another process than the one that is linked. */
   | 'restarted'
-  /** The member was heard through another one, which is off or has restarted. */
+  /** The member reported through another member, which is off or has restarted. */
   | 'cut-off'
   /** This node started a moment ago. */
   | 'awaited';

@@ -5,7 +5,7 @@ import type { LostLink } from './member-losses.ts';
 import type { Upstream } from './report-details.ts';
 import type { ReportHistory } from './report-history.ts';
 
-/** What a node is in its grove, as far as reports go. */
+/** The grove, leader, version and members that the relay works with. */
 export interface RelayStanding {
   readonly groveId: string;
   readonly leaderFingerprint: string;
@@ -33,7 +33,7 @@ export interface RelayLink {
   readonly readsReports: boolean;
   /** The peer's process, as a report names its upstream. */
   readonly process?: Upstream;
-  /** Since when the peer had been lost when this link came up. */
+  /** If this link ended a loss of the peer: the time at which that loss began. */
   readonly lostMs?: number;
   /** The count of the leader's report that the peer had last, and its rank then. */
   readonly leaderCount: number;
@@ -51,12 +51,12 @@ export interface RelayLink {
 /** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
 export interface KnownReport extends ReportHistory {
   readonly report: Report;
-  /** When it came. */
+  /** When the report arrived. */
   readonly heardMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
   /** On the leader: the neighbour that brought a relayed report. It stands in for the upstream that older programs do not name. */
-  readonly bringer?: Upstream;
+  readonly deliveredBy?: Upstream;
   /** On the leader: the author's last processes before the present one, the latest last. */
   readonly ended?: readonly EndedProcess[];
   /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
@@ -112,7 +112,7 @@ export type RelayTimer = 'report' | 'pause' | 'burst' | 'pulse' | 'relay' | 'wat
 
 export type RelayOutput =
   | { readonly do: 'send'; readonly linkId: string; readonly message: ReportsMessage }
-  /** Answer with `report.made`. Unless `isForced`, only if there is something new to say. */
+  /** Answer with `report.made`. Without `isForced`, a report is made only if its content has changed. */
   | { readonly do: 'make-report'; readonly isForced: boolean }
   | { readonly do: 'save'; readonly fingerprints: readonly string[] }
   /** A new report of the leader has come. */

@@ -32,7 +32,7 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
-  /** The digests of its other params, for an app with three or more. Absent from version 0.3.0, and when they are too many. */
+  /** The digests of its other params, for an app with three or more. Absent in reports of release 0.3.0, and when the app has too many params. */
   readonly alsoFollows?: string;
   /** The first twelve digits of the digest of the signed definition that runs. Absent when the assigned definition runs. */
   readonly digest?: string;

@@ -13,7 +13,7 @@ import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './repor
 import { type Healing, healedField } from './report-healing.ts';
 import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
-/** What this program can do and version 0.1.0 cannot. A word keeps its meaning for ever. */
+/** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
 export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry', 'records'];
 
 /** Why one app does not run with the grove's values. */
@@ -58,7 +58,7 @@ export function upstreamPrefixOf(fingerprint: string): string {
   return fingerprint.slice(0, 12);
 }
 
-/** What a node has to say, before it is cut to the size of a report. */
+/** A node's details, before they are cut to the size of a report. */
 export interface OwnDetails {
   readonly program: string;
   /** Root lists a signer of apps on this machine. */

@@ -1,6 +1,6 @@
 /**
  * What the sequence of a member's reports says beyond the newest one: since when a state lasts, and which version has passed there.
- * A report names its version, so every publish brings a new report. A failure must not look younger for that.
+ * A report names its version, so every publish brings a new report. The new report must not reset the age of a failure.
  */
 import { problemEntry } from '../problems/problem.ts';
 import type { Report, ReportFacts } from '../types.ts';
@@ -9,14 +9,14 @@ import { detailsOf } from './report-details.ts';
 
 /** Times are by the monotonic clock of the node that keeps the report. */
 export interface ReportHistory {
-  /** When the first report came that says the same, or that has the same failure. */
+  /** The arrival of the first report in the current series of reports with the same state or the same failure. */
   readonly sinceMs: number;
   /** On the leader: the newest version with which the member's apps had come to rest, without a failure that blames a value. */
   readonly passedSeq?: number;
   /** On the leader: when it first saw the member's apps, and when single apps have changed their state since. */
   readonly listedMs?: number;
   readonly appsSince?: readonly { readonly app: string; readonly sinceMs: number }[];
-  /** On the leader: the apps whose last verdict was unhealthy. A restart of the member leaves them without one for a while. */
+  /** On the leader: the apps whose last verdict was unhealthy. A restart of the member leaves its apps without a verdict for a while. */
   readonly unhealthy?: readonly string[];
 }
 

@@ -29,7 +29,7 @@ export const pacingTimes = {
   perRank: 150,
   /** After anything else that changed. */
   afterChange: 700,
-  /** Between two reports; twice as long after each that follows at once, up to `restMax`. */
+  /** Between two reports; it doubles with each report that directly follows a rest, up to `restMax`. */
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,

@@ -12,7 +12,7 @@
  * What must always hold:
  * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
  * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it. The
- *   node's own report may make way for one that is due.
+ *   node may withdraw its own waiting report when a newer report is due.
  * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
  */
 import { utf8Length } from '../encoding/bytes.ts';
@@ -145,7 +145,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === standing?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // On the new leader the waiting reports have arrived. If it kept them, it would never confirm a batch again.
+    // On the new leader the waiting reports have arrived. It empties its outbox, because batches are confirmed only while the outbox is empty.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
     // The new leader's only report may have arrived before the payload of its first term.
     if (direct !== undefined) this.#flood(direct.linkId);
@@ -360,7 +360,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (this.state.outbox.length > 0) this.#handOnSoon();
   }
 
-  /** Returned reports have to be handed on again. A later confirmation of them may only mean that they were handed to this very node. */
+  /** Takes reports that came back out of the sent batches. The neighbour's confirmation may only mean that it returned them to this node. */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
     const isBack = (author: string) => back.has(author);

@@ -12,7 +12,7 @@
 import { isFingerprint } from '../payload/names.ts';
 import type { Json, Payload } from '../types.ts';
 
-/** `unknown`: this node joined after the key was made, and has not been told. A type and no interface, so that it counts as JSON. */
+/** `unknown`: this node joined after the key was made, and has not learned where it is. A type and no interface, so that it counts as JSON. */
 export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
 // g[impl terms.key-place]

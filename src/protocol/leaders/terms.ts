@@ -202,7 +202,7 @@ export function verifyTerms(
     if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
   } else if (pins.founder !== null || pins.recoveryKey !== null) {
     // g[impl recovery.join-by-address]
-    // A node that joins by address pins neither. The leader that it was told is in the chain, and vouches for the start.
+    // A node that joins by address pins neither. The leader that its operator named is in the chain, and vouches for the start.
     const { recovery, leader_key, grant } = first;
     const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
     if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))

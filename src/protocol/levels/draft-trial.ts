@@ -22,7 +22,7 @@ import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf, withoutT
 
 const runAbort = run(step('grove trial abort'));
 
-/** A change of settings may abort the running trial and begin another, so that no member goes through the values in between. */
+/** A change of params may abort the running trial and begin another, so that no member goes through the values in between. */
 export function changeSettings(current: Payload, change: SettingsChange, drafting: Drafting): EditVerdict {
   const { aborts, tryOn } = change;
   if (aborts !== undefined && aborts !== current.trial?.id) return notRunning(aborts);

@@ -94,7 +94,7 @@ export interface DraftOptions {
   readonly seqAbove?: number;
   /** Nodes that `current` does not list may have its grove key, so the payload gets a new one. */
   readonly leavesOut?: boolean | undefined;
-  /** Labels that members had. A settings file may still name them, so no enrolment gives them out. */
+  /** Labels that members had. A params file may still name them, so no enrolment gives them out. */
   readonly formerLabels?: readonly string[];
 }
 /** The changed content; null when the change has no effect. */

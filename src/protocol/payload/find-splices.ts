@@ -1,7 +1,7 @@
 /**
  * Finds the splices that turn one canonical payload into the next.
  *
- * Members pay for every byte, so a patch should be as long as the change and not as long as the settings between two changes.
+ * Members pay for every byte, so a patch should be as long as the change and not as long as the unchanged params between two changes.
  * The search follows the structure of the JSON. It pairs the fields of two objects by name and the elements of two arrays by
  * their text, compares each pair in the same way, and replaces the bytes between the pairs.
  *

@@ -120,7 +120,7 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // A node that joins by address knows no recovery key: the leader that it was told has to be in the chain.
+  // A node that joins by address knows no recovery key: the leader that its operator named has to be in the chain.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));

@@ -97,7 +97,7 @@ export function paramNameOf(written: string): string {
 }
 
 /**
- * The name that a settings file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
+ * The name that a params file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
  * that cannot become a name stays too, so that its refusal quotes the file.
  */
 export function nameInFile(written: string): string {

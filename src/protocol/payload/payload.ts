@@ -224,7 +224,7 @@ export function isSeq(value: Json | undefined): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 1;
 }
 
-/** What the sender of a refused payload is told. */
+/** The reason that the sender of a refused payload receives. */
 export function abortReasonOf(refusal: PayloadRefusal): AbortReason {
   return refusal.code === 'malformed' ? { other: 'malformed' } : refusal.code;
 }

@@ -14,7 +14,7 @@ export interface TrialNotes {
   readonly failed: readonly FailedValue[];
   /** Names the term in which `failed` was last completed from the stored history. */
   readonly historyReadIn?: string;
-  /** The values of a file that trials have left out, and that the operator was told of. */
+  /** The values of a file that trials have left out, and that were reported to the operator. */
   readonly leftOut?: readonly DigestedValue[];
   /** Why members failed in the last aborted trial. The members recover after the abort, so their reports lose the reasons. */
   readonly reasons?: readonly TesterReason[];

@@ -51,7 +51,7 @@ import type {
 import { parseAbortReason } from './abort-reasons.ts';
 import { type ProbeMessage, readProbe } from './probe-message.ts';
 
-/** A message of a type nobody told us about: counted and otherwise ignored. Its name is printable. */
+/** A message of an unknown type: counted and otherwise ignored. Its name is printable. */
 export interface UnknownMessage {
   readonly type: 'unknown';
   readonly name: string;

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { fromOptions, fromText, gather, optionOf } from '../../daemon/program/setting-sources.ts';
 import { settingRows, settingsTable } from '../../daemon/settings-table.ts';
 
-/** @deprecated `readConfiguration` reads all settings. */
+/** @deprecated `readConfiguration` reads all options. */
 export const inspectorSchemas = {
   inspect: settingsTable.inspect.schema.optional(),
   inspect_read_only: settingsTable.inspect_read_only.schema.optional(),
@@ -31,12 +31,12 @@ export interface InspectorOptionsGiven {
   metrics?: string | boolean;
 }
 
-/** @deprecated `readConfiguration` reads all settings. */
+/** @deprecated `readConfiguration` reads all options. */
 export function inspectorFromLine(options: InspectorOptionsGiven): object {
   return gather(rows, (row) => fromOptions(row, options));
 }
 
-/** @deprecated `readConfiguration` reads all settings. */
+/** @deprecated `readConfiguration` reads all options. */
 export function inspectorFromEnvironment(
   read: (name: string) => string | undefined,
   list: (name: string) => readonly string[] | undefined,

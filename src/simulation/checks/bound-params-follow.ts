@@ -19,7 +19,8 @@ export function boundParamsFollow(): Check {
     afterStep: (_world, node) => (node.hasApps ? firstStray(node) : null),
     atEnd: (world) =>
       world.honest.flatMap((node) => {
-        const detail = node.hasApps && node.process !== null ? (firstStray(node) ?? firstUntold(node)) : null;
+        const detail =
+          node.hasApps && node.process !== null ? (firstStray(node) ?? firstUndelivered(node)) : null;
         return detail === null ? [] : [{ node, detail }];
       }),
   };
@@ -29,7 +30,9 @@ export function boundParamsFollow(): Check {
 export function appsBehind(world: World): readonly SimulatedNode[] {
   return world.honest.filter(
     (node) =>
-      node.hasApps && node.process !== null && (firstUntold(node) !== null || isServiceBehind(world, node)),
+      node.hasApps &&
+      node.process !== null &&
+      (firstUndelivered(node) !== null || isServiceBehind(world, node)),
   );
 }
 
@@ -56,15 +59,15 @@ function wantedText(
   return isListed ? textByTheRules(node, groveParam) : storedText(node, app, appParam);
 }
 
-function firstUntold(node: SimulatedNode): string | null {
+function firstUndelivered(node: SimulatedNode): string | null {
   const { apps } = node.store;
   // An app that refuses a value goes on with its earlier ones. `service-runs-what-worked` checks the service app.
   const isWilling = (app: string) =>
     app !== serviceApp && !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
   const waits = apps.mappings().find(({ app, pendingSeq }) => pendingSeq !== null && isWilling(app));
   if (waits !== undefined) return `${nameOf(waits)} still waits`;
-  const untold = apps.untoldApps().find(isWilling);
-  if (untold !== undefined) return `${untold} was not told of its newest values`;
+  const behind = apps.untoldApps().find(isWilling);
+  if (behind !== undefined) return `${behind} has not received its newest values`;
   // A restored disk does not know which commands ran after its backup.
   if (node.restores > 0) return null;
   const misled = apps
@@ -76,11 +79,11 @@ function firstUntold(node: SimulatedNode): string | null {
 function wasShown(node: SimulatedNode, { definition: { name, params } }: AppRow): boolean {
   const { programs } = node;
   const nothing: ParamValues = {};
-  const told = programs.told.has(name) ? programs.told.get(name) : nothing;
-  if (told === null || told === undefined) return false;
+  const received = programs.told.has(name) ? programs.told.get(name) : nothing;
+  if (received === null || received === undefined) return false;
   return params.every((param) => {
     const held = storedText(node, name, param.name) ?? param.default_value;
-    return (told[param.name] ?? null) === held;
+    return (received[param.name] ?? null) === held;
   });
 }
 

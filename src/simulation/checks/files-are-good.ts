@@ -15,17 +15,17 @@ export function filesAreGood(): Check {
 }
 
 function firstBadFile({ store: { apps }, files, programs }: SimulatedNode): string | null {
-  for (const [app, told] of programs.told) {
+  for (const [app, received] of programs.told) {
     const texts = guardedFilesOf(app).map((path) => files.text(path));
     const [text = null] = texts;
     const isWhole = texts.every((other) => other === text);
     // A command never sees a mix, whatever the node has stored.
     if (!isWhole && programs.running.some((program) => program.app === app && program.isJudge !== true))
       return `a command of ${app} runs with the files ${texts.join(' and ')}`;
-    const isGood = isWhole && (text === null || (!isWrongValue(text) && told?.greeting === text));
+    const isGood = isWhole && (text === null || (!isWrongValue(text) && received?.greeting === text));
     const row = isGood ? null : apps.app(app);
     if (row === null || isUnderWay(row.phase)) continue;
-    return `${app} has no change under way, the files ${texts.join(' and ')}, and its command had ${told?.greeting}`;
+    return `${app} has no change under way, the files ${texts.join(' and ')}, and its command had ${received?.greeting}`;
   }
   return null;
 }

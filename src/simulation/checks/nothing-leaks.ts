@@ -20,7 +20,7 @@ const actorsPerLink = 2;
 const dialsMax = 4;
 const actorsPerDial = 17;
 /**
- * The dial loop's rounds and sweeps, its saving and telling of addresses; the look at the world; parked payloads; the retry of a full
+ * The dial loop's rounds and sweeps, its saving and announcing of addresses; the look at the world; parked payloads; the retry of a full
  * disk; the hold of a leader; the event log's batch; the tree's announcements and its search; of reports the next one, the
  * pulse, the saving, the handing on and the leader's rest. A link at rest has none.
  */

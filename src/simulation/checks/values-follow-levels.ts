@@ -64,17 +64,17 @@ export function valuesBehind(world: World): readonly Finding[] {
     const follows = node.store.apps.mappings().filter(({ app }) => app !== serviceApp);
     // An app that refuses one of its values goes on with all its earlier ones.
     const refusing = follows.filter(({ groveParam }) => isWrongValue(textByTheRules(node, groveParam) ?? ''));
-    const isOwed = (param: string) =>
+    const isExpected = (param: string) =>
       follows.some(
         ({ app, groveParam }) => groveParam === param && !refusing.some((one) => one.app === app),
       ) &&
-      (textByTheRules(node, param) !== undefined || isKeyOwed(world, node, payload, param));
-    return [...unfollowed(node)].flatMap(([param, detail]) => (isOwed(param) ? [{ node, detail }] : []));
+      (textByTheRules(node, param) !== undefined || isKeyExpected(world, node, payload, param));
+    return [...unfollowed(node)].flatMap(([param, detail]) => (isExpected(param) ? [{ node, detail }] : []));
   });
 }
 
 /** The secret is meant for this member, and the leader can open it, and so can give its key. */
-function isKeyOwed({ leader }: World, node: SimulatedNode, payload: Payload, param: string): boolean {
+function isKeyExpected({ leader }: World, node: SimulatedNode, payload: Payload, param: string): boolean {
   const secret = valueByTheRules(payload, node.fingerprint, param);
   if (secret === undefined || !isSealed(secret)) return false;
   return (

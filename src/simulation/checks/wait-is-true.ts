@@ -95,7 +95,7 @@ function gets({ fingerprint }: SimulatedNode, value: Value, { before, after }: A
   );
 }
 
-/** No leader can wait for an app that it has not been told of. */
+/** No leader can wait for an app that no report has named yet. */
 function isKnownFollower(leader: SimulatedNode, node: SimulatedNode, name: string): boolean {
   if (node === leader) return node.store.apps.followedParams().includes(name);
   const report = knownReports(leader).get(node.fingerprint)?.report;

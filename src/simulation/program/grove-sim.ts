@@ -43,7 +43,7 @@ async function run(options: SimOptions): Promise<number> {
   const done = await runAll(jobs, {
     // Ten thousand nodes want all the memory there is.
     threads: options.growth.length > 0 ? 1 : options.threads,
-    progress: (told) => progress.tell(told),
+    progress: (update) => progress.tell(update),
     done: ({ result, failure }) => {
       progress.done(result);
       if (jobs.length === 1 || options.json || result.violations.length === 0) return;

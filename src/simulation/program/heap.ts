@@ -1,4 +1,4 @@
-/** The settings of V8 for a simulated grove. */
+/** The options of V8 for a simulated grove. */
 import { setFlagsFromString } from 'node:v8';
 
 /** Young objects live shortly, and there are many: more room for them means far fewer collections. */

@@ -61,7 +61,7 @@ export const modelledMachines: Scenario = {
   },
 };
 
-/** One or two parts get this text, and the file of settings may get its other name. */
+/** One or two parts get this text, and the config file may get its other name. */
 function changed(random: SeededRandom, shop: Shop, text: string): Shop {
   const parts = random.sample(['runtime', ...shopParams], random.chance(0.7) ? 1 : 2);
   const settingsFile = random.chance(0.2) ? 1 - shop.settingsFile : shop.settingsFile;

@@ -16,11 +16,11 @@ type Packages = { readonly [Name in 'runtime' | 'release']: string | null };
 /** What a process read at its start. */
 export interface ShopProcess extends Packages {
   readonly mode: string;
-  /** The texts of all files of settings. */
+  /** The texts of all config files. */
   readonly banner: string;
 }
 
-/** How long a command takes, how it ends, and what it then has done. */
+/** A modelled command: its duration, its outcome and its effect on the machine. */
 interface ShopCommand {
   readonly ms: number;
   readonly exitCode?: number;

@@ -138,7 +138,7 @@ class ReportLines {
 function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
   const parsed = new WeakMap<Uint8Array, MessageVerdict>();
   const patched = new WeakMap<PatchMessage, VersionMessage | null>();
-  const told = new WeakMap<object, Uint8Array>();
+  const reportLines = new WeakMap<object, Uint8Array>();
   const signed = new WeakMap<Report, Uint8Array>();
   const reports = new ReportLines(work);
   const lines = new WeakMap<Uint8Array, Map<string, Uint8Array>>();
@@ -161,8 +161,8 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
     // A node sends the same line over all of its links.
     encodeMessage: (message) => {
       if (message.type === 'peers') {
-        const line = told.get(message.entries) ?? plainWork.encodeMessage(message);
-        told.set(message.entries, line);
+        const line = reportLines.get(message.entries) ?? plainWork.encodeMessage(message);
+        reportLines.set(message.entries, line);
         return line;
       }
       if (message.type === 'reports') {

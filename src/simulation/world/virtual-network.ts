@@ -482,7 +482,7 @@ export class VirtualLink implements Link {
   #closing = false;
   #end: LinkClosed | null = null;
   #overSince: number | null = null;
-  #told = false;
+  #isEndReported = false;
 
   constructor(
     network: VirtualNetwork,
@@ -620,8 +620,9 @@ export class VirtualLink implements Link {
   }
 
   #tell(): void {
-    if (this.#handler === null || this.#end === null || this.#told || this.#unheard.length > 0) return;
-    this.#told = true;
+    if (this.#handler === null || this.#end === null || this.#isEndReported || this.#unheard.length > 0)
+      return;
+    this.#isEndReported = true;
     if (!this.host.isDead) this.#handler.closed(this.#end);
   }
 }

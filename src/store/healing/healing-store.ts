@@ -3,7 +3,7 @@
  *
  * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions that pass each call on to
  * the database that is open now. That is also the one place that sees every failure: a full disk is answered with the reserve, and
- * damage is told to the supervisor, which decides when the database is opened again.
+ * damage is reported to the supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
 import type { Clock } from '../../ports/clock.ts';

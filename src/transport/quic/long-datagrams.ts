@@ -43,7 +43,7 @@ export class LongDatagrams {
   /** Null while only short datagrams are sent, so that an idle link costs no counting. */
   #period: Period | null = null;
   /** The next datagram has to be a short one. */
-  owesProbe = false;
+  isProbeDue = false;
   areDropped = false;
 
   /** `lostBytes` counts all that the connection has lost so far. */
@@ -55,7 +55,7 @@ export class LongDatagrams {
 
   /** The connection sent a datagram, or with 0 had nothing to send. */
   sent(bytes: number): void {
-    this.owesProbe = false;
+    this.isProbeDue = false;
     if (this.#period === null && bytes > shortBytesMax) {
       this.#countedLostBytes = this.#lostBytes();
       this.#period = { sinceMs: this.#nowMs(), badBefore: 0, sentBytes: 0, lostBytes: 0 };
@@ -65,7 +65,7 @@ export class LongDatagrams {
 
   timedOut(): void {
     this.#timeouts += 1;
-    this.owesProbe = this.#period !== null && this.#timeouts >= timeoutsBeforeProbe;
+    this.isProbeDue = this.#period !== null && this.#timeouts >= timeoutsBeforeProbe;
   }
 
   /** A datagram of the peer was read. */

@@ -6,14 +6,14 @@ import { type NativeConfig, quiche } from './native.ts';
 /** The largest payload a UDP datagram can carry. */
 const datagramBytesAcceptedMax = 65_527;
 
-/** Settings for accepted connections. Protocols and their stream limits are filled in as they register. */
+/** The configuration for accepted connections. Protocols and their stream limits are filled in as they register. */
 export function serverConfig(identity: Identity, limits: TransportLimits): NativeConfig {
   const config = commonConfig(identity, limits);
   config.setInitialMaxStreamsUni(limits.clientUnidirectionalStreamsMax);
   return config;
 }
 
-/** Settings for dials that offer one protocol. */
+/** The configuration for dials that offer one protocol. */
 export function clientConfig(identity: Identity, limits: TransportLimits, alpn: string): NativeConfig {
   const config = commonConfig(identity, limits);
   config.setApplicationProtos([alpn]);

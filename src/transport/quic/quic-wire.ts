@@ -22,7 +22,7 @@ export interface QuicWireOptions {
   readonly native: NativeConnection;
   readonly socket: UdpSocket;
   readonly remote: Remote;
-  /** The constant local end of the path, as quiche was told it. */
+  /** The constant local end of the path, as it was given to quiche. */
   readonly local: NativeHost;
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
@@ -164,7 +164,7 @@ export class QuicWire implements Wire {
     if (socket.queued() > limits.datagramsQueuedMax) return true;
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
-      const made = this.#native.send(this.#long.owesProbe ? packet.subarray(0, probeBytes) : this.#room);
+      const made = this.#native.send(this.#long.isProbeDue ? packet.subarray(0, probeBytes) : this.#room);
       // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished it.
       if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
       if (made === null) return false;

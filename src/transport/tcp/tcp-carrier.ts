@@ -69,7 +69,7 @@ export class TcpCarrier implements Carrier {
   }
 
   // t[impl dial.proxy]
-  /** The peer sees the proxy's address, so it is told no port to dial there. */
+  /** The peer sees the proxy's address, so this node names no port to dial there. */
   connectThrough(
     proxy: HttpProxy,
     to: HostPort,

@@ -13,7 +13,7 @@ afterEach(() => grove.close());
 
 const linkMs = 5;
 
-describe('a subscriber that uses its node while it is told of an event', () => {
+describe('a subscriber that uses its node while it handles an event', () => {
   let leader: TestNode;
   let member: TestNode;
   beforeEach(async () => {

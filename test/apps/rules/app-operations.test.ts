@@ -98,7 +98,7 @@ describe('the steps of an operation', () => {
   });
 });
 
-describe('what a command is told', () => {
+describe('what a command receives', () => {
   // i[verify app.environment]
   it('have one variable for each value and one for each fact about the change', () => {
     expect(hookEnvironment(news)).toEqual({

@@ -73,7 +73,7 @@ describe('a mapping', () => {
     expect(mappingState(row, standing)).toEqual({ state, last_error });
   });
 
-  it('is in sync although another param of its app is not told', () => {
+  it('is in sync although another param of its app is not delivered yet', () => {
     const other = new Map([
       ['greeting', 2],
       ['motto', 3],

@@ -80,7 +80,7 @@ const aliases = [
   }),
 ].join('\n');
 
-describe('what the daemon is told', () => {
+describe('the options of the daemon', () => {
   // i[verify daemon.configuration]
   it('on the command line counts before the environment, and that before the file', () => {
     writeFileSync(configFile, `listen: ['${anyPort}', '${anyPort}', '${anyPort}']\nlog_level: silent\n`);

@@ -58,7 +58,7 @@ describe('founding', () => {
   });
 
   // g[verify membership.founding]
-  it('ends in leading, with the new grove told and the request answered', () => {
+  it('ends in leading, with the new grove announced and the request answered', () => {
     const standing = standingOf({ seq: 1 }, { role: 'leader', members: [own] });
     const { value, rows } = step(
       pair,

@@ -113,7 +113,7 @@ describe('a link', () => {
     expect([snapshot.value, snapshot.context.input.ownAddresses]).toEqual([from.value, ownAddresses]);
   });
 
-  it('that said hello is known to the dial loop, told to operators and told our addresses', () => {
+  it('that said hello is known to the dial loop, reported to operators and sent our addresses', () => {
     const entries = [{ fingerprint: third, addresses: ['10.0.0.3:7891'], last_seen: '2026-05-07T11:00:00Z' }];
     const before = walk(pair, following, { type: 'peers.changed', entries, news: [] }, accepted('1', second));
     const { rows } = step(pair, before, greeted('1', second));

@@ -49,7 +49,7 @@ describe('a payload', () => {
   });
 
   // g[verify membership.degraded]
-  it('that waits for the disk is told to operators as received', () => {
+  it('that waits for the disk is reported to operators as received', () => {
     const waiting = { type: 'payload.received', fingerprint: second, seq: 43 } as const;
     expect(step(pair, linked, waiting).rows).toEqual([
       { emit: { type: 'grove.payload-received', peer_fp: second, seq: 43 } },

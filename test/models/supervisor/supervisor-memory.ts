@@ -48,7 +48,7 @@ export interface SupervisorMemory {
   /** The fingerprints that the endpoint was last told to accept. */
   readonly trusted: readonly string[];
   /** Peers that said the node was removed. */
-  readonly voices: readonly string[];
+  readonly reporters: readonly string[];
   readonly restarts: number;
   /** Of links, by the peer. */
   readonly linkFailures: { readonly [fingerprint: string]: number };

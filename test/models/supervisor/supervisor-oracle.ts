@@ -23,7 +23,7 @@ const working: readonly Life[] = [
 ];
 const restartsMax = 5;
 const linkFailuresMax = 5;
-const voicesMin = 2;
+const reportersMin = 2;
 const services = ['applier', 'bookkeeper', 'dialLoop', 'endpoint', 'paramActuator', 'tree'];
 
 export function beginSupervisor(
@@ -41,7 +41,7 @@ export function beginSupervisor(
     joinLink: null,
     clones: [],
     trusted: trustIn(first.rows) ?? [],
-    voices: [],
+    reporters: [],
     restarts: 0,
     linkFailures: {},
     degraded: false,
@@ -91,13 +91,13 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
       const isFormer = life !== 'joining' && !fellowsOf(memory).includes(event.fingerprint);
       const isShownOut = (row: Row) => 'to' in row && 'code' in row.event && row.event.code === 4;
       demand(rows.some(isShownOut) === isFormer, 'a former member is shown out, and no other peer');
-      const voices = memory.voices.filter(
-        (voice) => voice !== event.fingerprint || life === 'joining' || isFormer,
+      const reporters = memory.reporters.filter(
+        (reporter) => reporter !== event.fingerprint || life === 'joining' || isFormer,
       );
       const greeted = { ...links, [event.linkId]: { ...link, greeted: true, boot: event.boot } };
       const clones = clonesAfter(memory, event, rows);
       return judgeDuplicates(
-        { ...memory, voices, clones, links: greeted },
+        { ...memory, reporters, clones, links: greeted },
         event,
         rows.filter((row) => !isShownOut(row)),
       );
@@ -105,7 +105,7 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
     case 'peer.cloned':
       return { ...memory, clones: clonesAfter(memory, event, rows) };
     case 'peer.closed':
-      return { ...without(memory, event.linkId), voices: voicesAfter(memory, event) };
+      return { ...without(memory, event.linkId), reporters: reportersAfter(memory, event) };
     case 'payload.published':
     case 'payload.applied':
       return isTaken(memory, event) ? holds(memory, event) : memory;
@@ -115,7 +115,7 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
       return { ...memory, degraded: false };
     case 'grove.departed':
       return life === 'leaving'
-        ? { ...memory, standing: null, revoked: false, voices: [], degraded: false }
+        ? { ...memory, standing: null, revoked: false, reporters: [], degraded: false }
         : memory;
     case 'book.flushed':
       return { ...memory, flushed: life === 'stopping' };
@@ -191,10 +191,10 @@ function holds(
 ): SupervisorMemory {
   const revoked = 'revokesUs' in event && event.revokesUs;
   const goesOnLeading = memory.life === 'leading' && event.standing.role === 'leader';
-  const voices = memory.voices.filter(
-    (voice) => revoked || (goesOnLeading && event.standing.members.includes(voice)),
+  const reporters = memory.reporters.filter(
+    (reporter) => revoked || (goesOnLeading && event.standing.members.includes(reporter)),
   );
-  return { ...memory, standing: heldOf(event.standing), revoked, voices };
+  return { ...memory, standing: heldOf(event.standing), revoked, reporters };
 }
 
 function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean {
@@ -203,21 +203,21 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
 }
 
 /** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
-function voicesAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
-  const { life, standing, voices } = memory;
-  if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4) return voices;
+function reportersAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
+  const { life, standing, reporters } = memory;
+  if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4) return reporters;
   const seq = /^seq=(\d+)$/.exec(event.reason)?.[1];
   const counts =
     seq === undefined
       ? event.fingerprint === standing?.leaderFingerprint
       : Number(seq) > (standing?.seq ?? 0);
-  const others = voices.filter((voice) => voice !== event.fingerprint);
-  return counts ? [...others, event.fingerprint].slice(-voicesMin) : voices;
+  const others = reporters.filter((reporter) => reporter !== event.fingerprint);
+  return counts ? [...others, event.fingerprint].slice(-reportersMin) : reporters;
 }
 
-export function isSuspected({ life, voices, standing }: SupervisorMemory): boolean {
-  const byLeader = voices.includes(standing?.leaderFingerprint ?? '');
-  return life === 'following' && (voices.length >= voicesMin || byLeader);
+export function isSuspected({ life, reporters, standing }: SupervisorMemory): boolean {
+  const byLeader = reporters.includes(standing?.leaderFingerprint ?? '');
+  return life === 'following' && (reporters.length >= reportersMin || byLeader);
 }
 
 /** Each request gets one answer: when its work ends, or at once when it is refused. */

@@ -313,7 +313,7 @@ describe('a stored payload', () => {
   });
 
   // g[verify gossip.announcement]
-  it('is announced to one peer in every fourth round, longest untold first, while payloads follow each other in a settled tree', () => {
+  it('is announced to one peer in every fourth round, the one that has waited longest first, while payloads follow each other in a settled tree', () => {
     let state = walk(linked('p5', 'a', 'b', 'c'), prunes('b', 'p5'), prunes('c', 'p5'));
     const told: string[] = [];
     for (let seq = 6; seq < 60; seq += 1) {

@@ -35,7 +35,7 @@ export function countWords(stand: Stand, count: number): string {
 }
 
 /** Members that have the version come first, and unreachable members last. */
-const told: readonly Stand[] = [
+const shown: readonly Stand[] = [
   'follows',
   'probation',
   'applying',
@@ -51,7 +51,7 @@ const told: readonly Stand[] = [
 
 /** The states that have members, in the order of the strip. */
 export function countsInOrder(counts: StandCounts): readonly (readonly [Stand, number])[] {
-  return told.flatMap((stand) => (counts[stand] === undefined ? [] : [[stand, counts[stand]] as const]));
+  return shown.flatMap((stand) => (counts[stand] === undefined ? [] : [[stand, counts[stand]] as const]));
 }
 
 function worstStand(counts: StandCounts): Stand {

@@ -137,7 +137,7 @@ export class SequenceRows {
       case 'event':
         return { kind: 'event', from: line(record.from), to: line(record.to), label: record.event.type };
       case 'step': {
-        // A step that leaves no state is told by its event already.
+        // A step that leaves no state is already shown by its event.
         if (!record.transitions.some(({ to }) => to.length > 0)) return null;
         const own = line(record.actor);
         return { kind: 'state', from: own, to: own, label: valueText(record.value) };
