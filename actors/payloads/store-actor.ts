@@ -147,7 +147,8 @@ export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' 
         whenStoreFails(
           () => {
             if (event.type === 'way-back.ended') endWayBack(store);
-            else if (event.type === 'removal-reporters.save') store.keepNotes({ revocationVoices: event.reporters });
+            else if (event.type === 'removal-reporters.save')
+              store.keepNotes({ revocationVoices: event.reporters });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),

@@ -50,7 +50,7 @@ export function growthPlot(results: readonly RunResult[]): string {
       { name: 'last node, median', points: by(({ summary }) => summary.all_latencies_median), marked: true },
       { name: 'last node, worst', points: by(({ summary }) => summary.all_latencies_max), marked: true },
       { name: 'lines sent', points: by(({ summary }) => summary.messages_per_node), marked: true },
-      { name: 'payloads received', points: by(({ summary }) => summary.copies_per_node), marked: true },
+      { name: 'versions received', points: by(({ summary }) => summary.copies_per_node), marked: true },
     ],
   });
 }

@@ -6,7 +6,13 @@ import type { RunResult } from './result.ts';
 /** With more publishes, the first twenty get a line each. */
 const rowsMax = 20;
 
-export function runText(result: RunResult): string {
+/** Programs read the piped text, so only a terminal has the manual's word. */
+export const textWords = {
+  piped: { payload: 'payload', seq: 'number' },
+  terminal: { payload: 'version', seq: 'version' },
+};
+
+export function runText(result: RunResult, words = textWords.piped): string {
   const { nodes, seed, scenario, publishes, summary, violations, latency_ms } = result;
   const what = scenario === null ? '' : `${scenario}, `;
   const head = `${what}${nodes} nodes, seed ${seed}, links of ${latency_ms} ms on average`;
@@ -23,7 +29,7 @@ export function runText(result: RunResult): string {
       `${one.copies_per_node}`,
     ]);
   const table = columns([
-    ['number', 'reached', 'half', '99 %', 'all', 'reported', 'hops', 'copies'],
+    [words.seq, 'reached', 'half', '99 %', 'all', 'reported', 'hops', 'copies'],
     ...rows,
   ]);
   const more = publishes.length - rowsMax;
@@ -33,7 +39,7 @@ export function runText(result: RunResult): string {
     ...(publishes.length === 0 ? ['no publish was measured'] : table),
     ...(more > 0 ? [`  … and ${more} more`] : []),
     '',
-    ...summaryLines(result),
+    ...summaryLines(result, words.payload),
     ...(violations.length === 0 ? ['No violation.'] : violations.map(violationLine)),
     '',
     `${result.steps} steps, ${(result.virtual_ms / 1_000).toFixed(0)} s of virtual time in ${(result.wall_ms / 1_000).toFixed(1)} s, ${result.rss_mb} MiB`,
@@ -42,7 +48,7 @@ export function runText(result: RunResult): string {
   ].join('\n');
 }
 
-function summaryLines({ summary, links_per_node }: RunResult): string[] {
+function summaryLines({ summary, links_per_node }: RunResult, payload: string): string[] {
   const { all_latencies_median: median, all_latencies_max: most } = summary;
   const time =
     median === null
@@ -52,7 +58,7 @@ function summaryLines({ summary, links_per_node }: RunResult): string[] {
         ];
   return [
     ...time,
-    `each node, for each publish: ${summary.copies_per_node} payloads received, ${summary.messages_per_node} lines and ${kib(summary.bytes_per_node)} sent, ${kib(summary.other_bytes_per_node)} of that besides payloads, ${kib(summary.report_bytes_per_node)} in ${summary.report_messages_per_node} lines with reports; ${links_per_node} links`,
+    `each node, for each publish: ${summary.copies_per_node} ${payload}s received, ${summary.messages_per_node} lines and ${kib(summary.bytes_per_node)} sent, ${kib(summary.other_bytes_per_node)} of that besides ${payload}s, ${kib(summary.report_bytes_per_node)} in ${summary.report_messages_per_node} lines with reports; ${links_per_node} links`,
     '',
   ];
 }
@@ -62,7 +68,7 @@ export function violationLine({ check, node, at, detail }: Violation): string {
 }
 
 /** One line for each size, for the growth of the effort with the grove. */
-export function growthText(results: readonly RunResult[]): string {
+export function growthText(results: readonly RunResult[], { payload } = textWords.piped): string {
   const rows = results.map(({ nodes, summary, wall_ms, rss_mb, violations }) => [
     `${nodes}`,
     `${summary.all_latencies_median ?? '-'}`,
@@ -85,14 +91,14 @@ export function growthText(results: readonly RunResult[]): string {
     'hops',
     'copies',
     'lines',
-    'payload',
+    payload,
     'other',
     'wall',
     'memory',
     'violations',
   ];
   return [
-    'Time to the last node in latencies; per node and publish: payloads received, lines sent, the size of one payload, and of all that is sent besides payloads.',
+    `Time to the last node in latencies; per node and publish: ${payload}s received, lines sent, the size of one ${payload}, and of all that is sent besides ${payload}s.`,
     '',
   ]
     .concat(columns([head, ...rows]))

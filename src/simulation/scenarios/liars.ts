@@ -7,21 +7,21 @@ import { at, followers, publishes, second } from './steps.ts';
 const nodesForEach = 5;
 
 const words: { readonly [how in Lie]: string } = {
-  replay: 'send payloads again that are long past',
-  forge: 'send payloads that the leader did not sign',
-  fork: 'sign two payloads under one number',
+  replay: 'send old versions again',
+  forge: 'send versions that the leader did not sign',
+  fork: 'sign two contents as one version',
   garbage: 'send lines that are no messages',
-  silence: 'pass no payload on',
+  silence: 'pass no version on',
   mute: 'say nothing but their greeting',
   flood: 'tell addresses at which nobody is, as many as they may',
   echo: 'say everything a dozen times',
-  boast: 'claim numbers that nobody has published',
+  boast: 'claim versions that nobody has published',
   impersonate: 'say hello under other members’ names',
   expel: 'tell those who greet them that they were removed',
   usurp: 'make themselves the leader, with grants that nobody gave',
   misreport: 'forge reports of others, and send old ones again',
   understate: 'claim older versions than they hold',
-  extend: 'sign a payload with an unknown field',
+  extend: 'sign a version with an unknown field',
 };
 
 export const liars: readonly Scenario[] = memberLies.map((how) => ({

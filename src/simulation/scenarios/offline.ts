@@ -12,7 +12,7 @@ const awayMs = 6 * minute;
 export const sixMinutesOffline: Scenario = {
   name: 'six-minutes-offline',
   about:
-    'A member is off for six minutes, in which the leader publishes once: it has the payload soon after.',
+    'A member is off for six minutes, in which the leader publishes once: it has the version soon after.',
   nodes: 6,
   nodesMin: 3,
   write: (random, nodes) => script(random, nodes).quiet,

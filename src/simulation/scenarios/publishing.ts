@@ -4,7 +4,7 @@ import { at, minute, publishes, second } from './steps.ts';
 
 export const publishStorm: Scenario = {
   name: 'publish-storm',
-  about: 'The leader publishes a hundred times, faster than payloads cross the grove.',
+  about: 'The leader publishes a hundred times, faster than versions cross the grove.',
   nodes: 15,
   nodesMin: 2,
   write: (random) => ({
@@ -16,7 +16,7 @@ export const publishStorm: Scenario = {
 /** The links are too slow: a newer payload arrives before the previous one has left the send queue. */
 export const starvedLinks: Scenario = {
   name: 'starved-links',
-  about: 'Every node can send 64 kbit a second only, and payloads have forty thousand bytes.',
+  about: 'Every node can send 64 kbit a second only, and a version has forty thousand bytes.',
   nodes: 10,
   nodesMin: 2,
   write: (random) => ({

@@ -205,7 +205,8 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
 /** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
 function reportersAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
   const { life, standing, reporters } = memory;
-  if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4) return reporters;
+  if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4)
+    return reporters;
   const seq = /^seq=(\d+)$/.exec(event.reason)?.[1];
   const counts =
     seq === undefined
