@@ -2,6 +2,7 @@
  * The port for changes as calls and answers, which can be checked, passed on and sent to another process. Nothing here
  * does IO.
  */
+import { beginsOf } from '../apps/changes/index.ts';
 import type { AppStepName } from '../apps/rules/app-types.ts';
 import type {
   AppChanges,
@@ -79,7 +80,7 @@ export function performOn(changes: Required<AppChanges>): Perform {
 export function portOf(perform: Perform): Required<AppChanges> {
   const task = (call: Call, handler: ChangeHandler, step: AppStepName) =>
     perform(call, (answer) => {
-      if (answer.type === 'begins') return handler.begins?.(answer.step) ?? null;
+      if (answer.type === 'begins') return beginsOf(handler)(answer.step);
       handler.done(answer.type === 'ended' ? answer.outcome : failedOutcome(step, answer));
       return null;
     });

@@ -82,9 +82,10 @@ export class GroveLink implements Link {
   open(handler: LinkHandler): void {
     if (this.#handler !== null) return;
     this.#handler = handler;
+    const { drained = () => {} } = handler;
     this.#stream.open({
       data: (bytes) => this.#received(bytes),
-      emptied: () => this.#handler?.drained?.(),
+      emptied: () => drained.call(handler),
       end: () => this.#peerFinished(),
       aborted: (reason) => this.#brokeOff(reason),
     });

@@ -1,7 +1,7 @@
 /** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
 import { change, compare, confirm, prepare, recover, undo, writeJournal } from './change-steps.ts';
-import { completeActions } from './complete-actions.ts';
+import { beginsOf, completeActions } from './complete-actions.ts';
 import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-run.ts';
 
 export type { AppChangesParts };
@@ -29,7 +29,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     handler: ChangeHandler,
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
   ): RunningTask {
-    const run = new TaskRun(parts, request, handler.begins?.bind(handler));
+    const run = new TaskRun(parts, request, beginsOf(handler));
     const queue = queues.get(run.app) ?? [];
     let isCancelled = false;
     const task = {

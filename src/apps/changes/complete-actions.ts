@@ -1,5 +1,5 @@
 /** Actions that were written for an earlier release lack the later ones. They are completed here, and the steps need every action. */
-import type { ActionOutcome, AppActions } from '../../ports/index.ts';
+import type { ActionOutcome, AppActions, ChangeHandler } from '../../ports/index.ts';
 import { completed } from '../../protocol/index.ts';
 
 export function completeActions(actions: AppActions): Required<AppActions> {
@@ -13,6 +13,12 @@ export function completeActions(actions: AppActions): Required<AppActions> {
     reloadUnits: answering({ ok: true, result: null }),
     flushDisks: answering({ ok: true, result: null }),
   });
+}
+
+/** A caller that need not know when a command or a restart begins never objects to one. */
+export function beginsOf(handler: Partial<ChangeHandler>): Required<ChangeHandler>['begins'] {
+  const { begins = () => null } = handler;
+  return begins.bind(handler);
 }
 
 function answering<Result>(outcome: ActionOutcome<Result>) {

@@ -35,6 +35,7 @@ import {
   type StepProgress,
 } from '../rules/index.ts';
 
+type Begins = Required<ChangeHandler>['begins'];
 type CompleteParts = AppChangesParts & { readonly actions: Required<AppActions> };
 
 export interface AppChangesParts {
@@ -90,7 +91,7 @@ export class TaskRun {
   secrets: readonly string[] | null;
   readonly #id: string;
   readonly #knownSecrets: readonly string[];
-  readonly #begins: ChangeHandler['begins'];
+  readonly #begins: Begins;
   readonly #checks: CheckResult[] = [];
   #output = '';
   #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
@@ -99,7 +100,7 @@ export class TaskRun {
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
 
-  constructor(parts: CompleteParts, task: AppTask, begins?: ChangeHandler['begins']) {
+  constructor(parts: CompleteParts, task: AppTask, begins: Begins = () => null) {
     const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
@@ -172,7 +173,7 @@ export class TaskRun {
       const stale = step.kind === 'restart' ? yield* this.#reloadUnits(step.restart.unit) : null;
       if (stale !== null) return stale;
       const refusal =
-        this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins?.(step.kind));
+        this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins(step.kind));
       if (typeof refusal === 'string') return { step: name, message: refusal };
       this.isTouched = true;
       let failure: ChangeFailure | null;
@@ -192,7 +193,7 @@ export class TaskRun {
   *tellFirstUndo(command: AppCommand, news: HookNews): Steps<ChangeFailure | null> {
     const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
     if (unloaded !== null) return unloaded;
-    const refusal = this.#begins?.('command');
+    const refusal = this.#begins('command');
     if (typeof refusal === 'string') return { step: 'undo', message: refusal };
     this.isTouched = true;
     return yield* this.changeMachine(

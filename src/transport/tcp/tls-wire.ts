@@ -191,11 +191,11 @@ export class TlsWire implements Wire {
     this.#brokeOff('the peer was not heard from any more (idle time-out)');
   }
 
-  // t[impl idle.keep-alive]
   keepNextDatagram(): null {
     return null;
   }
 
+  // t[impl idle.keep-alive]
   askForLife(): void {
     this.#write(frame(frameKinds.ask, 0));
   }
