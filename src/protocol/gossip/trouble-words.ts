@@ -2,7 +2,7 @@
 
 import { problemEntry } from '../problems/problem.ts';
 import type { MemberReason, ProblemEntry } from '../problems/problem-table.ts';
-import { type Machine, runOn, say } from '../problems/wording.ts';
+import { at, ctlStep, type Machine, runOn, say, type Wording } from '../problems/wording.ts';
 import type { ListedApp } from './report-apps.ts';
 import type { AppTrouble } from './report-details.ts';
 
@@ -20,9 +20,9 @@ const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
     next: null,
     form: 'state',
   }),
-  'health-failing': ({ app, count }, member) => ({
+  'health-failing': ({ app, count }) => ({
     reason: `the health check of ${app} has failed ${count === 1 ? 'once' : `${count} times`} lately`,
-    next: runOn(member, 'apps show', app),
+    next: seeFleet(app),
     form: 'state',
   }),
   'not-installed': ({ app }, member) => ({
@@ -35,6 +35,10 @@ const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
   }),
 };
 
+function seeFleet(app: string): Wording {
+  return say`see ${at({ on: 'leader' }, ctlStep('apps fleet', app))} on the leader`;
+}
+
 /** The reason follows the member's label: "shop failed 5 times, on_change exited with 3". */
 export function troubleReason(
   trouble: AppTrouble,
@@ -42,8 +46,7 @@ export function troubleReason(
 ): Required<MemberReason> {
   const { app, code, count = 1, params = [] } = trouble;
   const words = Object.hasOwn(waits, code) ? waits[code] : problemEntry(code)?.ofApp;
-  if (words === undefined)
-    return { form: 'app', reason: `${app} reports ${code}`, next: runOn(member, 'apps show', app) };
+  if (words === undefined) return { form: 'app', reason: `${app} reports ${code}`, next: seeFleet(app) };
   return {
     form: 'app',
     ...words({ app, count, names: params.join(', '), failure: failedStep(trouble) }, member),
