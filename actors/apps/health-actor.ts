@@ -25,6 +25,7 @@ import {
   healthCheckName,
   isGoingBack,
   isOnProbation,
+  isRepairing,
   probationPauseMs,
   recentFailures,
   uncheckedRecord,
@@ -297,7 +298,7 @@ export class AppHealth {
       const row = ports.store.apps.app(app);
       const { probation } = pace.of(app);
       if (row === null || this.#record === null || probation?.failure?.step === 'link') return;
-      if (!isGoingBack(row.phase) && !(row.phase.is === 'probation' && row.phase.isRepair)) return;
+      if (!isGoingBack(row.phase) && !isRepairing(row.phase)) return;
       const failure = this.#failedProbe ?? { ...(probation?.failure ?? lateFailure(row)), output: '' };
       this.#checkedMs = ports.clock.monotonicMs();
       this.#post(afterFailedProbation(this.#record, failure, ports.clock.now()));

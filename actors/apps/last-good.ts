@@ -33,10 +33,9 @@ export interface LastGood {
 /** Null for an app that has never worked, and when a required value of its last good state is lost. */
 export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
   const good = knownLastGood(needs, row);
-  const values = good && mapValues(good.values, (value) => ({ value }));
-  return good !== null && values !== null && missingValues(good.definition, values).length === 0
-    ? good
-    : null;
+  if (good === null) return null;
+  const values = mapValues(good.values, (value) => ({ value }));
+  return missingValues(good.definition, values).length === 0 ? good : null;
 }
 
 // g[impl change.last-good]

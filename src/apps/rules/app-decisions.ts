@@ -43,6 +43,8 @@ import {
   isFirstWayBack,
   isGoingBack,
   isOnProbation,
+  isRepairing,
+  isUnjudged,
   lacksGoodPrepare,
   needsPrepare,
   type PhaseChange,
@@ -325,9 +327,7 @@ export function beforeReturn(app: AppFacts, next: AppDefinition): Decision | nul
 function undoUnconfirmed(app: AppFacts): Decision | null {
   const phase = resumed(app.phase);
   const isUnconfirmed =
-    phase.is === 'changing' ||
-    (phase.is === 'probation' && !phase.isRepair) ||
-    (phase.is === 'baking' && app.hasGoodValues && app.definition.confirm !== undefined);
+    isUnjudged(phase) || (phase.is === 'baking' && app.hasGoodValues && app.definition.confirm !== undefined);
   const cause = {
     step: 'undo',
     message: 'the grove took an unconfirmed change back',
@@ -373,8 +373,7 @@ function backToLastGood(app: AppFacts): AppPhase {
   if (phase.is === 'undone' || (phase.is === 'settled' && !hasFailed))
     return app.hasGoodValues ? afterGoodFilesDrifted(app).phase : app.phase;
   const message = 'an operator went back to the last good values';
-  const isRepair = phase.is === 'repairing' || (phase.is === 'probation' && phase.isRepair);
-  const isBad = !isRepair && isAbout('change' in phase ? phase.change : app, app);
+  const isBad = !isRepairing(phase) && isAbout('change' in phase ? phase.change : app, app);
   return undoing(app, { step: 'undo', message, exitCode: null, isFinal: true }, isBad);
 }
 

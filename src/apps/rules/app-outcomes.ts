@@ -16,6 +16,8 @@ import {
   isFirstWayBack,
   isGoingBack,
   isOnProbation,
+  isRepairing,
+  isUnjudged,
   type JudgedChange,
   type LinkTarget,
   lacksGoodPrepare,
@@ -119,8 +121,7 @@ export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = f
     const again = { ...phase, failures: phase.failures + 1, steps } as const;
     return orStopped({ phase: again, ...(cause && { failure: { ...failure, step: 'undo', message } }) });
   }
-  if (phase.is === 'repairing' || (phase.is === 'probation' && phase.isRepair))
-    return orStopped({ phase: { is: 'repairing', change: phase.change }, failure });
+  if (isRepairing(phase)) return orStopped({ phase: { is: 'repairing', change: phase.change }, failure });
   return { phase: undoing(app, { ...failure, ...(isCancelled && { isFinal: true }) }) };
 }
 
@@ -278,8 +279,7 @@ function phaseAfterStart(app: AppFacts, cut: CutRun | null): PhaseChange {
   // The files may be right already while the commands have not run, and only a further try runs them regardless.
   if (next.phase.is === 'mending' && next.phase.steps === undefined)
     return { phase: { ...next.phase, failures: next.phase.failures + 1 } };
-  const isWatched = phase.is === 'changing' || (phase.is === 'probation' && !phase.isRepair);
-  if (!isWatched || app.hold !== null || !('change' in next.phase)) return next;
+  if (!isUnjudged(phase) || app.hold !== null || !('change' in next.phase)) return next;
   const starts = phase.change.starts + 1;
   if (starts < startsMax) return { ...next, phase: { ...next.phase, change: { ...phase.change, starts } } };
   const message = `the node started ${startsMax} times before the change was confirmed`;

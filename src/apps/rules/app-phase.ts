@@ -187,6 +187,19 @@ export function isGoingBack(phase: AppPhase): phase is Extract<AppPhase, { is: '
   return phase.is === 'undoing' || phase.is === 'mending';
 }
 
+type Phase<Name> = Extract<AppPhase, { is: Name }>;
+type Probation<IsRepair> = Phase<'probation'> & { readonly isRepair: IsRepair };
+
+/** The steps or the probation of a change: what is in force has never worked, so a failure leads to an undo. */
+export function isUnjudged(phase: AppPhase): phase is Phase<'changing'> | Probation<false> {
+  return phase.is === 'changing' || (phase.is === 'probation' && !phase.isRepair);
+}
+
+/** The steps or the probation of a repair: there is nothing better to go back to, so a failure leads to another try. */
+export function isRepairing(phase: AppPhase): phase is Phase<'repairing'> | Probation<true> {
+  return phase.is === 'repairing' || (phase.is === 'probation' && phase.isRepair);
+}
+
 /** The change that was undone, also while the last good files are mended; null when there is none. */
 export function undoneIn(phase: AppPhase): Extract<AppPhase, { is: 'undone' }> | null {
   if ('resumes' in phase) return undoneIn(phase.resumes);

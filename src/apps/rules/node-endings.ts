@@ -59,6 +59,6 @@ export function withinEndings(
   const command = targetDefinition(app)[step]?.command.join(' ');
   const name = run === 'undo' ? 'the undo' : step;
   const what = command === undefined ? name : `${name} (${printable(command, commandCharactersMax)})`;
-  const message = `the node ended ${endingsMax} times while ${what} ran`;
+  const message = `the node ended ${endingsMax} times while ${what} ran, or after it had failed`;
   return { ...next, phase: stopped(next.phase, message), failure: { step: null, message, exitCode: null } };
 }

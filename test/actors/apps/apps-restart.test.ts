@@ -142,7 +142,7 @@ describe('a node that starts again', () => {
     grove.advance(400_000);
     expect(node.hooks.runs).toEqual([]);
     expect(node.store.apps.app('web')).toMatchObject({
-      held: 'the node ended 3 times while on_change (/bin/changed) ran',
+      held: 'the node ended 3 times while on_change (/bin/changed) ran, or after it had failed',
     });
     node.hooks.manner = () => ({});
     expect(await node.askApp('web', { what: 'retry' })).toMatchObject({ ok: true });
