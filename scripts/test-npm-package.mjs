@@ -93,7 +93,8 @@ await node.close();
 
 /** @param {string} url of the repository, with the commit after `#` */
 async function tryClone(url) {
-  const [start = '', ...others] = new PageBlocks('README.md').take('in a clone').trim().split('\n');
+  const readme = new PageBlocks('README.md');
+  const [start = '', ...others] = readme.take('in a clone').trim().split('\n');
   assert.deepEqual(others, ['npm test'], 'the only other command is the test suite');
   const home = mkdtempSync(join(place, 'home-'));
   giveToUser(home);
@@ -104,28 +105,47 @@ async function tryClone(url) {
   const clone = 'git clone --quiet --no-checkout "$0" grove; git -C grove checkout --quiet "$1"';
   execFileSync('sh', ['-ec', clone, ...url.replace('git+', '').split('#')], { ...user, cwd: home });
   const inClone = { ...user, cwd: join(home, 'grove') };
-  const demo = spawn('bash', ['-c', start], {
-    ...inClone,
-    detached: true,
-    stdio: ['ignore', 'pipe', 'inherit'],
+  await interruptAfter(start, inClone, /http:\/\/127\.0\.0\.1:\S+/, async (address) => {
+    const { status } = await fetch(address, { redirect: 'manual' });
+    assert.ok(status < 400, `the page of npm start answers with ${status}`);
   });
-  const closed = once(demo, 'close');
-  let status = null;
-  for await (const line of createInterface({ input: demo.stdout })) {
-    const address = /http:\/\/127\.0\.0\.1:\S+/.exec(line)?.[0];
-    if (address === undefined || status !== null) continue;
-    // Ctrl-C signals the whole process group.
-    const interrupt = () => process.kill(-Number(demo.pid), 'SIGINT');
-    ({ status } = await fetch(address, { redirect: 'manual' }).finally(interrupt));
-  }
-  await closed;
-  assert.ok(status !== null && status < 400, `the page of npm start answers with ${status}`);
+  const [daemon = '', inspector = '', simulation = ''] = readme.take('in a clone, after npm ci').split('\n');
+  assert.match(inspector, /^npm start /, 'the command of the inspector is the one that has just run');
+  await interruptAfter(daemon, inClone, /^ready fingerprint=/);
+  execFileSync('bash', ['-c', simulation], inClone);
   execFileSync(
     'sh',
     ['-ec', 'npm_config_prefix=$HOME npm link; ~/bin/seedling-ctl --version; ~/bin/seedlingd --version'],
     inClone,
   );
-  console.log('ok: in a fresh clone, npm start serves the page and npm link installs the programs');
+  console.log('ok: in a fresh clone, the inspector, the daemon, a simulation and npm link work');
+}
+
+/**
+ * Runs a command until it prints the pattern, hands the match to `use`, and then presses Ctrl-C.
+ *
+ * @param {string} command
+ * @param {import('node:child_process').SpawnOptions} options
+ * @param {RegExp} pattern
+ * @param {(match: string) => Promise<void>} [use]
+ */
+async function interruptAfter(command, options, pattern, use = async () => {}) {
+  const child = spawn('bash', ['-c', command], {
+    ...options,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const closed = once(child, 'close');
+  let isPrinted = false;
+  for await (const line of createInterface({ input: child.stdout })) {
+    const match = pattern.exec(line)?.[0];
+    if (match === undefined || isPrinted) continue;
+    isPrinted = true;
+    // Ctrl-C signals the whole process group.
+    await use(match).finally(() => process.kill(-Number(child.pid), 'SIGINT'));
+  }
+  await closed;
+  assert.ok(isPrinted, `${command} prints ${pattern}`);
 }
 
 /** @param {string} path */

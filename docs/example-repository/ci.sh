@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks and previews the settings for a pull request. With the argument `publish`, after the merge, it tries and promotes them.
+# Checks and previews the params for a pull request. With the argument `publish`, after the merge, it tries and promotes them.
 set -eu
 # This step needs no key, so it also runs for a pull request that gets none.
 seedling-ctl check settings.yaml
@@ -14,4 +14,5 @@ echo "$GROVE_KEY" | base64 -d > "$XDG_STATE_HOME/seedling/client.key"
 
 seedling-ctl apply settings.yaml --prune --dry-run
 [ "${1:-}" = publish ] || exit 0
-seedling-ctl apply settings.yaml --prune --try-on 2 --bake "${BAKE:-10m}" --promote --wait
+seedling-ctl apply settings.yaml --prune --try-on 2 --bake "${BAKE:-10m}" --promote --wait \
+	--message "$(git log -1 --format=%s 2>/dev/null)"

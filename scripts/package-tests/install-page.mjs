@@ -75,8 +75,6 @@ export async function tryInstallPage(site, packages) {
   say('removing the package keeps key and data, and purging deletes them and the user');
 
   await tryArchiveRemoval(site);
-  // `npm run test:npm-package` has those.
-  blocks.delete('npm');
   assert.deepEqual([...blocks.values()].flat(), [], 'every command of docs/install.md has run');
 }
 
@@ -195,13 +193,12 @@ async function tryReplacement(site, leader, { deb }) {
   await lost.cutPower();
   await spare.run('apt-get install ./grove-node_*_amd64.deb');
   await spare.run('runuser -u seedling -- ln -s /etc/taken /var/lib/seedling/lock.pid.new');
-  const [restore, doctor] = nextBlock('A machine that replaces another').trim().split('\n');
-  assert.doesNotMatch(await spare.run(String(restore)), /seedlingd --/);
+  assert.doesNotMatch(await spare.run('seedling-ctl restore clinic-7.backup'), /seedlingd --/);
   assert.equal(await spare.run('seedling-ctl fingerprint'), fingerprint);
   await spare.run('test ! -e /etc/taken');
   assert.match(spare.read('/etc/seedling/seedling.yaml'), /log_level: warn/);
   await spare.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
-  await spare.shows(`${doctor}; echo well`, /✓ service.*well/s);
+  await spare.shows('seedling-ctl doctor; echo well', /✓ service.*well/s);
   say('a restore on a newly installed machine brings the node, its settings and its system apps back');
 }
 

@@ -21,9 +21,10 @@ export async function tryReadme(site, image) {
   await first.type(variables + page.take('on first'));
   await second.type(variables + page.take('on second'));
   await second.shows(`cat ${home}/greeting.txt`, /^Good morning$/);
-  // The tutorial's grove runs the first of these blocks, and `npm run test:npm-package` the second.
+  // The tutorial's grove runs the first of these blocks, and `npm run test:npm-package` the others.
   page.take('on the leader');
   page.take('in a clone');
+  page.take('in a clone, after npm ci');
   page.assertAllTaken();
   say('the steps of the README end with a file that follows the grove');
 }

@@ -4,7 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { anchorTemplates, parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
 import { effectiveValues } from '../../src/apps/rules/index.ts';
 
-const page = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
+const page = ['signed-apps', 'apps', 'reference/apps']
+  .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
 const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text = '']) => text);
 
 function definitionOf(app: string) {
@@ -22,9 +24,10 @@ function rendered(app: string, set: { readonly [name: string]: string }): unknow
   return result.ok ? result.value.text : result.reason.message;
 }
 
-describe('an example of docs/apps.md', () => {
-  it('the documentation has five valid definitions', () => {
+describe('an example of the pages on apps', () => {
+  it('the documentation has six valid definitions', () => {
     expect(examples.map((text) => parseDefinitionFile(anchorTemplates(text, '/')).ok)).toEqual([
+      true,
       true,
       true,
       true,

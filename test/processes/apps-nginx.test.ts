@@ -1,5 +1,5 @@
 /**
- * The worked example of docs/apps.md with a real nginx: a publish on the leader changes its configuration, nginx reads it
+ * The worked example of docs/reference/apps.md with a real nginx: a publish on the leader changes its configuration, nginx reads it
  * again, and answers differently. Paths, the port and nginx's prefix are the test's own; the rest is the page's text.
  */
 
@@ -205,7 +205,7 @@ async function finished(member: Member, state: string): Promise<AppAnswer['opera
 
 /** The page's own text, with what belongs to the machine replaced. */
 function documentedExample({ port, site, pidFile, words }: Nginx, defaultUpstream: string): string {
-  const page = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/reference/apps.md', import.meta.url), 'utf8');
   let text = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
     .map(([, example = '']) => example)
     .find((example) => example.includes('app: nginx-site'));

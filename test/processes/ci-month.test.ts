@@ -3,7 +3,7 @@
  * and after each green run the grove equals the file. The tests are the days of one grove, and run in their order.
  */
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -49,13 +49,14 @@ function checkOut(): string {
 /** Runs the job on a checkout of its own, and expects this exit code. Only its bake time differs from the manual's. */
 async function job(exitCode: number, { step = 'publish', bake = '1s' } = {}): Promise<string> {
   const checkout = checkOut();
-  writeFileSync(join(checkout, 'job.sh'), blockWith('$GROVE_KEY').replace('--bake 10m', `--bake ${bake}`));
+  copyFileSync(new URL('../../docs/example-repository/ci.sh', import.meta.url), join(checkout, 'job.sh'));
   const git =
     'git init -q . && git -c user.name=Ana -c user.email=ana@example.org commit -q --allow-empty -m Change';
   const run = await shell(`${git} && sh job.sh ${step}`, checkout, {
     GROVE_KEY: readFileSync(join(work, 'grove-key.txt'), 'utf8'),
-    GROVE_HOST: leader.listening[0],
-    GROVE_FINGERPRINT: leader.fingerprint,
+    BAKE: bake,
+    SEEDLING_HOST: leader.listening[0],
+    SEEDLING_FINGERPRINT: leader.fingerprint,
   });
   expect(run.exitCode, run.stdout + run.stderr).toBe(exitCode);
   return run.stdout + run.stderr;

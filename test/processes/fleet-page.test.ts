@@ -11,7 +11,8 @@ const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.u
 const blocks = [...page.matchAll(/^```\w+\n([\s\S]*?)^```$/gm)].map(([, block = '']) =>
   block.replaceAll('--bake 10m', '--bake 1s').replace('within: 2m', `within: ${confirmWithin}`),
 );
-const [levels = '', app = '', promoted = '', byHand = '', makeKey = '', job = ''] = blocks;
+const [levels = '', app = '', promoted = '', byHand = '', makeKey = ''] = blocks;
+const job = readFileSync(new URL('../../docs/example-repository/ci.sh', import.meta.url), 'utf8');
 
 let place: Place;
 let leader: Daemon;
@@ -79,7 +80,7 @@ function deployed(): readonly (readonly string[])[] {
 describe('the page on changing a fleet safely', () => {
   // i[verify ctl.groups] i[verify ctl.levels] i[verify ctl.change-lines]
   it('gives a group and a member their own values', async () => {
-    expect(blocks).toHaveLength(6);
+    expect(blocks).toHaveLength(5);
     const { stdout, stderr } = await succeeds(shell(levels));
     expect(stdout).toContain('+ in the group north: clinic-1, clinic-2\n');
     expect(stdout).toMatch(/^192\.0\.2\.9$/m);
@@ -112,8 +113,9 @@ describe('the page on changing a fleet safely', () => {
     const exported = readFileSync(join(work, 'settings.yaml'), 'utf8');
     const variables = {
       GROVE_KEY: readFileSync(join(work, 'grove-key.txt'), 'utf8'),
-      GROVE_HOST: leader.listening[0],
-      GROVE_FINGERPRINT: leader.fingerprint,
+      BAKE: '1s',
+      SEEDLING_HOST: leader.listening[0],
+      SEEDLING_FINGERPRINT: leader.fingerprint,
     };
     const commit = (old: string, text: string, step: string) => {
       writeFileSync(join(work, 'settings.yaml'), exported.replace(old, text));

@@ -50,7 +50,7 @@ export function checkErrorCodes(tree: Tree): readonly Finding[] {
   return sections.flatMap((section) => compare(tree, { document: 'docs/reference/errors.md', ...section }));
 }
 
-/** docs/operating/problems.md says of every problem a node can report what to do. */
+/** docs/operating/problems.md explains every problem that a node can report. */
 export function checkProblemCodes(tree: Tree): readonly Finding[] {
   const code = 'src/protocol/problems/problem-table.ts';
   const declared = listedValues(tree, code, 'problemTable');
