@@ -73,6 +73,9 @@ describe('the check of words', () => {
     ['src/daemon/a.ts', "say('raise that setting');"],
     ['src/cli/a.ts', "say('see `grove members` there');"],
     ['docs/operating/a.md', 'Send the invitation.'],
+    ['README.md', 'Publish the settings.'],
+    ['docs/reference/a.md', 'The strip says "3 follow".'],
+    ['docs/spec/a.md', 'With Grove 0.1.0 it took longer.'],
   ])('finds a banned word in %s', (path, text) => {
     expect(checkWords(treeOf({ [path]: text }))).toHaveLength(1);
   });

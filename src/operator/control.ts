@@ -198,7 +198,7 @@ export interface MemberStanding extends NextSteps {
   /** The release and the features of its program; null for an older program and without a report. */
   readonly program?: string | null;
   readonly features?: readonly string[] | null;
-  /** Its program is Grove 0.1.0 or earlier. */
+  /** Its reports name no release. */
   readonly is_older?: boolean;
   /** The longest time that one of its apps may wait and be on probation after a change. */
   readonly takes_seconds?: number;

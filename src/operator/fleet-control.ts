@@ -60,7 +60,7 @@ export interface FleetApp {
 
 /** Members that are missing from the counts for one cause. */
 export interface FleetGap {
-  /** `older`: Grove 0.2.0 or earlier. `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
+  /** `older`: its release reports no apps. `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
   readonly cause: 'older' | 'unreported' | 'cut' | 'without';
   /** Such as `does not report its apps`. */
   readonly text: string;

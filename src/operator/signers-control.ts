@@ -13,7 +13,7 @@ export interface MemberSigners {
   readonly fingerprint: string;
   readonly label: string;
   /**
-   * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported, runs Grove 0.3.0, or cannot read its
+   * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported its keys, or cannot read its
    * list. `current`: it trusts the keys of the newest list. `unordered`: no list has a serial number. `none`: it trusts no key.
    */
   readonly state: 'differs' | 'unknown' | 'current' | 'unordered' | 'none';

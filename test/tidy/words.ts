@@ -18,12 +18,28 @@ const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
   [word('(?:node|user) may not'), 'permission denied'],
 ];
 
-/** Retired in what the programs print. These also count inside backticks, where commands stand. */
-const bannedInCode: typeof banned = [
+/** Each of these once had several meanings. */
+const retired: typeof banned = [
   [word('settings?'), 'param, option or params file'],
   [word('(?:the|a|no) grove params?'), 'param'],
   [word('params? of (?:an app|apps)'), 'app param'],
   [word('follows? (?:its|another) (?:grove|leader)|followed everywhere'), 'up to date, or name the leader'],
+];
+
+const bannedInManual: typeof banned = [
+  ...banned,
+  ...retired,
+  [word('[0-9]+ follow|members (?:that )?follow(?= *[.,;]|$)'), 'up to date'],
+];
+
+/** Remarks on older releases stand in one page. */
+const releaseNumber = /(?<![.\d])0\.[1-9]\d*\.\d+(?![.\d])/g;
+/** That page, and the one whose promise of stable imports begins with a release. */
+const pagesOnReleases = /^docs\/(?:upgrading|embedding)\.md$/;
+
+/** Retired in what the programs print. These also count inside backticks, where commands stand. */
+const bannedInCode: typeof banned = [
+  ...retired,
   [word('(?:this|same|another) version (?:of the program|here|than the node)'), 'release'],
   [/(?:`|(?:see|run|next:) seedling-ctl )grove (?!--)[a-z]+/g, 'the command without grove'],
 ];
@@ -43,7 +59,7 @@ const bannedInComments: typeof banned = [
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
 /** The reference of the methods is for programmers, and has the comments of the code. */
 const manual =
-  /^docs\/(?:apps|install|system-apps|templates|operating|recipes|reference(?!\/methods)|monitoring)\b.*\.md$/;
+  /^README\.md$|^docs\/(?:README|apps|checking|example-repository|inspector|install|monitoring|operating|recipes|reference(?!\/methods)|signed-apps|signers|system-apps|templates|tutorial|upgrading)\b.*\.md$/;
 
 export function checkWords(tree: Tree): readonly Finding[] {
   const inCode = codeFiles(tree)
@@ -51,15 +67,17 @@ export function checkWords(tree: Tree): readonly Finding[] {
     .flatMap(([path, text]) =>
       sentencesOf(parse(path, text)).flatMap(({ start, sentence }) => {
         const place = () => `${path}:${lineAt(text, start)}`;
-        return [...findingsIn(sentence, place), ...matchesOf(bannedInCode, sentence, place)];
+        return [...findingsIn(banned, sentence, place), ...matchesOf(bannedInCode, sentence, place)];
       }),
     );
-  const inManual = [...tree]
-    .filter(([path]) => manual.test(path))
-    .flatMap(([path, text]) =>
-      text.split('\n').flatMap((line, index) => findingsIn(line, () => `${path}:${index + 1}`)),
-    );
-  return [...inCode, ...inManual];
+  const inManual = linesOf(tree, (path) => manual.test(path)).flatMap(({ line, place }) =>
+    findingsIn(bannedInManual, line, place),
+  );
+  const onReleases = linesOf(
+    tree,
+    (path) => /^docs\/.*\.md$/.test(path) && !pagesOnReleases.test(path),
+  ).flatMap(({ line, place }) => matchesOf([[releaseNumber, 'it in docs/upgrading.md']], line, place));
+  return [...inCode, ...inManual, ...onReleases];
 }
 
 /** Reads the comments that have a line of their own, which are nearly all. */
@@ -68,12 +86,20 @@ export function checkCommentWords(tree: Tree): readonly Finding[] {
     .filter(([path]) => /^(?:machines|actors|src)\//.test(path))
     .flatMap(([path, text]) =>
       [...text.matchAll(/^ *(?:\/\/|\/?\*).*/gm)].flatMap(({ 0: comment, index }) =>
-        findingsIn(comment, () => `${path}:${lineAt(text, index)}`, bannedInComments),
+        findingsIn(bannedInComments, comment, () => `${path}:${lineAt(text, index)}`),
       ),
     );
 }
 
-function findingsIn(text: string, place: () => string, rules = banned): readonly Finding[] {
+function linesOf(tree: Tree, isWanted: (path: string) => boolean) {
+  return [...tree]
+    .filter(([path]) => isWanted(path))
+    .flatMap(([path, text]) =>
+      text.split('\n').map((line, index) => ({ line, place: () => `${path}:${index + 1}` })),
+    );
+}
+
+function findingsIn(rules: typeof banned, text: string, place: () => string): readonly Finding[] {
   return matchesOf(rules, text.replace(/`[^`]*`/g, '…'), place);
 }
 

@@ -562,7 +562,7 @@ export const contract = {
   // Apps
   /** The apps of this node. */
   '/apps/list': { role: 'read', paged: true, params: none, result: result<readonly AppSummary[]>() },
-  /** An app's definition, values and last operations. A field of its state that is newer than 0.3.0 is sent only if `fields` names it. */
+  /** An app's definition, values and last operations. Some fields of its state, such as `since`, are sent only if `fields` names them. */
   '/apps/show': {
     role: 'read',
     params: () => appParams().extend({ fields: z.array(z.string().max(64)).max(256).optional() }),

@@ -128,7 +128,7 @@ export interface Revoked extends MembersChanged, AfterRemoval {
   /** Why the removed key can still take the grove. */
   readonly can_still_lead?: LeadingKey['why'];
   readonly is_destroyed?: boolean;
-  /** Members whose program is Grove 0.1.0 or earlier. */
+  /** Members that report no release. */
   readonly older_members?: readonly NamedMember[];
 }
 

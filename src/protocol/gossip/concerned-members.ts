@@ -9,7 +9,7 @@ export type Concern = {
   readonly following: number;
   /** Members without an app that follows the param. */
   readonly not_following: number;
-  /** Members that have not reported, run Grove 0.1.0, or follow more params than fit into a report. */
+  /** Members that have not reported what their apps follow, or whose report had no room for it. */
   readonly unknown: number;
   /** The counts as a sentence. */
   readonly text: string;
