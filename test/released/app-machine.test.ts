@@ -6,13 +6,14 @@ import {
   runOperationActor,
   stopLeftoversActor,
 } from '../../actors/apps/operation-actor.ts';
-import { awaitLinkActor, probeChangeActor, recordVerdictActor } from '../../actors/apps/probation-actor.ts';
+import { awaitLinkActor, recordVerdictActor } from '../../actors/apps/probation-actor.ts';
 import { recordOperationActor } from '../../actors/apps/record-actor.ts';
 import { registryActor } from '../../actors/apps/registry-actor.ts';
 import { actorOfEachNode } from '../../actors/per-node.ts';
 import { providedSupervisor } from '../../actors/provide.ts';
 import { actuatorMachine } from '../../machines/index.ts';
 import { appMachine } from '../../src/released/app-machine.ts';
+import { probeChangeActor } from '../../src/released/exports/probation-actor.ts';
 import { appOf, create, paramOf } from '../actors/apps/app-fixture.ts';
 import { TestGrove, type TestNode } from '../actors/test-grove.ts';
 
