@@ -10,7 +10,7 @@ export {
   writtenListProblem,
 } from './app-signers.ts';
 export { assignedDefinition, followedBy } from './assigned-definitions.ts';
-export type { ClosableChanges } from './changes/index.ts';
+export { beginsOf, type ClosableChanges } from './changes/index.ts';
 export {
   type CheckedApps,
   type CheckOptions,

@@ -2,7 +2,7 @@
  * The port for changes as calls and answers, which can be checked, passed on and sent to another process. Nothing here
  * does IO.
  */
-import { beginsOf } from '../apps/changes/index.ts';
+import { beginsOf } from '../apps/index.ts';
 import type { AppStepName } from '../apps/rules/app-types.ts';
 import type {
   AppChanges,

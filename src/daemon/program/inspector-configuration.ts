@@ -5,7 +5,7 @@ import type { GivenSettings } from '../settings-table.ts';
 export { truth } from './setting-sources.ts';
 
 // w[impl page.configuration]
-/** The settings of the servers that are switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
+/** The options of the servers that are switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
 export function inspectorOf(
   settings: GivenSettings,
   home: (path: string) => string,
