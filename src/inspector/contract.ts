@@ -21,6 +21,7 @@ import type { ResultOf } from '../operator/contract/methods.ts';
 import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
 import type { Role } from '../operator/roles.ts';
 import type { TrialStatus } from '../operator/trial-control.ts';
+import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
@@ -290,6 +291,36 @@ export interface ActorContext {
   /** The context as far as the allow-list shows it. Long lists and texts are cut and marked. */
   readonly context: Json;
   readonly delays: readonly ArmedDelay[];
+  /** Only of the actors `tree` and `reports`. */
+  readonly gossip?: Gossip | undefined;
+}
+
+export type Gossip = TreeGossip | ReportsGossip;
+
+/** Rows of links in one direction. */
+export const gossipRowsMax = 9;
+
+/** The link with one peer, or without a fingerprint the links with `count` peers that are alike. */
+export type PeerRow<Kind> = Kind & { readonly fingerprint: string | null; readonly count: number };
+
+/** One direction of a link: its receiver chooses the mode. `newest` is what this node did with the newest version there. */
+export type TreeRow = PeerRow<{
+  readonly mode: 'eager' | 'lazy';
+  readonly newest: TreeView['links'][number]['newest'];
+}>;
+
+export interface TreeGossip extends Omit<TreeView, 'links'> {
+  readonly actor: 'tree';
+  readonly inbound: readonly TreeRow[];
+  readonly outbound: readonly TreeRow[];
+}
+
+export interface ReportsGossip extends Omit<RouteView, 'links'> {
+  readonly actor: 'reports';
+  /** The peers that hand their own reports to this node. */
+  readonly inbound: readonly PeerRow<object>[];
+  /** On a member, all other peers. */
+  readonly outbound: readonly PeerRow<{ readonly isNextHop: boolean; readonly isSilent: boolean }>[];
 }
 
 export interface ArmedDelay {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
+import { seriousFindings } from './axe.ts';
 import { keyboard } from './hands.ts';
 import { eventWords, type Mark, recordMarks } from './machines-page.ts';
 import { growGrove, startInspected } from './nodes.ts';
@@ -97,7 +98,6 @@ describe('the machines view', () => {
       'dialAttempt',
       'publisher',
       'applier',
-      'tree',
     ]) {
       await page.getByRole('link', { name: 'All statecharts' }).click();
       await page.locator(`[data-machine="${machine}"] h3 button`).click();
@@ -107,6 +107,46 @@ describe('the machines view', () => {
     await page.locator('.panel-state', { hasText: 'content' }).waitFor();
     await page.locator('.delays li', { hasText: /in \d/ }).first().waitFor();
     await expect.poll(() => page.locator('.context').textContent()).toContain('"book"');
+  });
+
+  // w[verify view.gossip]
+  it('draws the way of a version and of reports, on the leader, on a member and without links', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, member] = await growGrove(place, ['office', 'clinic-1']);
+    const [above, below] = [
+      await browser.open(leader, { view: 'machines' }),
+      await browser.open(member, { view: 'machines' }),
+    ];
+    await above.getByRole('link', { name: 'Gossip' }).click();
+    await below.locator('[data-actor="tree"]').click();
+    await leader.ask('set', 'greeting', 'kia ora');
+    await draws(above, 'Version 3 was published here', { To: [/^clinic-1 eager · sent version 3$/] });
+    await draws(below, 'Version 3 came from office', {
+      From: [/^office eager · received version 3$/],
+      To: [/^office (eager|lazy)$/],
+    });
+    const steps = below.getByLabel('Last events');
+    await steps.getByText('payload.verified').first().waitFor();
+    expect(await steps.textContent()).not.toContain('ignored');
+    expect(
+      await steps
+        .locator('b')
+        .evaluateAll((names) => names.filter((one) => one.scrollWidth > one.clientWidth).length),
+    ).toBe(0);
+    expect(await below.locator('.chart, .panel-state').count()).toBe(0);
+    expect(await seriousFindings(below)).toEqual([]);
+
+    for (const page of [above, below]) await page.getByRole('link', { name: 'Reports' }).click();
+    await draws(above, 'Reports end here, at the leader', { From: [/^clinic-1 /], To: [] });
+    await draws(below, 'Reports go straight to the leader', { From: [], To: [/^office leader · next hop$/] });
+
+    await above.close();
+    await leader.stop();
+    await draws(below, 'Reports wait: no link leads to the leader', { To: [] });
+    await below.getByRole('link', { name: 'Versions' }).click();
+    await below.getByText('This node has no links.').waitFor();
   });
 
   // w[verify view.sequence]
@@ -142,6 +182,20 @@ describe('the machines view', () => {
     expect(lines.map((line) => JSON.parse(line).event.type)).toEqual(lines.map(() => 'version'));
   });
 });
+
+/** Waits until the gossip view has this title, and these boxes in its columns. */
+async function draws(
+  page: Page,
+  title: string,
+  columns: { readonly [label: string]: readonly RegExp[] },
+): Promise<void> {
+  await page.getByRole('heading', { name: title }).waitFor();
+  for (const [name, boxes] of Object.entries(columns)) {
+    await expect
+      .poll(() => page.getByRole('list', { name, exact: true }).getByRole('listitem').allTextContents())
+      .toEqual(boxes.map((box) => expect.stringMatching(box)));
+  }
+}
 
 async function pick(page: Page, actor: string): Promise<void> {
   await page.locator(`[data-actor="${actor}"]`).click();

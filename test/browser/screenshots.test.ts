@@ -47,7 +47,7 @@ beforeAll(async () => {
     'clinic-5',
   ]);
   leader = await advertised(leader, 'office');
-  member = await advertised(clinics[0], 'clinic-1');
+  member = await advertised(clinics[0], 'clinic-1', '[::1]:0');
   clinics = [member, clinics[1], clinics[2], clinics[3], clinics[4]];
   await leader.ask('keys', 'authorise', loadUserKey({ HOME: place.path }).fingerprint, 'ana');
   await leader.ask('grove', 'group', 'add', 'north', 'clinic-1', 'clinic-2');
@@ -152,6 +152,18 @@ describe('inside a node', () => {
     await page.locator('[data-state="member.leading"].active').waitFor();
     await publish();
   });
+  picture(
+    'gossip',
+    'machines',
+    async (page) => {
+      await page.getByRole('link', { name: 'Gossip' }).click();
+      await page.locator('.flow').waitFor();
+      await publish();
+      await page.locator('.steps li', { hasText: 'announcements.due' }).first().waitFor();
+    },
+    () => member,
+  );
+  picture('gossip-leader', 'machines', (page) => openGossip(page, 'Versions', 'was published here'));
   picture('machines', 'machines', async (page) => {
     await page.getByRole('link', { name: 'All statecharts' }).click();
     await page.locator('[data-machine="peer"] .is-good').first().waitFor();
@@ -166,6 +178,36 @@ describe('inside a node', () => {
       .waitFor();
   });
 });
+
+describe('with a member that reaches the leader only through another', () => {
+  let far: Daemon;
+  // The leader listens on IPv4 only, and this member on IPv6 only.
+  beforeAll(async () => {
+    far = await place.start('hill-post', { listen: ['[::1]:0'], argv: ['--inspect', '127.0.0.1:0'] });
+    await leader.ask('grove', 'invite', far.fingerprint, 'hill-post');
+    await far.ask('grove', 'join', member.listening[1] ?? '', member.fingerprint, leader.fingerprint);
+    await leader.ask('rollout', '--wait');
+  });
+  picture(
+    'reports',
+    'machines',
+    (page) => openGossip(page, 'Reports', 'hill-post over a link'),
+    () => member,
+  );
+  picture(
+    'reports-far',
+    'machines',
+    (page) => openGossip(page, 'Reports', 'through clinic-1'),
+    () => far,
+  );
+  picture('reports-leader', 'machines', (page) => openGossip(page, 'Reports', 'through other members'));
+});
+
+async function openGossip(page: Page, drawing: 'Versions' | 'Reports', words: string): Promise<void> {
+  await page.getByRole('link', { name: 'Gossip' }).click();
+  await page.getByRole('link', { name: drawing }).click();
+  await page.locator('.gossip').getByText(words).waitFor();
+}
 
 function picture(
   name: string,
@@ -184,10 +226,13 @@ function picture(
 }
 
 /** Starts a node again with an advertised address, so that it does not warn of listening on loopback. */
-async function advertised(node: Daemon, name: string): Promise<Daemon> {
+async function advertised(node: Daemon, name: string, ...more: readonly string[]): Promise<Daemon> {
   await node.stop();
   const [address] = node.listening;
-  return place.start(name, { listen: [address], argv: ['--inspect', '127.0.0.1:0', '--advertise', address] });
+  return place.start(name, {
+    listen: [address, ...more],
+    argv: ['--inspect', '127.0.0.1:0', '--advertise', address],
+  });
 }
 
 async function set(...args: readonly string[]): Promise<void> {

@@ -30,6 +30,14 @@ beforeAll(async () => {
   }
 });
 
+it('every invoked actor has an id, without which XState and the page call it 0', () => {
+  const ids = drawn.flatMap(({ machine }) =>
+    nodesOf(machine.root).flatMap(({ invoke }) => invoke.map(({ id }) => id)),
+  );
+  expect(ids).toContain('wire');
+  expect(ids.filter((id) => /^\d/.test(id))).toEqual([]);
+});
+
 describe('the chart of each machine', () => {
   // w[verify view.charts]
   it('has every state and every transition of the definition, with its guard', () => {

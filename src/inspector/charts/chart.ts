@@ -124,7 +124,17 @@ export interface Chart {
 /** A transition without its words, which the lines of the drawings have already. */
 export type PageTransition = Omit<ChartTransition, 'trigger' | 'guard' | 'actions'>;
 
+/** The page finds an arrow by its transitions, and needs no names of its ends. */
+export type PageEdge = Omit<DrawnEdge, 'from' | 'to'>;
+
+export interface PageDrawing extends Omit<Drawing, 'edges'> {
+  readonly edges: readonly PageEdge[];
+}
+
 /** A chart as the page loads it. */
-export interface PageChart extends Omit<Chart, 'transitions'> {
+export interface PageChart extends Omit<Chart, 'delays' | 'transitions' | ChartDetail> {
   readonly transitions: readonly PageTransition[];
+  readonly full: PageDrawing;
+  readonly outline: PageDrawing;
+  readonly compact: PageDrawing;
 }

@@ -1,5 +1,14 @@
 /** A chart as one SVG document that needs nothing else: for documents and terminals. The page draws the same data live. */
-import type { Chart, ChartLine, Drawing, DrawnEdge, DrawnMark, DrawnState, Point } from './chart.ts';
+import type {
+  Chart,
+  ChartLine,
+  Drawing,
+  DrawnEdge,
+  DrawnMark,
+  DrawnState,
+  PageEdge,
+  Point,
+} from './chart.ts';
 import { fontSize, lineHeight, nameHeight, padding } from './metrics.ts';
 
 export function drawSvg(chart: Chart, detail: 'full' | 'outline' = 'full'): string {
@@ -25,12 +34,12 @@ export function viewBox({ width, height }: Drawing): string {
 }
 
 /** The lines of a state or an arrow with their places: `x` is the left end and `y` the baseline. */
-export function placedLines(drawn: DrawnState | DrawnEdge): readonly (ChartLine & Point)[] {
+export function placedLines(drawn: DrawnState | PageEdge): readonly (ChartLine & Point)[] {
   const { x, y } = 'label' in drawn ? originInLabel(drawn) : originInState(drawn);
   return drawn.lines.map((line, index) => ({ ...line, x, y: y + (index + 1) * lineHeight }));
 }
 
-function originInLabel({ label }: DrawnEdge): Point {
+function originInLabel({ label }: PageEdge): Point {
   return { x: (label?.x ?? 0) + 4, y: (label?.y ?? 0) - 2 };
 }
 

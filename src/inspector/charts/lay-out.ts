@@ -83,11 +83,21 @@ function along(edge: ElkExtendedEdge, route: string): ElkExtendedEdge {
   };
 }
 
-export function forPage(chart: Chart): PageChart {
+export function forPage({ delays: _delays, ...chart }: Chart): PageChart {
   const transitions = chart.transitions.map(({ source, event, targets, candidate }) => {
     return { source, event, targets, candidate };
   });
-  return { ...chart, transitions };
+  const bare = (drawing: Drawing) => ({
+    ...drawing,
+    edges: drawing.edges.map(({ from: _from, to: _to, ...edge }) => edge),
+  });
+  return {
+    ...chart,
+    transitions,
+    full: bare(chart.full),
+    outline: bare(chart.outline),
+    compact: bare(chart.compact),
+  };
 }
 
 /** Transitions with the same source and target. Both are the path of a state, or `any:` and the path of a level. */

@@ -13,6 +13,7 @@ import type { Rounds } from '../queries/rounds.ts';
 import { actorsBelow, type InspectedActor, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
+import { gossipOf } from './gossip.ts';
 import { contextOf } from './records.ts';
 
 export interface FeedHubOptions {
@@ -147,9 +148,10 @@ export class FeedHub {
   }
 
   contexts(ids: ReadonlySet<string>): readonly ActorContext[] {
-    return actorsBelow(this.root)
-      .filter(({ actor }) => ids.has(actor.sessionId))
-      .map(({ actor }) => contextOf(actor));
+    const all = actorsBelow(this.root).map(({ actor }) => actor);
+    return all
+      .filter(({ sessionId }) => ids.has(sessionId))
+      .map((actor) => ({ ...contextOf(actor), gossip: gossipOf(actor, all) }));
   }
 
   /** The records of this range as one frame, which the pages share. */

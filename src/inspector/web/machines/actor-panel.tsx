@@ -1,6 +1,6 @@
 /** Details of the selected actor: its state, active timers, recent events and context. */
 import { useEffect } from 'preact/hooks';
-import type { ArmedDelay, Json } from '../../contract.ts';
+import type { ArmedDelay, Json, StepTaken } from '../../contract.ts';
 import { watchActors } from '../data/feed.ts';
 import { contexts } from '../data/live.ts';
 import { type Timeline, type TimelineActor, type TimelineEntry, valueText } from '../data/timeline.ts';
@@ -38,7 +38,7 @@ export function ActorPanel() {
         {actor.peer?.direction != null && <span class="tag plain-tag">{actor.peer.direction}</span>}
         {actor.ended !== null && <span class="chip quiet">ended</span>}
       </header>
-      {actor.machine !== null && (
+      {valueText(value) !== '' && (
         <p class={`panel-state is-${toneOf(value)}`} data-panel-state={valueText(value)}>
           {valueText(value)
             .split(/(?<=\.)/)
@@ -82,31 +82,31 @@ function Delay({ delay }: { readonly delay: ArmedDelay }) {
 
 function Steps({ steps }: { readonly steps: readonly TimelineEntry[] }) {
   return (
-    <section aria-label="Last events">
+    <section>
       <h3>Last events</h3>
-      <ol class="steps">
-        {steps.length === 0 && <li class="faint">none since this view was opened</li>}
-        {steps.map(({ record }, place) =>
-          record.kind === 'step' ? (
-            // A row is a place: a new step changes what the rows say, and moves none of them.
-            <li key={place}>
-              <time>{clockText(record.at)}</time>
-              <code title={record.event}>{record.event}</code>
-              <span class={record.transitions.length === 0 ? 'faint' : ''}>
-                {record.transitions.length === 0
-                  ? 'ignored'
-                  : stepWords(record.transitions, valueText(record.value))}
-              </span>
-            </li>
-          ) : null,
-        )}
-      </ol>
+      <ScrollBox class="steps" label="Last events">
+        <ol>
+          {steps.length === 0 && <li class="faint">none since this view was opened</li>}
+          {steps.map(({ record }, place) =>
+            record.kind === 'step' ? (
+              // A row is a place: a new step changes what the rows say, and moves none of them.
+              <li key={place}>
+                <b>{record.event}</b> <time>{clockText(record.at)}</time> <span>{outcomeOf(record)}</span>
+              </li>
+            ) : null,
+          )}
+        </ol>
+      </ScrollBox>
     </section>
   );
 }
 
-function stepWords(transitions: readonly { readonly to: readonly string[] }[], value: string): string {
-  return transitions.some(({ to }) => to.length > 0) ? `→ ${value}` : 'stays';
+/** An actor without states takes no transitions, and still handles every event. */
+function outcomeOf({ transitions, value }: StepTaken): string {
+  const state = valueText(value);
+  if (state === '') return '';
+  if (transitions.length === 0) return 'ignored';
+  return transitions.some(({ to }) => to.length > 0) ? `→ ${state}` : 'stays';
 }
 
 function Context({ timeline, actor }: { readonly timeline: Timeline; readonly actor: TimelineActor }) {

@@ -1,24 +1,24 @@
 /** Draws the static part of a chart. `chart-live.ts` adds the live state by CSS classes. */
 
 import {
-  type Drawing,
-  type DrawnEdge,
   type DrawnState,
   nameHeight,
+  type PageDrawing,
+  type PageEdge,
   padding,
   pathData,
   placedLines,
 } from '../../charts/index.ts';
 import { memo } from '../parts/memo.ts';
 
-export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly drawing: Drawing }) {
+export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly drawing: PageDrawing }) {
   return (
     <>
       {drawing.states.map((state) => (
         <State key={state.path} state={state} />
       ))}
-      {drawing.edges.map((edge) => (
-        <Edge key={`${edge.from} ${edge.to}`} edge={edge} />
+      {drawing.edges.map((edge, place) => (
+        <Edge key={place} edge={edge} />
       ))}
       {drawing.marks.map(({ kind, path, x, y, width, height }) =>
         kind === 'initial' ? (
@@ -58,7 +58,7 @@ function State({ state }: { readonly state: DrawnState }) {
   );
 }
 
-function Edge({ edge }: { readonly edge: DrawnEdge }) {
+function Edge({ edge }: { readonly edge: PageEdge }) {
   const { label, lines, transitions } = edge;
   return (
     <g class="edge" data-transitions={` ${transitions.join(' ')} `}>
@@ -71,7 +71,7 @@ function Edge({ edge }: { readonly edge: DrawnEdge }) {
   );
 }
 
-function Lines({ of }: { readonly of: DrawnState | DrawnEdge }) {
+function Lines({ of }: { readonly of: DrawnState | PageEdge }) {
   return (
     <>
       {placedLines(of).map(({ text, role, transition, x, y }) => (

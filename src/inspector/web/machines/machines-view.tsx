@@ -1,4 +1,4 @@
-/** The machines view: the actors on the left, and beside them the events, one actor's chart, or all machines. */
+/** The machines view: the actors on the left, and beside them the events, one actor's chart, the gossip, or all machines. */
 import '../styles/machines.css';
 import '../styles/chart.css';
 import '../styles/sequence.css';
@@ -10,16 +10,19 @@ import { isNarrow } from '../parts/narrow.ts';
 import { ActorPanel } from './actor-panel.tsx';
 import { ActorTree } from './actor-tree.tsx';
 import { ChartView } from './chart-view.tsx';
+import { GossipView } from './gossip-view.tsx';
 import { Overview } from './overview.tsx';
 import {
   addressOfPart,
   followAddress,
+  isGossipActor,
   type Part,
   part,
   parts,
   selectedActor,
   selectedChart,
   selectedMachine,
+  timeline,
   wantedActor,
 } from './selection.ts';
 import { SequenceView } from './sequence-view.tsx';
@@ -28,6 +31,7 @@ import { isDropping, openTraceFile, TraceTools, useServedTrace } from './trace-f
 const partTitles: { readonly [name in Part]: string } = {
   events: 'Events',
   chart: 'Chart',
+  gossip: 'Gossip',
   all: 'All statecharts',
   actors: 'Actors',
   details: 'Details',
@@ -43,15 +47,19 @@ export function MachinesView() {
   useDrop(frame);
   useEffect(followAddress, []);
   const shown = isNarrow.value ? part.value : onWideScreen[part.value];
-  const isChosen = wantedActor.value !== null || selectedMachine.value !== null;
+  const chosen = wantedActor.value ?? selectedMachine.value;
+  const needsActor = chosen === null || isGossipActor(chosen);
+  const offered = (isNarrow.value ? parts : parts.slice(0, 4)).filter(
+    (name) => name !== 'gossip' || timeline.value.isLive,
+  );
   return (
     <div ref={frame} class={`machines show-${shown} ${isDropping.value ? 'dropping' : ''}`}>
       <div class="machines-bar">
         <nav class="parts" aria-label="Parts of this view">
-          {(isNarrow.value ? parts : parts.slice(0, 3)).map((name) => (
+          {offered.map((name) => (
             <a
               key={name}
-              href={addressOfPart(name, name === 'chart' && !isChosen ? { actor: 'supervisor' } : null)}
+              href={addressOfPart(name, name === 'chart' && needsActor ? { actor: 'supervisor' } : null)}
               aria-current={shown === name ? 'true' : undefined}
             >
               {partTitles[name]}
@@ -67,7 +75,8 @@ export function MachinesView() {
         </section>
       )}
       {shown === 'chart' && <ShownChart />}
-      {(shown === 'chart' || shown === 'details') && <ActorPanel />}
+      {shown === 'gossip' && <GossipView />}
+      {(shown === 'chart' || shown === 'gossip' || shown === 'details') && <ActorPanel />}
       <SequenceView />
     </div>
   );
@@ -76,6 +85,7 @@ export function MachinesView() {
 const onWideScreen = {
   events: 'events',
   chart: 'chart',
+  gossip: 'gossip',
   all: 'all',
   actors: 'events',
   details: 'chart',
@@ -117,7 +127,7 @@ function ShownChart() {
 
 function whyNoChart(): string {
   if (charts.value.length === 0) return chartsProblem.value ?? 'Loading the charts…';
-  if (selectedActor.value !== null)
-    return 'This actor is no statechart: it reads, writes or waits for one of the machines.';
+  if (selectedActor.value !== null || isGossipActor(wantedActor.value))
+    return 'This actor has no states, so it has no chart.';
   return wantedActor.value === null ? 'Select an actor.' : `No actor named ${wantedActor.value} runs now.`;
 }

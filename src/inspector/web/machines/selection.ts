@@ -8,8 +8,15 @@ import type { Timeline, TimelineActor } from '../data/timeline.ts';
 import { baseName } from './actor-names.ts';
 
 /** `actors` and `details` have a screen of their own on a phone only. */
-export const parts = ['events', 'chart', 'all', 'actors', 'details'] as const;
+export const parts = ['events', 'chart', 'gossip', 'all', 'actors', 'details'] as const;
 export type Part = (typeof parts)[number];
+
+/** The actors without states, and the titles of their drawings. */
+export const gossipActors = { tree: 'Versions', reports: 'Reports' };
+
+export function isGossipActor(name: string | null | undefined): boolean {
+  return Object.hasOwn(gossipActors, name ?? '');
+}
 
 export const timeline = signal<Timeline>(liveTimeline);
 /** The entry looked at; null: the newest, as they come. */
@@ -18,9 +25,19 @@ export const cursor = signal<number | null>(null);
 export const haltedAt = signal<number | null>(null);
 
 // w[impl view.machines-address]
-export const part = computed(() => parts.find((name) => name === route.value.path[0]) ?? 'events');
+const addressedPart = computed(() => parts.find((name) => name === route.value.path[0]) ?? 'events');
 /** The actor as the address names it. */
-export const wantedActor = computed(() => route.value.options.actor ?? null);
+export const wantedActor = computed(() => {
+  const { actor, machine } = route.value.options;
+  const gossiping = [actor, machine].find(isGossipActor);
+  return gossiping ?? (addressedPart.value === 'gossip' ? 'tree' : actor) ?? null;
+});
+/** The gossip view takes the place of the charts that its actors lack. A trace holds no links to draw. */
+export const part = computed((): Part => {
+  const addressed = addressedPart.value;
+  if (addressed !== 'chart' && addressed !== 'gossip') return addressed;
+  return timeline.value.isLive && isGossipActor(wantedActor.value) ? 'gossip' : 'chart';
+});
 /** The id of that actor; null while none has that name. */
 export const selectedActor = signal<string | null>(null);
 /** The machine whose chart is shown without an actor. */
@@ -28,7 +45,7 @@ export const selectedMachine = computed(() => route.value.options.machine ?? nul
 export const selectedChart = computed(() => {
   const id = selectedActor.value;
   const name = id === null ? selectedMachine.value : timeline.value.actors.get(id)?.machine;
-  return charts.value.find((chart) => chart.name === name) ?? null;
+  return isGossipActor(name) ? null : (charts.value.find((chart) => chart.name === name) ?? null);
 });
 /** The state whose transitions are listed and drawn bold; null: the actor's current state. */
 export const selectedState = signal<string | null>(null);

@@ -7,7 +7,7 @@ import { selectedChart, selectedState } from './selection.ts';
 
 export function WaysOut({ value }: { readonly value: StateValue | null }) {
   const chart = selectedChart.value;
-  if (chart === null || chart.outline.states.length < 2) return null;
+  if (chart === null) return null;
   // A parallel machine is in several states at once. The innermost come first.
   const paths =
     selectedState.value === null ? ['', ...activePaths(value)].toReversed() : [selectedState.value];
