@@ -167,15 +167,10 @@ const rooms: { readonly [room: string]: Room } = {
 
 /**
  * What exists only for released programs. It may import any file, because it keeps old forms of the rooms' inner parts alive.
- * The rooms do not depend on it, except in one file each.
+ * The rooms do not depend on it, except in their own `released.ts`.
  */
 const released = 'src/released/';
-const releasedImporters: { readonly [room: string]: string } = {
-  actors: 'actors/released.ts',
-  'src/operator': 'src/operator/released.ts',
-  'src/cli': 'src/cli/released.ts',
-  'src/daemon': 'src/daemon/control/trial-control.ts',
-};
+const releasedDoor = 'released.ts';
 
 /** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
 const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);
@@ -229,10 +224,8 @@ function judge(path: string, name: string, { specifier, isType }: Import): strin
 }
 
 function judgeReleased(path: string, name: string, target: string): string | null {
-  const importer = releasedImporters[name];
-  return path === importer
-    ? null
-    : `imports ${target}: in ${name}, ${importer === undefined ? 'no file' : `only ${importer}`} may`;
+  const importer = `${name}/${releasedDoor}`;
+  return path === importer ? null : `imports ${target}: in ${name}, only ${importer} may`;
 }
 
 function judgePackage(name: string, room: Room, specifier: string): string | null {

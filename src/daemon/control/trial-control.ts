@@ -3,7 +3,7 @@ import { disownTrial, verdictsOf } from '../../../actors/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { TrialControl } from '../../operator/index.ts';
 import { changedPlaces, firstWave, nextWave, planOf, triedPlaces } from '../../protocol/index.ts';
-import { chooseTrialMembers } from '../../released/trial-members.ts';
+import { chooseTrialMembers } from '../released.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { outputsOfTrial, trialStatusOf } from './trial-view.ts';

@@ -1,0 +1,2 @@
+/** What the daemon takes from `src/released`. */
+export { chooseTrialMembers } from '../released/trial-members.ts';
