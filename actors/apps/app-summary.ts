@@ -1,18 +1,11 @@
 /** How the apps of a node stand, as names, numbers and codes that every member may read. A reason is sealed for the leader. */
 
-import { type AppStatus, appStatus, type StatusTrouble } from '../../src/apps/rules/index.ts';
-import type { CompleteAppStore, CompleteStore } from '../../src/ports/index.ts';
-import {
-  type ListedApps,
-  type OwnDetails,
-  paramOfApp,
-  reportProblemsMax,
-  troublesMax,
-} from '../../src/protocol/index.ts';
+import { type AppStatus, appStatus, type StatusTrouble, needsPrepare, restMs } from '../../src/apps/rules/index.ts';
+import type { CompleteAppStore, CompleteStore, Assignment } from '../../src/ports/index.ts';
+import { type ListedApps, type OwnDetails, paramOfApp, reportProblemsMax, troublesMax } from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
 import { listApps } from './app-list.ts';
 import { seeApps } from './app-signs.ts';
-import { checkedAssignments, takesMsOf } from './assigned-summary.ts';
 import { HealthRecords } from './health-records.ts';
 import type { LiveApps, RefusedFile } from './live-apps.ts';
 
@@ -122,4 +115,24 @@ function followedBy(apps: CompleteAppStore, names: readonly string[]): readonly 
 
 function unique(codes: readonly string[]): readonly string[] {
   return [...new Set(codes)].slice(0, reportProblemsMax);
+}
+
+/** The params of the signed apps that have a health check. */
+function checkedAssignments(
+  apps: CompleteAppStore,
+  assigned: readonly Assignment[],
+): readonly string[] {
+  return assigned.flatMap(({ app }) => (apps.app(app)?.definition.confirm?.command ? [paramOfApp(app)] : []));
+}
+
+/** The longest time until an accepted definition is judged. `AppSafetyRow.takesMs` covers taken definitions. */
+function takesMsOf(apps: CompleteAppStore, assigned: readonly Assignment[]): number {
+  let [longestMs, preparesMs] = [0, 0];
+  for (const { app, definition } of assigned.filter((one) => one.is === 'accepted')) {
+    const { spread_ms = 0, confirm, prepare } = definition;
+    longestMs = Math.max(longestMs, restMs(definition) + spread_ms + (confirm?.within_ms ?? 0));
+    if (needsPrepare({ definition, prepared: apps.app(app)?.prepared ?? null }))
+      preparesMs += prepare?.timeout_ms ?? 0;
+  }
+  return longestMs + preparesMs;
 }

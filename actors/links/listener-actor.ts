@@ -6,13 +6,12 @@ import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { TrustVerdict } from '../../src/ports/index.ts';
+import type { TrustVerdict, Clock, Host } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
-import { watchWorld } from './world-watch.ts';
 
 export function listenerActor({
   ports,
@@ -103,4 +102,35 @@ export function listenerActor({
 
 function nobody(): TrustVerdict {
   return { code: closeCodes.unauthorised, reason: 'not a member of this grove' };
+}
+
+const lookEveryMs = 15_000;
+/** Longer than the delay of a timer on a busy machine. */
+const jumpMs = 5_000;
+
+/** Notices that the machine slept, that its clock was set, or that its network changed, by looking now and then. */
+export function watchWorld(
+  { clock, host }: { readonly clock: Clock; readonly host: Host },
+  changed: (what: 'slept' | 'network' | 'clock') => void,
+): () => void {
+  let wall = clock.now();
+  let monotonic = clock.monotonicMs();
+  let network = host.networkState();
+  let timer = clock.setTimeout(look, lookEveryMs);
+
+  function look(): void {
+    timer = clock.setTimeout(look, lookEveryMs);
+    const wallPassed = clock.now() - wall;
+    const monotonicPassed = clock.monotonicMs() - monotonic;
+    wall += wallPassed;
+    monotonic += monotonicPassed;
+    // The monotonic clock stands still in sleep on some systems and runs on in others: then the timer is late.
+    if (wallPassed - monotonicPassed > jumpMs || monotonicPassed > lookEveryMs + jumpMs) changed('slept');
+    else if (monotonicPassed - wallPassed > jumpMs) changed('clock');
+    const state = host.networkState();
+    if (state !== network) changed('network');
+    network = state;
+  }
+
+  return () => clock.clearTimeout(timer);
 }

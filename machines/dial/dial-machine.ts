@@ -15,7 +15,7 @@ import { dialDelays } from './dial-delays.ts';
 import type { AddressProbed, IntroductionEnded, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
 import { hintsHeard } from './dial-hints.ts';
 import { probeEnded, probeNext } from './dial-probing.ts';
-import { hasSought } from './dial-seeking.ts';
+import { hasSought } from './dial-steps.ts';
 import {
   acceptanceOver,
   addressesChanged,

@@ -1,16 +1,15 @@
 /** The daemon's built-in actions behind the port. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
-import type { ActionOutcome, AppActions, HookRunner, RenderRequest, RenderResult } from '../ports/index.ts';
+import type { ActionOutcome, AppActions, HookRunner, RenderRequest, RenderResult, HookEnd, ReloadRequest, RestartRequest } from '../ports/index.ts';
 import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
 import { readFile } from './replace-file.ts';
-import { reloadUnits, restartUnit } from './restart-unit.ts';
 import { signalProcess } from './signal-process.ts';
 import { runSystemProgram } from './system-program.ts';
-import { activeUnitsDirectory, unitInvocation, unitStanding } from './unit-standing.ts';
+import { activeUnitsDirectory, unitInvocation, unitStanding, showCommand } from './unit-standing.ts';
 import { watchFiles } from './watch-files.ts';
 
 export interface AppActionsOptions {
@@ -68,4 +67,41 @@ function placeOf(target: string): string {
     // The directory does not exist yet, so that no link can be followed.
     return normalize(target);
   }
+}
+
+/** As long as systemd gives its generators. */
+const reloadTimeoutMs = 90_000;
+/** Every systemd has this unit, so an answer about it shows that systemd runs. */
+const unitOfSystemd = 'init.scope';
+/** Nobody is there to type a password. */
+const systemctl = ['systemctl', '--no-ask-password'];
+
+// i[impl app.restart]
+/** Puts a systemd unit in force: has systemd read the unit's files again, and restarts or reloads the unit. */
+export function restartUnit(
+  runner: HookRunner,
+  { id, restart: { action, unit, timeout_ms } }: RestartRequest,
+  done: (outcome: ActionOutcome<HookEnd>) => void,
+): () => void {
+  // What follows `--` is no option.
+  const command = [...systemctl, action, '--', unit];
+  return runSystemProgram(runner, { id, command, timeoutMs: timeout_ms }, done);
+}
+
+// i[impl app.daemon-reload]
+/** Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first runs at the next boot. */
+function reloadUnits(
+  runner: HookRunner,
+  { id, unit }: ReloadRequest,
+  done: (outcome: ActionOutcome<null>) => void,
+): () => void {
+  const run = (command: readonly string[], next: (outcome: ActionOutcome<HookEnd>) => void) =>
+    runSystemProgram(runner, { id, command, timeoutMs: reloadTimeoutMs }, next);
+  let cancel = run(showCommand(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
+    if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
+    const answer = shown.ok ? /^NeedDaemonReload=(yes|no)$/m.exec(shown.result.output)?.[1] : undefined;
+    if (answer === undefined || (answer === 'no' && unit !== null)) return done({ ok: true, result: null });
+    cancel = run([...systemctl, 'daemon-reload'], (end) => done(end.ok ? { ok: true, result: null } : end));
+  });
+  return () => cancel();
 }

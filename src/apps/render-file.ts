@@ -4,15 +4,7 @@ import { mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
-import type {
-  ActionOutcome,
-  FileDraft,
-  FileStanding,
-  PutRequest,
-  RenderRequest,
-  RenderResult,
-  StageRequest,
-} from '../ports/index.ts';
+import type { ActionOutcome, FileDraft, FileStanding, PutRequest, RenderRequest, RenderResult, StageRequest } from '../ports/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import { hasOwner, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -20,7 +12,8 @@ import { type HeldFile, readHeld, removeFile, replaceFile, sealOf } from './repl
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { copyWithoutSecrets } from './secret-bytes.ts';
 import { type Rendered, renderTemplate } from './template.ts';
-import { templateOfFile } from './template-file.ts';
+import { isUtf8 } from 'node:buffer';
+import { type DecodedText, decodeText } from '../text/index.ts';
 
 const modeOfNewSecret = 0o600;
 const modeOfNew = 0o644;
@@ -296,4 +289,22 @@ async function readTemplate(path: string, target: string): Promise<string | Fail
 
 function octal(mode: number): string {
   return mode.toString(8).padStart(4, '0');
+}
+
+const byteOrderMark = Buffer.from('\ufeff');
+
+// i[impl app.template-line-ends]
+/**
+ * The text of a `template_file`.
+ * A template loses the CRLF and the byte order mark that an editor gave it, unless the present content of its target has them
+ * too. An earlier release wrote them into the target, and an upgrade must not change that file.
+ */
+export function templateOfFile(bytes: Buffer, target: Buffer | null): DecodedText {
+  const decoded = decodeText(bytes);
+  if (!decoded.ok || target === null || !isUtf8(bytes) || bytes.includes(0)) return decoded;
+  const both = (has: (file: Buffer) => boolean) => has(bytes) && has(target);
+  const mark = both((file) => file.subarray(0, byteOrderMark.length).equals(byteOrderMark)) ? '\ufeff' : '';
+  // TextDecoder drops the mark.
+  const text = both((file) => file.includes('\r')) ? new TextDecoder().decode(bytes) : decoded.text;
+  return { ok: true, text: mark + text };
 }

@@ -7,8 +7,8 @@ import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
 import type { ActionOutcome, FoundFile } from '../ports/index.ts';
 import { denied, type Failed, failed, failedFile } from './action-failure.ts';
-import { copyAttributes } from './copy-attributes.ts';
 import { hasOwner } from './file-owner.ts';
+import { systemCalls } from './system-calls.ts';
 
 export interface WantedFile extends FileOwner {
   readonly path: string;
@@ -255,4 +255,38 @@ async function syncDirectory(path: string): Promise<void> {
 
 function done(result: ReplacedFile): ActionOutcome<ReplacedFile> {
   return { ok: true, result };
+}
+
+/** These attributes describe the old content, and the system sets them itself. */
+const notCopied = ['security.ima', 'security.evm'];
+const accessList = 'system.posix_acl_access';
+/** File systems without extended attributes. */
+const absentCodes = ['ENOTSUP', 'EOPNOTSUPP', 'ENOSYS'];
+
+// i[impl app.attributes]
+/**
+ * Copies extended attributes to a new file: its access list, security label and user attributes.
+ * Throws the system's error when the new file cannot have an attribute of the old one.
+ */
+export function copyAttributes(from: string, to: string): void {
+  const calls = systemCalls();
+  if (calls === null) return;
+  const wanted = namesOf(from, calls.listAttributes);
+  const given = namesOf(to, calls.listAttributes);
+  // The directory's default access list was added to the new file, although the old file had none.
+  if (given.includes(accessList) && !wanted.includes(accessList)) calls.removeAttribute(to, accessList);
+  for (const name of wanted) {
+    const value = calls.getAttribute(from, name);
+    if (given.includes(name) && calls.getAttribute(to, name).equals(value)) continue;
+    calls.setAttribute(to, name, value);
+  }
+}
+
+function namesOf(path: string, list: (path: string) => readonly string[]): readonly string[] {
+  try {
+    return list(path).filter((name) => !notCopied.includes(name));
+  } catch (error) {
+    if (absentCodes.includes(String((error as { code?: unknown }).code))) return [];
+    throw error;
+  }
 }

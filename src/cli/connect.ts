@@ -1,29 +1,14 @@
 /** Finding the node a command is for, and making sure that it is that node. */
 
 import { join } from 'node:path';
-import {
-  type ClosableOperatorClient,
-  connectOperator,
-  type Environment,
-  isService,
-  knownHostsFileName,
-  loadUserKey,
-  OperatorError,
-  openKnownHosts,
-  probeFingerprint,
-  readLocalOperatorKey,
-  readNodeAddresses,
-  readNodeFingerprint,
-  startService,
-  userStateDirectory,
-} from '../operator/index.ts';
+import { type ClosableOperatorClient, connectOperator, type Environment, isService, knownHostsFileName, loadUserKey, OperatorError, openKnownHosts, probeFingerprint, readLocalOperatorKey, readNodeAddresses, readNodeFingerprint, startService, userStateDirectory } from '../operator/index.ts';
 import { normalisePeerAddress, peerAddressProblem } from '../protocol/index.ts';
 import { fingerprintProblem, fitColumns, plainFingerprint } from '../text/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 import { usageError } from './exit.ts';
 import { dataDirectoryOf } from './local-files.ts';
 import { readsYes } from './read-input.ts';
-import { systemUser } from './system-user.ts';
+import { userInfo } from 'node:os';
 
 interface Timeouts {
   readonly connectTimeoutMs?: number;
@@ -142,4 +127,20 @@ function explainMismatch(error: unknown, address: string, known: string): unknow
     'fingerprint and pass it once with --fingerprint; it then replaces the remembered one.',
   ];
   return new OperatorError('wrong_fingerprint', message.join('\n'), { cause: error });
+}
+
+/** The system's user who runs this command: `root`, or `ana as root` when ana used sudo or doas. */
+export function systemUser(environment: Environment): string {
+  const account = accountName();
+  const person = environment.SUDO_USER || environment.DOAS_USER || account;
+  return person === account ? account : `${person} as ${account}`;
+}
+
+/** A container may run as a user without a name. */
+function accountName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return `user ${process.getuid?.() ?? 'without a name'}`;
+  }
 }

@@ -8,12 +8,12 @@ import { positionAfter } from './command-line.ts';
 import { type CommandContext, type CtlIo, type GlobalOptions, requestOver } from './context.ts';
 import { protectDashedValue } from './dashed-values.ts';
 import { CtlError, type ExitCode, exitCodes, usageError } from './exit.ts';
-import { withFlagName } from './flag-words.ts';
 import { example, type Run } from './help.ts';
 import { withHostVariables } from './host-variables.ts';
 import { createOutput, type Output } from './output.ts';
 import { listByTask } from './overview.ts';
 import { withSecretAdvice } from './secret-advice.ts';
+import { completedDetails } from './released.ts';
 
 /** Runs one command line (without the program's name) and resolves with its exit code. Never rejects. */
 export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCode> {
@@ -204,4 +204,25 @@ function usageErrorOf(error: CommanderError): CtlError {
       ? `${mistake}\nsee --help of the command`
       : `${mistake}: did you mean ${nearest}`;
   return new CtlError(exitCodes.usage, 'usage', message, { cause: error });
+}
+
+// i[impl ctl.flag-names]
+/**
+ * Names the option of the command line in a refusal that names the field of the request.
+ * `before_seq: must be …` becomes `--before: must be …`. Errors without a field, or with one that no option sets, are returned unchanged.
+ */
+export function withFlagName(error: unknown, { options }: Pick<Command, 'options'>): unknown {
+  if (!(error instanceof CtlError) || error.exitCode !== exitCodes.refused) return error;
+  const { field, problem } = completedDetails(error.message, error.details);
+  if (typeof field !== 'string' || typeof problem !== 'string') return error;
+  // The field of a list element has its index: `for.0`.
+  const [name = ''] = field.split('.');
+  // Some fields end with what they count: `before_seq`, `expires_secs`. Lists are plurals: `groups`.
+  const names = [name, name.replace(/_[a-z]+$/, ''), name.replace(/s$/, '')].map((text) =>
+    text.replaceAll('_', '-'),
+  );
+  const flag = names.flatMap((long) => options.find((option) => option.long === `--${long}`) ?? [])[0]?.long;
+  if (flag === undefined || flag === null) return error;
+  const message = `${flag}: ${problem}`;
+  return new CtlError(error.exitCode, error.code, message, { cause: error, details: error.details });
 }

@@ -9,24 +9,15 @@ import { Dialler, shuttingDown } from './dialler.ts';
 import { EndpointCore } from './endpoint-core.ts';
 import { Gate } from './gate.ts';
 import type { Identity } from './identity.ts';
-import type { TransportLimits } from './limits.ts';
-import { resolveLimits } from './limits.ts';
-import { isPortTaken, type ListenAddress, ListenError, parseListenAddress } from './listen-address.ts';
-import { loadQuic } from './load-quic.ts';
-import type { TransportLog } from './log.ts';
-import { silentLog } from './log.ts';
+import { type TransportLimits, resolveLimits } from './limits.ts';
+import { isPortTaken, type ListenAddress, ListenError, parseListenAddress, errorCode } from './listen-address.ts';
+import { type TransportLog, silentLog } from './log.ts';
 import { dialNamed } from './named-dial.ts';
 import { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 import { TcpCarrier } from './tcp/tcp-carrier.ts';
 import { countTimers, systemTimers, type TransportTimers } from './timers.ts';
-import type {
-  CarrierName,
-  DialTarget,
-  Endpoint,
-  EndpointStats,
-  MissingCarrier,
-  NarrowPath,
-} from './types.ts';
+import type { CarrierName, DialTarget, Endpoint, EndpointStats, MissingCarrier, NarrowPath } from './types.ts';
+import type { Verdict } from '../protocol/types.ts';
 
 export interface EndpointOptions {
   readonly identity: Identity;
@@ -224,4 +215,37 @@ class SharedEndpoint implements Endpoint {
     this.#core.discardAll({ by: 'us', code: closeCodes.shuttingDown, reason: 'the node stops' });
     await Promise.all(this.#carriers.map((carrier) => carrier.close()));
   }
+}
+
+type QuicModule = typeof import('./quic/quic-carrier.ts');
+
+let loading: Promise<Verdict<QuicModule, string>> | null = null;
+
+// t[impl carrier.optional]
+/**
+ * Loads the optional QUIC package, which has binaries for some systems only. It is loaded when an endpoint starts,
+ * so that programs without one do not need it.
+ * Gives the carrier's code, or why this machine has no QUIC. Tried once in the life of the process.
+ */
+export function loadQuic(): Promise<Verdict<QuicModule, string>> {
+  loading ??= load();
+  return loading;
+}
+
+async function load(): Promise<Verdict<QuicModule, string>> {
+  try {
+    await import('@matrixai/quic/native/index.js');
+  } catch (error) {
+    return { ok: false, reason: whyNot(error) };
+  }
+  return { ok: true, value: await import('./quic/quic-carrier.ts') };
+}
+
+function whyNot(error: unknown): string {
+  const code = errorCode(error);
+  if (code === 'ERR_MODULE_NOT_FOUND') return 'the package @matrixai/quic is not installed';
+  // An older C library, for instance; the loader says which version is missing.
+  if (code === 'ERR_DLOPEN_FAILED' && error instanceof Error)
+    return `the binary of @matrixai/quic does not run on this system: ${error.message.split('\n')[0]}`;
+  return `the package @matrixai/quic has no binary for ${process.platform} on ${process.arch}`;
 }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { renderTemplate, templateProblem } from '../../src/apps/index.ts';
 import type { AppValues } from '../../src/apps/rules/index.ts';
-import { templateOfFile } from '../../src/apps/template-file.ts';
+import { templateOfFile } from '../../src/apps/render-file.ts';
 
 const hostile = [
   '$(touch /tmp/made)',

@@ -2,20 +2,9 @@
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
-import { allValues, plainValue } from '../../protocol/index.ts';
+import { allValues, plainValue, byPlace, describePlaces, isSealed, placeKey } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
-import {
-  changeWarnings,
-  choicesProblem,
-  emptyFileProblem,
-  namesStrangers,
-  type ParsedSettings,
-  parseSettingsFile,
-  planSettings,
-  type SecretChoices,
-  type SettingsPlan,
-  withoutSecretLooks,
-} from '../../settings/index.ts';
+import { changeWarnings, choicesProblem, emptyFileProblem, namesStrangers, type ParsedSettings, parseSettingsFile, planSettings, type SecretChoices, type SettingsPlan, withoutSecretLooks } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
 import { readSource } from '../apply/read-source.ts';
@@ -23,7 +12,6 @@ import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import { awaitedValues, failIfLeftOut } from '../apply/unconfirmed.ts';
-import { unnamedSecretNotes } from '../apply/unnamed-secrets.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
@@ -274,4 +262,26 @@ function unsetWarnings(changes: readonly ChangeAnswer[], params: readonly ParamA
   return changes
     .filter((change) => isOfGrove(change) && change.change === 'param-unset')
     .flatMap(({ name }) => followerWarnings(params.find((param) => param.name === name)));
+}
+
+// i[impl settings.exit-code]
+/**
+ * The secrets of the grove that a file does not name. `export` leaves secrets out and `--prune` keeps them, so they are no difference.
+ * A flat file describes one level, so the secrets of other levels do not count for it.
+ */
+function unnamedSecretNotes(
+  payload: Payload,
+  { file }: ParsedSettings,
+  { request, on }: SettingsPlan,
+): readonly string[] {
+  const named = byPlace(
+    [...request.set, ...request.unset].map((place) => (typeof place === 'string' ? { name: place } : place)),
+  );
+  const secrets = allValues(payload).filter(
+    (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
+  );
+  if (secrets.length === 0) return [];
+  return [
+    `Only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}.`,
+  ];
 }

@@ -3,20 +3,10 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { SignableApp } from '../../apps/index.ts';
-import { lineDiff } from '../../apps/rules/index.ts';
+import { lineDiff, type AppDefinition } from '../../apps/rules/index.ts';
 import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
-import {
-  paramOfApp,
-  paramValueProblem,
-  plainValue,
-  type SignedApp,
-  safeKeyOf,
-  sha256Hex,
-  shortDigest,
-  utf8Bytes,
-} from '../../protocol/index.ts';
+import { paramOfApp, paramValueProblem, plainValue, type SignedApp, safeKeyOf, sha256Hex, shortDigest, utf8Bytes, readSignedApp } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
-import { tellDroppedFiles } from '../dropped-files.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showWarnings, terminalText, withWarnings } from '../output.ts';
@@ -169,4 +159,33 @@ async function confirm({ io, output }: CommandContext, amount: number): Promise<
   if (io.stdin.isTTY !== true || output.json) return;
   io.stderr.write(`Sign ${count(amount, 'definition')}? [y/N] `);
   if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was signed');
+}
+
+// i[impl signing.dropped-files]
+/**
+ * Prints a line for each file that a definition had when it was last signed and has no longer, and returns these files.
+ * The earlier text may be of any signer, because the members run it
+ * all the same. `signedTogether`: the definitions to which a file may have moved.
+ */
+async function tellDroppedFiles(
+  { io, output }: CommandContext,
+  signedFile: string,
+  definition: AppDefinition,
+  signedTogether: readonly AppDefinition[],
+): Promise<readonly string[]> {
+  const { parseDefinitionFile } = await import('../../apps/index.ts');
+  const signed = existsSync(signedFile) ? readSignedApp(await readInput(io, signedFile)) : null;
+  const earlier = signed?.ok ? parseDefinitionFile(signed.value.text) : null;
+  const writes = ({ render }: AppDefinition, path: string) => render.some(({ target }) => target === path);
+  const targets = earlier?.ok ? earlier.definition.render.map(({ target }) => target) : [];
+  const dropped = targets.filter((path) => !writes(definition, path));
+  for (const path of dropped) {
+    const heir = signedTogether.find((other) => writes(other, path));
+    const fate =
+      heir === undefined
+        ? 'members delete it if a signed app created it and it is unchanged'
+        : `it moves to ${heir.name}`;
+    output.line(`dropped ${safe(path)}: ${fate}`);
+  }
+  return dropped;
 }

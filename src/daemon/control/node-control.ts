@@ -1,21 +1,10 @@
 /** Implements the operator interface of this node with its store and its running actors. */
 
 import { nanoid } from 'nanoid';
-import { type GroveSystem, namedVersion, type SettledRequest } from '../../../actors/index.ts';
+import { type GroveSystem, namedVersion, type SettledRequest, unheardMembers } from '../../../actors/index.ts';
 import type { CompleteControl } from '../../operator/control.ts';
-import type { GroveCommand, GroveStatus, PeerStatus, Problem, ResultOf } from '../../operator/index.ts';
-import { refuseOnWayBack } from '../../operator/index.ts';
-import {
-  accepts,
-  allValues,
-  formatTimestamp,
-  invitersOf,
-  linkOf,
-  payloadView,
-  refusalOf,
-  refuseField,
-  shortFingerprint,
-} from '../../protocol/index.ts';
+import { type GroveCommand, type GroveStatus, type PeerStatus, type Problem, type ResultOf, refuseOnWayBack } from '../../operator/index.ts';
+import { accepts, allValues, formatTimestamp, invitersOf, linkOf, payloadView, refusalOf, refuseField, shortFingerprint } from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
@@ -25,25 +14,12 @@ import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
 import { wayBackProblem } from '../way-back.ts';
 import { createAppsControl } from './apps-control.ts';
-import { awaitMembers } from './await-members.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
-import {
-  type CompleteSources,
-  type ControlSources,
-  completeSources,
-  type GivenSources,
-} from './control-sources.ts';
+import { type CompleteSources, type ControlSources, completeSources, type GivenSources } from './control-sources.ts';
 import { fleetControl } from './fleet-control.ts';
 import { groveSigners } from './grove-signers.ts';
-import {
-  connectedPeers,
-  currentPayload,
-  knownAddresses,
-  knownLinks,
-  spokenOver,
-  stateOf,
-} from './grove-view.ts';
+import { connectedPeers, currentPayload, knownAddresses, knownLinks, spokenOver, stateOf, knownReports } from './grove-view.ts';
 import { recoveryKeyControl, withRecoveryKey } from './kept-recovery-key.ts';
 import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';
@@ -296,4 +272,28 @@ function peersOf(parts: CompleteSources, payload: Payload): readonly PeerStatus[
         protocol_version: link === undefined ? null : spokenOver(parts, link.linkId),
       };
     });
+}
+
+const waitMsMax = 20_000;
+/** A member that has neither a link nor a report after this time is probably off. */
+const silenceMsMax = 5_000;
+const lookEveryMs = 100;
+
+// g[impl secret.roll-call]
+/**
+ * Lets a new secret wait a moment for the roll call after a takeover or a restore, so that a script need not repeat its command.
+ * Only waits. The publisher decides, and refuses with the names of the members that are still unheard.
+ */
+async function awaitMembers(parts: ControlSources): Promise<void> {
+  const { store, clock, ownFingerprint } = parts;
+  for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += lookEveryMs) {
+    if (parts.system.supervisor.getSnapshot().status !== 'active') return;
+    const [{ rollCall }, payload] = [store.notes(), currentPayload(parts)];
+    if (rollCall == null || payload?.leader_fp !== ownFingerprint) return;
+    const [{ known }, links] = [knownReports(parts), connectedPeers(parts)];
+    const sources = { store, reportOf: (fp: string) => known.get(fp), nowMs: clock.monotonicMs() };
+    const { silent, answering } = unheardMembers(rollCall, payload, sources);
+    if (answering.length === 0 && !silent.some(({ fp }) => waitedMs < silenceMsMax || links.has(fp))) return;
+    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), lookEveryMs));
+  }
 }

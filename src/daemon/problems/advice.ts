@@ -1,19 +1,14 @@
 /** What is worth doing on a node while nothing is wrong, for `grove status` and the page. */
 import type { Advice } from '../../operator/index.ts';
-import {
-  formatTimestamp,
-  handOverMs,
-  parseTimestamp,
-  problemOf,
-  shortFingerprint,
-} from '../../protocol/index.ts';
+import { formatTimestamp, handOverMs, parseTimestamp, problemOf, shortFingerprint, describePlace, levelSecrets } from '../../protocol/index.ts';
 import { type CompleteSources, type ControlSources, completeSources } from '../control/control-sources.ts';
 import { emptyValuesAdvice } from './empty-values.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
 import { recoveryKeyNeeded } from './removals.ts';
 import { roomAdvice } from './room.ts';
-import { unreadableSecretsAdvice } from './unreadable-secrets.ts';
+import type { GroveSystem } from '../../../actors/index.ts';
+import type { Payload } from '../../protocol/types.ts';
 
 // i[impl daemon.advice]
 export function findAdvice(given: ControlSources): readonly Advice[] {
@@ -66,4 +61,25 @@ function ownSetAside({ store, ownFingerprint }: ControlSources, payload: object)
     store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint).length;
   setAsideCounts.set(payload, count);
   return count;
+}
+
+/** Opening every secret takes time, and the advice is the same until the next payload. */
+const found = new WeakMap<Payload, readonly Advice[]>();
+
+/** Finds secrets that a leader cannot pass on to new members, because it took over without their keys. */
+export function unreadableSecretsAdvice(
+  payload: Payload,
+  system: Pick<GroveSystem, 'unreadableSecrets'>,
+): readonly Advice[] {
+  const known = found.get(payload);
+  if (known !== undefined) return known;
+  const places = system.unreadableSecrets(payload);
+  const hasLevels =
+    places.length > 0 &&
+    levelSecrets(payload).some(
+      (secret) => secret.on !== undefined && places.includes(describePlace(payload, secret)),
+    );
+  const advice = places.length === 0 ? [] : [problemOf('secrets-unreadable', places, { hasLevels })];
+  found.set(payload, advice);
+  return advice;
 }

@@ -4,30 +4,21 @@ import { noticesOf } from '../../../actors/index.ts';
 import { failureCode } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
-import {
-  describeUnknownParts,
-  isListed,
-  isParamKind,
-  isSealed,
-  paramValueProblem,
-  parseTimestamp,
-  problemOf,
-  unknownParts,
-  valuesOf,
-} from '../../protocol/index.ts';
+import { describeUnknownParts, isListed, isParamKind, isSealed, paramValueProblem, parseTimestamp, problemOf, unknownParts, valuesOf, linkOf, shortFingerprint } from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import { type ControlSources, completeSources } from '../control/control-sources.ts';
 import { signersProblems } from '../control/grove-signers.ts';
-import { currentPayload } from '../control/grove-view.ts';
+import { currentPayload, connectedPeers, knownLinks } from '../control/grove-view.ts';
 import { wayBackProblem } from '../way-back.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
-import { pausedTrial } from './paused-trial.ts';
-import { peersBehind } from './peers-behind.ts';
 import { noLinks } from './reach.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
 import { storageProblems } from './storage.ts';
+import { runningCourse } from '../control/trial-view.ts';
+import { trialSubject } from '../control/trial-words.ts';
+import { receivedMsOf } from '../control/history-cache.ts';
 
 // i[impl daemon.problems]
 export function findProblems(given: ControlSources): readonly Problem[] {
@@ -196,4 +187,54 @@ function damage({ system, store }: ControlSources): readonly Problem[] {
   const { unreadable } = system.events;
   if (unreadable === null) return problems;
   return [...problems, problemOf('events-unreadable', unreadable)];
+}
+
+// g[impl trial.paused]
+/** On the leader: a trial that waits for an operator, while its members run other values than the rest. */
+export function pausedTrial(parts: ControlSources): readonly Problem[] {
+  const progress = runningCourse(parts);
+  const payload = currentPayload(parts);
+  if (progress?.state !== 'paused' || payload?.trial === undefined) return [];
+  return [
+    problemOf('trial-paused', {
+      subject: trialSubject(payload, payload.trial),
+      reason: progress.reason ?? '',
+      hasFailed: progress.verdict === 'failed',
+      hasMembers: payload.trial.members.length > 0,
+    }),
+  ];
+}
+
+/** A payload takes seconds over the slowest links, and a peer says what it holds soon after. */
+const behindMsMin = 30_000;
+/** A newly linked peer gets this much time to receive the payload. */
+const linkedMsMin = 10_000;
+const peersShownMax = 10;
+
+// i[impl daemon.peer-behind]
+/** Finds linked members that receive no newer payloads, and reports them as problems. */
+export function peersBehind(parts: ControlSources): readonly Problem[] {
+  const { system, clock } = parts;
+  const { standing } = system.supervisor.getSnapshot().context;
+  if (standing === null) return [];
+  const now = clock.now();
+  const spread = knownLinks(parts);
+  const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
+  return [...connectedPeers(parts).values()]
+    .flatMap(({ fingerprint, linkId, greetedAt }): Problem[] => {
+      const { seq } = standing.version;
+      const theirs = linkOf(spread, linkId)?.theirs.seq ?? 0;
+      const linkedMs = now - (parseTimestamp(greetedAt ?? '') ?? now);
+      if (theirs >= seq || linkedMs < linkedMsMin || now - lackingSince(parts, theirs) < behindMsMin)
+        return [];
+      const name = labels.get(fingerprint) ?? shortFingerprint(fingerprint);
+      return [problemOf('peer-behind', { name, fingerprint, theirs }, seq)];
+    })
+    .slice(0, peersShownMax);
+}
+
+/** When this node received the first version that the peer lacks, if that is still stored. */
+function lackingSince({ store, system }: ControlSources, theirs: number): number {
+  const current = system.supervisor.getSnapshot().context.standing?.version.seq ?? 0;
+  return receivedMsOf(store, theirs + 1) ?? receivedMsOf(store, current) ?? 0;
 }

@@ -5,35 +5,18 @@
 
 import { randomBytes } from 'node:crypto';
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
-import {
-  completed,
-  encodeEnrolmentToken,
-  enrolmentTokenId,
-  formatTimestamp,
-  hashOfSecret,
-  type Invite,
-  refusalOf,
-  shortFingerprint,
-} from '../../protocol/index.ts';
+import { completed, encodeEnrolmentToken, enrolmentTokenId, formatTimestamp, hashOfSecret, type Invite, refusalOf, shortFingerprint, newcomerProblem, printable } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { ListedToken, RefusedMachine } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { canBeDialled } from '../invite-builder.ts';
 import type { Timers } from '../timers.ts';
-import {
-  opensGate,
-  refusalOfToken,
-  refuseCopy,
-  refuseRevoked,
-  refuseToken,
-  stateOfToken,
-  type TokenUse,
-} from './judge-token.ts';
+import { opensGate, refusalOfToken, refuseCopy, refuseRevoked, refuseToken, stateOfToken, type TokenUse } from './judge-token.ts';
 import { enrolmentLimits } from './limits.ts';
 import { RefusedMachines } from './refused-machines.ts';
 import { TokenEnds } from './token-ends.ts';
-import { fitGroups, type TokenGroups } from './token-groups.ts';
+import { messageCharactersMax } from '../limits.ts';
 
 /** What the desk reads of its node: a part of `NodeControl`. */
 export interface DeskControl {
@@ -488,4 +471,30 @@ function viewOf(use: TokenUse, now: number): TokenView {
         ...(groupsLeftOut === undefined ? {} : { groups_left_out: groupsLeftOut }),
       })),
   };
+}
+
+export interface TokenGroups {
+  readonly joined: readonly string[];
+  readonly leftOut: readonly string[];
+  /** For the history: why groups were left out; null when none was. */
+  readonly message: string | null;
+}
+
+// i[impl token.groups]
+/**
+ * Which of a token's groups a new machine joins. The groups may have changed since the token was made.
+ * Takes the groups in the token's order, and leaves out each one that does not go with those before it.
+ */
+export function fitGroups(payload: Payload, groups: readonly string[]): TokenGroups {
+  const joined: string[] = [];
+  const leftOut: string[] = [];
+  let why: string | null = null;
+  for (const group of groups) {
+    const problem = newcomerProblem(payload, [...joined, group]);
+    (problem === null ? joined : leftOut).push(group);
+    why ??= problem?.reason.message ?? null;
+  }
+  const message =
+    why === null ? null : printable(`Not put into ${leftOut.join(', ')}: ${why}`, messageCharactersMax - 1);
+  return { joined, leftOut, message };
 }

@@ -1,21 +1,8 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
 
-import {
-  encodeInvite,
-  isHex,
-  isObject,
-  type LeftBehind,
-  type MemberCount,
-  type Membership,
-  payloadView,
-  refuseField,
-  type StartingPoint,
-  signerOfSeed,
-  standing,
-  unknownParts,
-} from '../../protocol/index.ts';
+import { encodeInvite, isHex, isObject, type LeftBehind, type MemberCount, type Membership, payloadView, refuseField, type StartingPoint, signerOfSeed, standing, unknownParts } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
-import { change, membership, numbered } from '../change.ts';
+import { change, membership, numbered, execute } from '../change.ts';
 import type { Recovered } from '../contract/results.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';
@@ -24,10 +11,18 @@ import { leftBehindNotes } from '../left-behind.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { leftByNewLeader } from '../outdated-members.ts';
 import { standbyMethods } from './standbys.ts';
-import { undoneMethods } from './undone.ts';
 
 /** Versions that an answer lists for review. `grove history` has the earlier ones. */
 const unreviewedMax = 10;
+
+// i[impl grove.undone]
+/** `/grove/undone`: changes that members held and that the grove went on without. */
+export const undoneMethods = [
+  implement('/grove/undone', ({ control }) => control.undone()),
+  implement('/grove/undone/dismiss', (call, { hash }) =>
+    execute(call, { type: 'dismiss', hash }, ['seq', 'hash', 'dismissed', 'member']),
+  ),
+] satisfies Method[];
 
 // i[impl grove.succession]
 export const successionMethods = [

@@ -3,29 +3,11 @@
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
 
-import {
-  type Accepting,
-  accepts,
-  diffPayloads,
-  guardsOf,
-  isNoteInPreview,
-  listChanges,
-  type Objections,
-  refusalOf,
-  secretsOf,
-  standing,
-} from '../../protocol/index.ts';
+import { type Accepting, accepts, diffPayloads, guardsOf, isNoteInPreview, listChanges, type Objections, refusalOf, secretsOf, standing, allValues, plainValue } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
-import {
-  type Caller,
-  type ChangeOptions,
-  change,
-  type counted,
-  namingTheLeader,
-  numbered,
-} from '../change.ts';
+import { type Caller, type ChangeOptions, change, type counted, namingTheLeader, numbered } from '../change.ts';
 import type { MembersChanged } from '../contract/results.ts';
-import type { Refused } from '../errors.ts';
+import { type Refused, refuse } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
@@ -34,17 +16,12 @@ import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
-import {
-  mayAssignApps,
-  membersBehindDefinitions,
-  refuseNewerDefinitions,
-  refuseOlderApps,
-} from './older-apps.ts';
+import { mayAssignApps, membersBehindDefinitions, refuseNewerDefinitions, refuseOlderApps } from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
 import type { PlannedEdit } from './planned-edit.ts';
-import { refuseBadApps } from './signed-values.ts';
 import type { NamedMember, Published } from './types.ts';
+import { checkAppValue } from '../../apps/index.ts';
 
 export interface PublishOptions extends ChangeOptions {
   readonly dry_run?: boolean | undefined;
@@ -295,4 +272,26 @@ function refuseGroupEdits(
 function refuseFirstSecret(call: Caller, held: Payload, { secrets = [] }: SettingsEdit): Refused | null {
   const isFirst = secrets.some(({ on }) => on === undefined) && secretsOf(held).length === 0;
   return isFirst ? outdatedMembers(call, false, 'accept secrets') : null;
+}
+
+// i[impl signing.publish]
+/**
+ * Checks the signed definitions of a request, for clients that cannot run `ssh-keygen` themselves, such as the page.
+ * This only spares the operator a failed rollout. Members verify for themselves, so a leader without `ssh-keygen` publishes.
+ */
+async function refuseBadApps(held: Payload, { set = [] }: SettingsEdit): Promise<Refused | null> {
+  const known = new Set(
+    allValues(held).flatMap(({ name, kind, value }) => (kind === 'app' ? `${name} ${value}` : [])),
+  );
+  for (const { name, kind, value: given } of set) {
+    const value = plainValue(kind, given);
+    if (kind !== 'app' || value === '' || known.has(`${name} ${value}`)) continue;
+    known.add(`${name} ${value}`);
+    const checked = await checkAppValue(name, value, {});
+    if (!checked.ok && checked.reason.code !== 'cannot-verify') {
+      const message = `the value of ${name} ${checked.reason.message}. An app is the .signed file that \`apps sign\` writes`;
+      return refuse('requirements_invalid', message, { name, kind });
+    }
+  }
+  return null;
 }
