@@ -5,7 +5,10 @@
 
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { methodNames, operatorAlpn, operatorLimits, readLocalOperatorKey } from '../../src/operator/index.ts';
+import * as z from 'zod';
+import type { Entry } from '../../src/operator/contract/entry.ts';
+import { entries } from '../../src/operator/contract/methods.ts';
+import { operatorAlpn, operatorLimits, readLocalOperatorKey } from '../../src/operator/index.ts';
 import type { Json } from '../../src/protocol/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/transport/index.ts';
 import { isLongRun } from '../long-run.ts';
@@ -91,39 +94,8 @@ describe('something else than a request', () => {
 });
 
 describe('a method', () => {
-  const fingerprint = 'ab'.repeat(32);
-  /** Valid parameters for each method. The tests make one of them invalid at a time. */
-  const valid: { readonly [method: string]: Params } = {
-    '/events/subscribe': { since: '', follow: false },
-    '/keys/authorise': { fingerprint, label: 'x' },
-    '/keys/revoke': { fingerprint },
-    '/grove/init': { label: 'x' },
-    '/grove/invite': { fingerprint, label: 'x', expect_seq: 1, force: false },
-    '/grove/revoke': { fingerprint, expect_seq: 1, force: false },
-    '/grove/rename': { fingerprint, label: 'x', replace: false, expect_seq: 1, force: false },
-    '/grove/revert': { seq: 1, names: ['abc'], dry_run: false, expect_seq: 1, force: false },
-    '/grove/params/set': {
-      name: 'abc',
-      kind: 'text',
-      value: 'x',
-      secret: false,
-      expect_seq: 1,
-      force: false,
-    },
-    '/grove/params/unset': { name: 'abc', expect_seq: 1, force: false },
-    '/grove/params/apply': { set: [], unset: [], expect_seq: 1, force: false },
-    '/grove/join': {
-      address: '127.0.0.1:1',
-      inviter_fp: fingerprint,
-      leader_fp: fingerprint,
-      accept_rollback: false,
-    },
-    '/grove/leave': { force: false },
-    '/grove/history': { limit: 1, before_seq: 1 },
-    '/grove/payload': { seq: 1 },
-    '/grove/export': { seq: 1 },
-    '/grove/apply-file': { text: '{}', prune: false, dry_run: false },
-  };
+  /** Each required parameter gets the first of these that its schema takes. */
+  const examples: readonly Json[] = ['abc', 'ab'.repeat(32), '127.0.0.1:1', 1, false, ['abc'], []];
   const samples: readonly Json[] = [
     null,
     true,
@@ -141,15 +113,39 @@ describe('a method', () => {
   const kindOf = (value: Json): string =>
     value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
 
+  /** The kinds of value that a schema may take. Null: any kind. */
+  function kindsOf(schema: z.core.JSONSchema.JSONSchema): readonly string[] | null {
+    const choices = schema.anyOf ?? schema.oneOf;
+    if (choices === undefined)
+      return schema.type === undefined ? null : [schema.type].flat().map((type) => type.replace('integer', 'number'));
+    const kinds = choices.map(kindsOf);
+    return kinds.includes(null) ? null : kinds.flatMap((some) => some ?? []);
+  }
+
+  /** The parameters of a method in the contract, and valid values for the required ones. No test sends these alone. */
+  function paramsOf(entry: Entry): { readonly fields: [string, z.ZodType][]; readonly valid: Params } {
+    const schema = entry.params();
+    // An app's definition is no plain object: it has a parser and tests of its own.
+    if (!(schema instanceof z.ZodObject)) return { fields: [], valid: {} };
+    const fields = Object.entries<z.ZodType>(schema.shape);
+    const valid = fields
+      .filter(([, field]) => !field.safeParse(undefined).success)
+      .map(([name, field]) => [name, examples.find((example) => field.safeParse(example).success)]);
+    expect(schema.safeParse(Object.fromEntries(valid)).error).toBeUndefined();
+    return { fields, valid: Object.fromEntries(valid) };
+  }
+
   // i[verify request.params]
-  it('refuses every parameter of the wrong type, names it, and changes nothing', async () => {
+  it('refuses every parameter of the wrong type, names it, and changes nothing', flood, async () => {
     const before = await statusOf(grove.leader);
-    for (const [method, params] of Object.entries(valid)) {
-      expect(methodNames).toContain(method);
-      for (const [field, value] of Object.entries(params)) {
-        const wrong = samples.filter((sample) => kindOf(sample) !== kindOf(value));
-        const answers = await Promise.all(wrong.map((sample) => ask(method, { ...params, [field]: sample })));
-        expect(answers, `${field} of ${method}`).toMatchObject(wrong.map(() => refused('invalid_request')));
+    for (const [method, entry] of entries) {
+      const { fields, valid } = paramsOf(entry);
+      for (const [name, field] of fields) {
+        const kinds = kindsOf(z.toJSONSchema(field, { io: 'input', unrepresentable: 'any' }));
+        const wrong = samples.filter((sample) => kinds !== null && !kinds.includes(kindOf(sample)));
+        const answers = await Promise.all(wrong.map((sample) => ask(method, { ...valid, [name]: sample })));
+        const error = { code: 'invalid_request', message: expect.stringContaining(name) };
+        expect(answers, `${name} of ${method}`).toMatchObject(wrong.map(() => ({ error })));
       }
     }
     expect(await statusOf(grove.leader)).toMatchObject({ current_seq: before.current_seq });
@@ -157,8 +153,8 @@ describe('a method', () => {
   });
 
   // i[verify request.params]
-  it.each(methodNames)('refuses a parameter it does not have: %s', async (method) => {
-    const params = { ...valid[method], surprise: true };
+  it.each([...entries])('refuses a parameter it does not have: %s', async (method, entry) => {
+    const params = { ...paramsOf(entry).valid, surprise: true };
     expect(await ask(method, params)).toMatchObject(refused('invalid_request'));
     expect(await ask(method, ['surprise'] as unknown as Params)).toMatchObject(refused('invalid_request'));
   });
