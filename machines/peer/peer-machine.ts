@@ -5,11 +5,19 @@
 import { setup } from 'xstate';
 import { closeCodes } from '../../src/protocol/index.ts';
 import { actorOfNode, applierName, reportsName, toLinksActor, treeName } from '../actor-of-node.ts';
+import { expectType } from '../changes.ts';
 import { peerDelays } from '../delays.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { initialPeerContext, type PeerContext, type PeerEffect, type PeerInput } from './peer-context.ts';
-import type { PeerToWire, SupervisorToPeer, TreeToPeer, WireToPeer } from './peer-events.ts';
+import type {
+  PeerToSupervisor,
+  PeerToTree,
+  PeerToWire,
+  SupervisorToPeer,
+  TreeToPeer,
+  WireToPeer,
+} from './peer-events.ts';
 import {
   closingWith,
   greet,
@@ -73,14 +81,13 @@ export const peerMachine = base
       introduce: on('peer.introduce', introduce),
       hearVerdict: on('candidate.judged', hearVerdict),
       refuseCandidate: on('candidate.judged', refuseCandidate),
-      askForWhole: on('patch.unreadable', ({ linkId }) => ({
-        changes: {},
-        effects: [{ do: 'tree', event: { type: 'patch.unreadable', linkId } }],
-      })),
-      reportHints: on('peers', ({ fingerprint }, { entries }) => ({
-        changes: {},
-        effects: [{ do: 'tell', event: { type: 'peer.hints', fingerprint, entries } }],
-      })),
+      askForWhole: base.sendTo(
+        actorOfNode(treeName),
+        ({ context: { linkId } }): PeerToTree => ({ type: 'patch.unreadable', linkId }),
+      ),
+      reportHints: base.sendTo(toLinksActor, ({ context: { fingerprint }, event }): PeerToSupervisor => {
+        return { type: 'peer.hints', fingerprint, entries: expectType(event, 'peers').entries };
+      }),
       say: on('peer.say', say),
       noteAbort: on('abort', (_context, { reason }) => ({
         changes: { aborted: reason, closing: { code: closeCodes.aborted, reason: 'the peer aborted' } },
@@ -100,10 +107,10 @@ export const peerMachine = base
       noteMalformed: on('wire.malformed', (_context, { detail }) =>
         closingWith(closeCodes.protocolError, detail),
       ),
-      askToClose: take(({ closing }) => ({
-        changes: {},
-        effects: [{ do: 'say', event: { type: 'wire.close', ...closing } }],
-      })),
+      askToClose: base.sendTo(
+        'wire',
+        ({ context }): PeerToWire => ({ type: 'wire.close', ...context.closing }),
+      ),
       noteEnd: on('wire.closed', noteEnd),
       reportClosed: take(reportClosed),
     },
