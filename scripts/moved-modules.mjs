@@ -228,6 +228,7 @@ export const movedExports = {
   'machines/supervisor/supervisor-services': {
     'machines/links/link-failures': ['linksFailTooOften', 'turnAwayFailing', 'forgiveLink'],
     'machines/links/subscribers': ['heardSoFar'],
+    'src/protocol/encoding/printable': ['errorText'],
     'src/released/exports/supervisor-services': ['startLeading'],
   },
   'machines/supervisor/supervisor-join': {
@@ -360,6 +361,7 @@ export const movedExports = {
       'type NewestVersion',
     ],
   },
+  'src/protocol/payload/payload': { 'src/protocol/encoding/strict-json': ['isObject'] },
   'src/protocol/payload/payload-order': { 'src/released/exports/payload-order': ['compareVersions'] },
   'src/protocol/secrets/secret-values': { 'src/released/exports/secret-values': ['agreementOfSeed'] },
   'src/protocol/trials/choose-members': {

@@ -1,7 +1,23 @@
 /** Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails. */
-import { type AppStatus, appStatus, type HealthRecord, recentFailures, runningDefinition } from '../../src/apps/rules/index.ts';
-import type { Assignment, CompleteAppStore, ListingRow, AppRow } from '../../src/ports/index.ts';
-import { type AppTrouble, isName, type ListedApp, type ListedApps, listedAppsMax, nameDigest, troubleParamsMax, troublesMax, type AppReason } from '../../src/protocol/index.ts';
+import {
+  type AppStatus,
+  appStatus,
+  type HealthRecord,
+  recentFailures,
+  runningDefinition,
+} from '../../src/apps/rules/index.ts';
+import type { AppRow, Assignment, CompleteAppStore, ListingRow } from '../../src/ports/index.ts';
+import {
+  type AppReason,
+  type AppTrouble,
+  isName,
+  type ListedApp,
+  type ListedApps,
+  listedAppsMax,
+  nameDigest,
+  troubleParamsMax,
+  troublesMax,
+} from '../../src/protocol/index.ts';
 import type { LiveApps } from './live-apps.ts';
 
 interface Findings {

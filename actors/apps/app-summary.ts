@@ -1,8 +1,20 @@
 /** How the apps of a node stand, as names, numbers and codes that every member may read. A reason is sealed for the leader. */
 
-import { type AppStatus, appStatus, type StatusTrouble, needsPrepare, restMs } from '../../src/apps/rules/index.ts';
-import type { CompleteAppStore, CompleteStore, Assignment } from '../../src/ports/index.ts';
-import { type ListedApps, type OwnDetails, paramOfApp, reportProblemsMax, troublesMax } from '../../src/protocol/index.ts';
+import {
+  type AppStatus,
+  appStatus,
+  needsPrepare,
+  restMs,
+  type StatusTrouble,
+} from '../../src/apps/rules/index.ts';
+import type { Assignment, CompleteAppStore, CompleteStore } from '../../src/ports/index.ts';
+import {
+  type ListedApps,
+  type OwnDetails,
+  paramOfApp,
+  reportProblemsMax,
+  troublesMax,
+} from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
 import { listApps } from './app-list.ts';
 import { seeApps } from './app-signs.ts';
@@ -118,10 +130,7 @@ function unique(codes: readonly string[]): readonly string[] {
 }
 
 /** The params of the signed apps that have a health check. */
-function checkedAssignments(
-  apps: CompleteAppStore,
-  assigned: readonly Assignment[],
-): readonly string[] {
+function checkedAssignments(apps: CompleteAppStore, assigned: readonly Assignment[]): readonly string[] {
   return assigned.flatMap(({ app }) => (apps.app(app)?.definition.confirm?.command ? [paramOfApp(app)] : []));
 }
 

@@ -6,7 +6,7 @@ import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { TrustVerdict, Clock, Host } from '../../src/ports/index.ts';
+import type { Clock, Host, TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';

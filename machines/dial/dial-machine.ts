@@ -4,7 +4,7 @@
  * keep the book. The loop has no IO: it spawns an actor for each dial. `dial-steps.ts` explains the rules.
  */
 import { and, type DoneActorEvent, type ErrorActorEvent, not, setup, stateIn } from 'xstate';
-import { type DialTarget, isLost } from '../../src/protocol/index.ts';
+import { type DialTarget, errorText, isLost } from '../../src/protocol/index.ts';
 import { toLinksActor, toSupervisor } from '../actor-of-node.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
@@ -15,13 +15,13 @@ import { dialDelays } from './dial-delays.ts';
 import type { AddressProbed, IntroductionEnded, LeaderHeard, SupervisorToDialLoop } from './dial-events.ts';
 import { hintsHeard } from './dial-hints.ts';
 import { probeEnded, probeNext } from './dial-probing.ts';
-import { hasSought } from './dial-steps.ts';
 import {
   acceptanceOver,
   addressesChanged,
   addressesTold,
   attemptEnded,
   dialWanted,
+  hasSought,
   haveRound,
   introductionEnded,
   leaderHeard,
@@ -282,6 +282,6 @@ function peerOf(attempt: string): string {
 }
 
 function brokenOutput(error: unknown): DialAttemptOutput {
-  const detail = `internal mistake while dialling: ${error instanceof Error ? error.message : String(error)}`;
+  const detail = `internal mistake while dialling: ${errorText(error)}`;
   return { outcome: 'failed', attempts: [{ address: 'none', kind: 'internal', code: null, detail }] };
 }

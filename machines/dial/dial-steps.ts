@@ -22,11 +22,75 @@
  * Each step is a pure function from the context and an event to changes of the context and effects. The chart in
  * `dial-machine.ts` decides when a step applies.
  */
-import { addConfigured, type Book, type BookRow, bookFromRows, changeRow, type DialPlan, emptyRow, failedDialsOwedMax, failedDialsSavedMax, forgetAddresses, hasAnswered, hasReach, isAlone, isCutOff, isListed, isMesh, isSearching, lastErrorCharactersMax, lastReached, lastReachedMax, markAddresses, mayAnswer, missesLeader, missesLinks, missesOwnLinks, nextFloat, normalisePeerAddresses, peersEntriesMax, planDials, planRound, planTold, printable, proveAddress, recordWith, restDelay, roundDelay, roundsBetweenSearches, roundsBetweenTellings, roundsBetweenTrades, roundsPerFailedDial, roundsUntilCutOff, type SavedRow, spreadMsPerMember, tradedAway, unverifiedDialsMax, unverifiedDialsPerRound } from '../../src/protocol/index.ts';
+import {
+  addConfigured,
+  type Book,
+  type BookRow,
+  bookFromRows,
+  changeRow,
+  type DialPlan,
+  emptyRow,
+  failedDialsOwedMax,
+  failedDialsSavedMax,
+  forgetAddresses,
+  hasAnswered,
+  hasReach,
+  isAlone,
+  isCutOff,
+  isListed,
+  isMesh,
+  isSearching,
+  lastErrorCharactersMax,
+  lastReached,
+  lastReachedMax,
+  markAddresses,
+  mayAnswer,
+  missesLeader,
+  missesLinks,
+  missesOwnLinks,
+  nextFloat,
+  normalisePeerAddresses,
+  peersEntriesMax,
+  planDials,
+  planRound,
+  planTold,
+  printable,
+  proveAddress,
+  recordWith,
+  restDelay,
+  roundDelay,
+  roundsBetweenSearches,
+  roundsBetweenTellings,
+  roundsBetweenTrades,
+  roundsPerFailedDial,
+  roundsUntilCutOff,
+  type SavedRow,
+  spreadMsPerMember,
+  tradedAway,
+  unverifiedDialsMax,
+  unverifiedDialsPerRound,
+} from '../../src/protocol/index.ts';
 import type { DialAttemptOutput } from './dial-attempt-machine.ts';
-import { type DialContext, type DialEffect, type DialStep, inOrder, isOther, join, nothing, remember, saveBook } from './dial-context.ts';
+import {
+  type DialContext,
+  type DialEffect,
+  type DialStep,
+  inOrder,
+  isOther,
+  join,
+  nothing,
+  remember,
+  saveBook,
+} from './dial-context.ts';
 import { dialDelays, dialTimings } from './dial-delays.ts';
-import type { AddressesChanged, AddressesTold, IntroductionEnded, LinkDown, LinkUp, MembershipChanged } from './dial-events.ts';
+import type {
+  AddressesChanged,
+  AddressesTold,
+  IntroductionEnded,
+  LinkDown,
+  LinkUp,
+  MembershipChanged,
+} from './dial-events.ts';
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
 import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
 

@@ -17,7 +17,8 @@
  */
 
 import { stateIn } from 'xstate';
-import { linksName } from '../actor-of-node.ts';
+import { errorText } from '../../src/protocol/index.ts';
+import { dialLoopName, linksName } from '../actor-of-node.ts';
 import * as changes from './supervisor-change.ts';
 import {
   initialContext,
@@ -118,7 +119,7 @@ export const supervisorMachine = base
       }),
       // Queues `book.flushed` behind the dial loop's `book.save`, which would be dropped if the supervisor stopped first.
       awaitFlushed: base.sendTo(({ self }) => self, { type: 'book.flushed' }),
-      flushBook: take(() => ({ changes: {}, effects: [{ do: 'dialLoop', event: { type: 'book.flush' } }] })),
+      flushBook: base.sendTo(dialLoopName, { type: 'book.flush' }),
 
       reportReceived: on('payload.received', payloads.reportReceived),
       takeApplied: on('payload.applied', payloads.takeApplied),
@@ -194,7 +195,7 @@ export const supervisorMachine = base
         requests.settleLeaveFailed(context, detail),
       ),
       settleLeaveBroken: take((context, event) =>
-        isBroken(event) ? requests.settleLeaveFailed(context, services.errorText(event.error)) : nothing,
+        isBroken(event) ? requests.settleLeaveFailed(context, errorText(event.error)) : nothing,
       ),
     },
   })

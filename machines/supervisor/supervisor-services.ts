@@ -1,5 +1,5 @@
 /** The supervisor and its children: their input, and what happens when one fails. */
-import { parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
+import { errorText, parseTimestamp, restartsMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { DialInput } from '../dial/dial-context.ts';
 import type { GroveResume } from '../events.ts';
@@ -272,8 +272,4 @@ export function noteFailure(_context: SupervisorContext, actorId: string, error:
     changes: { failure, changing: null },
     effects: [{ do: 'emit', event: { type: 'node.failed', detail: failure } }],
   };
-}
-
-export function errorText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

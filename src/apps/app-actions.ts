@@ -1,7 +1,16 @@
 /** The daemon's built-in actions behind the port. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
-import type { ActionOutcome, AppActions, HookRunner, RenderRequest, RenderResult, HookEnd, ReloadRequest, RestartRequest } from '../ports/index.ts';
+import type {
+  ActionOutcome,
+  AppActions,
+  HookEnd,
+  HookRunner,
+  ReloadRequest,
+  RenderRequest,
+  RenderResult,
+  RestartRequest,
+} from '../ports/index.ts';
 import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
@@ -9,7 +18,7 @@ import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.t
 import { readFile } from './replace-file.ts';
 import { signalProcess } from './signal-process.ts';
 import { runSystemProgram } from './system-program.ts';
-import { activeUnitsDirectory, unitInvocation, unitStanding, showCommand } from './unit-standing.ts';
+import { activeUnitsDirectory, showCommand, unitInvocation, unitStanding } from './unit-standing.ts';
 import { watchFiles } from './watch-files.ts';
 
 export interface AppActionsOptions {

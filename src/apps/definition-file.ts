@@ -1,6 +1,6 @@
 /** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
-import { memberLabelName, nameInFile } from '../protocol/index.ts';
+import { isObject, memberLabelName, nameInFile } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../text/yaml/index.ts';
@@ -57,10 +57,10 @@ export function parseDefinitionFile(source: string): DefinitionFile {
 // i[impl text.param-names]
 /** Turns `ntp_server` into `ntp-server` in the names of the app, of its params, and of the params that they follow. */
 function withNames(given: Json): Json {
-  if (!isFields(given)) return given;
+  if (!isObject(given)) return given;
   const named = (name: Json = null) => (typeof name === 'string' ? nameInFile(name) : name);
   const { app = null, params = null, follow = null } = given;
-  const followed = Object.entries(isFields(follow) ? follow : {});
+  const followed = Object.entries(isObject(follow) ? follow : {});
   // A misspelt `member.label` and a second spelling of one param stay as they are, and are refused.
   const isLabel = (name: Json) => String(name).startsWith(memberLabelName.replace(/\w+$/, ''));
   const isTwice = (name: string) =>
@@ -74,14 +74,10 @@ function withNames(given: Json): Json {
     // The prefix that lengthens a short name is meant for variables.
     app: String(app).length < 3 ? app : named(app),
     params: Array.isArray(params)
-      ? params.map((param) => (isFields(param) ? { ...param, name: named(param.name) } : param))
+      ? params.map((param) => (isObject(param) ? { ...param, name: named(param.name) } : param))
       : params,
-    follow: isFields(follow) ? Object.fromEntries(follows) : follow,
+    follow: isObject(follow) ? Object.fromEntries(follows) : follow,
   };
-}
-
-function isFields(value: Json): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** A definition has its params sorted by name, and a file has them in any order. */

@@ -1,10 +1,21 @@
 /** Renders a config file from a template and an app's values, and writes it or compares it with the existing one. */
+
+import { isUtf8 } from 'node:buffer';
 import { constants } from 'node:fs';
 import { mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
-import type { ActionOutcome, FileDraft, FileStanding, PutRequest, RenderRequest, RenderResult, StageRequest } from '../ports/index.ts';
+import type {
+  ActionOutcome,
+  FileDraft,
+  FileStanding,
+  PutRequest,
+  RenderRequest,
+  RenderResult,
+  StageRequest,
+} from '../ports/index.ts';
+import { type DecodedText, decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import { hasOwner, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -12,8 +23,6 @@ import { type HeldFile, readHeld, removeFile, replaceFile, sealOf } from './repl
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { copyWithoutSecrets } from './secret-bytes.ts';
 import { type Rendered, renderTemplate } from './template.ts';
-import { isUtf8 } from 'node:buffer';
-import { type DecodedText, decodeText } from '../text/index.ts';
 
 const modeOfNewSecret = 0o600;
 const modeOfNew = 0o644;

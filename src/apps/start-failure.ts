@@ -1,7 +1,7 @@
 /** Explains to operators why a command could not start. */
 import { existsSync, statSync } from 'node:fs';
 import type { HookRun, HookStartFailure } from '../ports/index.ts';
-import { printable } from '../protocol/index.ts';
+import { errorText, printable } from '../protocol/index.ts';
 import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from './rules/index.ts';
 
 const shownCharactersMax = 256;
@@ -58,7 +58,7 @@ export function startFailure(error: unknown, run: HookRun): HookStartFailure {
         message: `${program} cannot be started: the system has no process, memory or file left (${code})`,
       };
     default: {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorText(error);
       return { kind: 'other', message: `${program} cannot be started: ${show(reason)}` };
     }
   }

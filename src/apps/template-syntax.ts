@@ -6,7 +6,7 @@
  * reads an item (`{{.}}`, `{{.field}}`, `{{^-last}}`). Such a tag belongs to the innermost `{{#name}}` around it.
  */
 import Mustache from 'mustache';
-import { memberLabelName, nameInFile, printable } from '../protocol/index.ts';
+import { errorText, memberLabelName, nameInFile, printable } from '../protocol/index.ts';
 import type { Verdict } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import {
@@ -143,7 +143,7 @@ function parse(source: string): readonly Token[] {
     // Uses a new writer for each template, because the library's shared writer caches every template for ever.
     return new Mustache.Writer().parse(source) as unknown as readonly Token[];
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorText(error);
     const [, reason = message, at = '0'] = /^(.*?) at (\d+)$/s.exec(message) ?? [];
     throw new ForeignTag(Number(at), syntaxProblem(reason));
   }

@@ -1,5 +1,5 @@
 /** Fills a template with an app's values. Values are data, and are never read as a template. */
-import { type ListRecord, looksLikeRecord, paramNameOf, readRecord } from '../protocol/index.ts';
+import { isObject, looksLikeRecord, paramNameOf, readRecord } from '../protocol/index.ts';
 import type { Json, Verdict } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
@@ -183,7 +183,7 @@ class Writer {
   #fieldsOf(item: Item, tag: Tag): ReadonlyMap<string, Json> | null {
     if (item.fields !== undefined) return item.fields;
     const { value } = item;
-    const record = typeof value === 'string' ? readRecord(value) : isRecord(value) ? value : null;
+    const record = typeof value === 'string' ? readRecord(value) : isObject(value) ? value : null;
     if (record === null && typeof value === 'string' && looksLikeRecord(value)) throw noRecord(tag, item);
     const written = Object.entries(record ?? {});
     const named = written.map(([name, field]) => [paramNameOf(name), field] as const);
@@ -228,16 +228,12 @@ class Writer {
 /** A list inside a record reads like any other list: one item on each line. */
 function textOf(value: Json): string {
   if (Array.isArray(value)) return value.map(textOf).join('\n');
-  return isRecord(value) ? JSON.stringify(value) : String(value ?? '');
+  return isObject(value) ? JSON.stringify(value) : String(value ?? '');
 }
 
 function itemsOf(value: Json): readonly Json[] {
   if (typeof value === 'string') return value.split(/\r?\n/);
   return Array.isArray(value) ? value : [value];
-}
-
-function isRecord(value: Json): value is ListRecord {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function noValue(tag: Tag, item: Item | null): Problem {

@@ -1,14 +1,29 @@
 /** Finding the node a command is for, and making sure that it is that node. */
 
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { type ClosableOperatorClient, connectOperator, type Environment, isService, knownHostsFileName, loadUserKey, OperatorError, openKnownHosts, probeFingerprint, readLocalOperatorKey, readNodeAddresses, readNodeFingerprint, startService, userStateDirectory } from '../operator/index.ts';
+import {
+  type ClosableOperatorClient,
+  connectOperator,
+  type Environment,
+  isService,
+  knownHostsFileName,
+  loadUserKey,
+  OperatorError,
+  openKnownHosts,
+  probeFingerprint,
+  readLocalOperatorKey,
+  readNodeAddresses,
+  readNodeFingerprint,
+  startService,
+  userStateDirectory,
+} from '../operator/index.ts';
 import { normalisePeerAddress, peerAddressProblem } from '../protocol/index.ts';
 import { fingerprintProblem, fitColumns, plainFingerprint } from '../text/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 import { usageError } from './exit.ts';
 import { dataDirectoryOf } from './local-files.ts';
 import { readsYes } from './read-input.ts';
-import { userInfo } from 'node:os';
 
 interface Timeouts {
   readonly connectTimeoutMs?: number;

@@ -1,6 +1,7 @@
 /** `seedling-ctl` as a function: its commands, its global options, and the exit code for each kind of error. */
 import { Command, CommanderError } from 'commander';
 import { type ClosableOperatorClient, OperatorError, packageVersion } from '../operator/index.ts';
+import { errorText } from '../protocol/index.ts';
 import { columnsDefault, fitColumns } from '../text/index.ts';
 import { ChangesUnderWay } from './changes-under-way.ts';
 import { addAllCommands, addCommands, commandWords } from './command-groups.ts';
@@ -12,8 +13,8 @@ import { example, type Run } from './help.ts';
 import { withHostVariables } from './host-variables.ts';
 import { createOutput, type Output } from './output.ts';
 import { listByTask } from './overview.ts';
-import { withSecretAdvice } from './secret-advice.ts';
 import { completedDetails } from './released.ts';
+import { withSecretAdvice } from './secret-advice.ts';
 
 /** Runs one command line (without the program's name) and resolves with its exit code. Never rejects. */
 export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCode> {
@@ -182,7 +183,7 @@ async function asCtlError(failure: unknown, io: CtlIo, argv: readonly string[]):
     const hint = code === 'unauthorized' ? await unauthorizedHint(io, argv) : '';
     return new CtlError(exitCodes.unreachable, code, message + hint, { cause: failure });
   }
-  const message = failure instanceof Error ? failure.message : String(failure);
+  const message = errorText(failure);
   return new CtlError(exitCodes.unreachable, 'failed', `seedling-ctl failed: ${message}`, { cause: failure });
 }
 

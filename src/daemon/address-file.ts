@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isCode, replaceFileDurably } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
-import { problemOf } from '../protocol/index.ts';
+import { errorText, problemOf } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 
 /** Delay before a failed write is tried again. */
@@ -37,7 +37,7 @@ export function writeAddressFile({ dataDir, listening, clock, log }: AddressFile
     try {
       replaceFileDurably(path, bytes, 0o600);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorText(error);
       problem = problemOf('no-address-file', { path, reason, retryMs: addressFileRetryMs });
       retry = clock.setTimeout(attempt, addressFileRetryMs);
       return;

@@ -12,7 +12,7 @@ import { type AppDefinition, definitionFileBytesMax } from '../apps/rules/index.
 import { fileReason, readTextFile } from '../files/index.ts';
 import { type InstalledApps, isSetAside } from '../helper/index.ts';
 import type { AppsControl, Problem } from '../operator/index.ts';
-import { printable, problemOf, isName } from '../protocol/index.ts';
+import { errorText, isName, printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { StoreError } from '../store/index.ts';
 import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
@@ -166,7 +166,7 @@ export class DefinitionsDirectory {
     try {
       text = readTextFile(path, definitionFileBytesMax);
     } catch (error) {
-      return this.#refuse(path, messageOf(error));
+      return this.#refuse(path, errorText(error));
     }
     const parsed = parseDefinitionFile(anchorTemplates(text, dirname(path)));
     if (!parsed.ok) {
@@ -207,10 +207,6 @@ export class DefinitionsDirectory {
     this.#log.warn({ path }, problem.message);
     return null;
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** A file with more words counts as following every param. */

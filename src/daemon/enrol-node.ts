@@ -9,7 +9,13 @@ import {
   type Problem,
 } from '../operator/index.ts';
 import type { Clock, Random, Signer } from '../ports/index.ts';
-import { decodeEnrolmentToken, type EnrolmentToken, problemOf, shortFingerprint } from '../protocol/index.ts';
+import {
+  decodeEnrolmentToken,
+  type EnrolmentToken,
+  errorText,
+  problemOf,
+  shortFingerprint,
+} from '../protocol/index.ts';
 import type { RequestActor, Verdict } from '../protocol/types.ts';
 import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -117,7 +123,7 @@ export function readToken(join: string): Verdict<EnrolmentToken, string> {
     const token = decodeEnrolmentToken(readTextFile(join, tokenFileBytesMax));
     return token.ok ? token : { ok: false, reason: `${join}: ${token.reason}` };
   } catch (error) {
-    return { ok: false, reason: error instanceof Error ? error.message : String(error) };
+    return { ok: false, reason: errorText(error) };
   }
 }
 

@@ -1,5 +1,7 @@
 /** The table of refusals of the operator interface. `docs/reference/errors.md` is held to it by a test. */
-import type { ErrorCode, Json, Refusal } from '../protocol/types.ts';
+import type { ErrorCode } from '../protocol/types.ts';
+
+export { type Refused, refuse } from '../protocol/index.ts';
 
 // i[impl errors.codes]
 /** What each code tells an operator. */
@@ -15,19 +17,6 @@ export const errorTable: { readonly [Code in ErrorCode]: string } = {
   unknown_method: 'The node knows no such method.',
   internal: 'The node failed; its log says how.',
 };
-
-export interface Refused {
-  readonly ok: false;
-  readonly reason: Refusal;
-}
-
-export function refuse(
-  code: ErrorCode,
-  message: string,
-  details?: { readonly [key: string]: Json },
-): Refused {
-  return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
-}
 
 export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(errorTable, text);

@@ -4,7 +4,7 @@
  * them contains it. Only the database has roles, and it counts before the file.
  */
 import { join } from 'node:path';
-import { completed } from '../protocol/index.ts';
+import { completed, errorText } from '../protocol/index.ts';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
@@ -105,7 +105,7 @@ class KeyRing implements AuthorisedKeys {
       settleMs: options.settleMs ?? 100,
       changed: () => this.reload(),
       failed: (error) => {
-        const detail = error instanceof Error ? error.message : String(error);
+        const detail = errorText(error);
         options.report(`changes of ${keysFileName} are not noticed until the node is restarted (${detail})`);
       },
     });
@@ -211,7 +211,7 @@ class KeyRing implements AuthorisedKeys {
       this.#inFile = byFingerprint(keys);
       return true;
     } catch (error) {
-      this.#problems = [error instanceof Error ? error.message : String(error)];
+      this.#problems = [errorText(error)];
       for (const problem of this.#problems) report(problem);
       return false;
     }

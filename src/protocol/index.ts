@@ -75,6 +75,7 @@ export * from './payload/payload-order.ts';
 export * from './payload/payload-patch.ts';
 export * from './payload/payload-room.ts';
 export * from './payload/records.ts';
+export { type Refused, refuse } from './payload/refusal.ts';
 export * from './payload/retries.ts';
 export * from './payload/signed-app.ts';
 export * from './payload/unknown-parts.ts';

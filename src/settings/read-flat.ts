@@ -1,5 +1,5 @@
 /** Flat files, which were written for other programs: reads a map of names and values, and makes names of params of their names. */
-import { isAlias, isMap, isSeq, type YAMLMap, isCollection } from 'yaml';
+import { isAlias, isCollection, isMap, isSeq, type YAMLMap } from 'yaml';
 import { isName, nameRule, paramNameOf, paramsMax, printable } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';

@@ -1,6 +1,13 @@
 /** How ids, keys, signatures and payloads are laid out in columns, and back. */
 import { hash } from 'node:crypto';
-import { assert, payloadHash as hashWith, isHex, isUuid, parseStrictJson } from '../protocol/index.ts';
+import {
+  assert,
+  payloadHash as hashWith,
+  isHex,
+  isObject,
+  isUuid,
+  parseStrictJson,
+} from '../protocol/index.ts';
 import type { Json, SignedPayload, Version } from '../protocol/types.ts';
 import { StoreError } from './store-error.ts';
 
@@ -69,10 +76,6 @@ export function parseJson<Shape>(text: string, path: string): Shape {
   } catch (cause) {
     throw damagedRow(path, cause);
   }
-}
-
-function isObject(value: Json): value is { readonly [key: string]: Json } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function damagedRow(path: string, cause: unknown): StoreError {

@@ -4,20 +4,33 @@
  */
 import type { DialFailure } from '../ports/transport.ts';
 import { assert, closeCodes } from '../protocol/index.ts';
+import type { Verdict } from '../protocol/types.ts';
 import type { Carrier } from './carrier.ts';
 import { Dialler, shuttingDown } from './dialler.ts';
 import { EndpointCore } from './endpoint-core.ts';
 import { Gate } from './gate.ts';
 import type { Identity } from './identity.ts';
-import { type TransportLimits, resolveLimits } from './limits.ts';
-import { isPortTaken, type ListenAddress, ListenError, parseListenAddress, errorCode } from './listen-address.ts';
-import { type TransportLog, silentLog } from './log.ts';
+import { resolveLimits, type TransportLimits } from './limits.ts';
+import {
+  errorCode,
+  isPortTaken,
+  type ListenAddress,
+  ListenError,
+  parseListenAddress,
+} from './listen-address.ts';
+import { silentLog, type TransportLog } from './log.ts';
 import { dialNamed } from './named-dial.ts';
 import { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';
 import { TcpCarrier } from './tcp/tcp-carrier.ts';
 import { countTimers, systemTimers, type TransportTimers } from './timers.ts';
-import type { CarrierName, DialTarget, Endpoint, EndpointStats, MissingCarrier, NarrowPath } from './types.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type {
+  CarrierName,
+  DialTarget,
+  Endpoint,
+  EndpointStats,
+  MissingCarrier,
+  NarrowPath,
+} from './types.ts';
 
 export interface EndpointOptions {
   readonly identity: Identity;

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { renderTemplate, templateProblem } from '../../src/apps/index.ts';
-import type { AppValues } from '../../src/apps/rules/index.ts';
 import { templateOfFile } from '../../src/apps/render-file.ts';
+import type { AppValues } from '../../src/apps/rules/index.ts';
 
 const hostile = [
   '$(touch /tmp/made)',

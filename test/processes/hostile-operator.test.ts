@@ -117,7 +117,9 @@ describe('a method', () => {
   function kindsOf(schema: z.core.JSONSchema.JSONSchema): readonly string[] | null {
     const choices = schema.anyOf ?? schema.oneOf;
     if (choices === undefined)
-      return schema.type === undefined ? null : [schema.type].flat().map((type) => type.replace('integer', 'number'));
+      return schema.type === undefined
+        ? null
+        : [schema.type].flat().map((type) => type.replace('integer', 'number'));
     const kinds = choices.map(kindsOf);
     return kinds.includes(null) ? null : kinds.flatMap((some) => some ?? []);
   }

@@ -20,6 +20,7 @@ import type {
   HookStartFailure,
   UnitStanding,
 } from '../../ports/index.ts';
+import { errorText } from '../../protocol/index.ts';
 import {
   type AppCommand,
   type AppDefinition,
@@ -327,7 +328,7 @@ export class TaskRun {
     try {
       return use();
     } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error);
+      const detail = errorText(error);
       this.parts.warn('a file of an app could not be noted', { app: this.app, detail });
       return undefined;
     }

@@ -2,9 +2,20 @@
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
-import { allValues, plainValue, byPlace, describePlaces, isSealed, placeKey } from '../../protocol/index.ts';
+import { allValues, byPlace, describePlaces, isSealed, placeKey, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
-import { changeWarnings, choicesProblem, emptyFileProblem, namesStrangers, type ParsedSettings, parseSettingsFile, planSettings, type SecretChoices, type SettingsPlan, withoutSecretLooks } from '../../settings/index.ts';
+import {
+  changeWarnings,
+  choicesProblem,
+  emptyFileProblem,
+  namesStrangers,
+  type ParsedSettings,
+  parseSettingsFile,
+  planSettings,
+  type SecretChoices,
+  type SettingsPlan,
+  withoutSecretLooks,
+} from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
 import { readSource } from '../apply/read-source.ts';

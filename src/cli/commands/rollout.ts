@@ -11,7 +11,18 @@ import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, refusedError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { labelList, memberTable, type Output, type Style, safe, showNotes, shownWord, showWarnings, withWarnings, groupedMin } from '../output.ts';
+import {
+  groupedMin,
+  labelList,
+  memberTable,
+  type Output,
+  type Style,
+  safe,
+  showNotes,
+  shownWord,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
 import { RetriedApps } from '../retried-apps.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
 
@@ -442,10 +453,7 @@ type Member = ShownRollout['members'][number];
  * Puts the leader's sentences about many members that stand alike into one sentence.
  * The leader words ten members at most, and counts the others in a last sentence. A group includes those, so they are counted anew.
  */
-function groupedSentences(
-  sentences: readonly Sentence[],
-  members: readonly Member[],
-): readonly Sentence[] {
+function groupedSentences(sentences: readonly Sentence[], members: readonly Member[]): readonly Sentence[] {
   const troubled = members.filter(({ state }) => state !== 'up-to-date');
   const unnamed = new Set(troubled);
   let hasGroup = false;

@@ -3,9 +3,19 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { SignableApp } from '../../apps/index.ts';
-import { lineDiff, type AppDefinition } from '../../apps/rules/index.ts';
+import { type AppDefinition, lineDiff } from '../../apps/rules/index.ts';
 import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
-import { paramOfApp, paramValueProblem, plainValue, type SignedApp, safeKeyOf, sha256Hex, shortDigest, utf8Bytes, readSignedApp } from '../../protocol/index.ts';
+import {
+  paramOfApp,
+  paramValueProblem,
+  plainValue,
+  readSignedApp,
+  type SignedApp,
+  safeKeyOf,
+  sha256Hex,
+  shortDigest,
+  utf8Bytes,
+} from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';

@@ -4,9 +4,22 @@ import { nanoid } from 'nanoid';
 import type { NodeSystem, SettledRequest } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
-import { type AppValues, appStatus, type HealthRecord, storedSigns, healthCheckName } from '../../apps/rules/index.ts';
+import {
+  type AppValues,
+  appStatus,
+  type HealthRecord,
+  healthCheckName,
+  storedSigns,
+} from '../../apps/rules/index.ts';
 import type { AppParamView, AppSummary, AppsControl, AppView, OperationView } from '../../operator/index.ts';
-import type { AppRow, Clock, CompleteStore, OperationKind, OperationRow, CheckResult } from '../../ports/index.ts';
+import type {
+  AppRow,
+  CheckResult,
+  Clock,
+  CompleteStore,
+  OperationKind,
+  OperationRow,
+} from '../../ports/index.ts';
 import { formatTimestamp, refusalOf } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { mappingViews } from './mapping-views.ts';

@@ -1,10 +1,32 @@
 /** Implements the operator interface of this node with its store and its running actors. */
 
 import { nanoid } from 'nanoid';
-import { type GroveSystem, namedVersion, type SettledRequest, unheardMembers } from '../../../actors/index.ts';
+import {
+  type GroveSystem,
+  namedVersion,
+  type SettledRequest,
+  unheardMembers,
+} from '../../../actors/index.ts';
 import type { CompleteControl } from '../../operator/control.ts';
-import { type GroveCommand, type GroveStatus, type PeerStatus, type Problem, type ResultOf, refuseOnWayBack } from '../../operator/index.ts';
-import { accepts, allValues, formatTimestamp, invitersOf, linkOf, payloadView, refusalOf, refuseField, shortFingerprint } from '../../protocol/index.ts';
+import {
+  type GroveCommand,
+  type GroveStatus,
+  type PeerStatus,
+  type Problem,
+  type ResultOf,
+  refuseOnWayBack,
+} from '../../operator/index.ts';
+import {
+  accepts,
+  allValues,
+  formatTimestamp,
+  invitersOf,
+  linkOf,
+  payloadView,
+  refusalOf,
+  refuseField,
+  shortFingerprint,
+} from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
@@ -16,10 +38,23 @@ import { wayBackProblem } from '../way-back.ts';
 import { createAppsControl } from './apps-control.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
-import { type CompleteSources, type ControlSources, completeSources, type GivenSources } from './control-sources.ts';
+import {
+  type CompleteSources,
+  type ControlSources,
+  completeSources,
+  type GivenSources,
+} from './control-sources.ts';
 import { fleetControl } from './fleet-control.ts';
 import { groveSigners } from './grove-signers.ts';
-import { connectedPeers, currentPayload, knownAddresses, knownLinks, spokenOver, stateOf, knownReports } from './grove-view.ts';
+import {
+  connectedPeers,
+  currentPayload,
+  knownAddresses,
+  knownLinks,
+  knownReports,
+  spokenOver,
+  stateOf,
+} from './grove-view.ts';
 import { recoveryKeyControl, withRecoveryKey } from './kept-recovery-key.ts';
 import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';

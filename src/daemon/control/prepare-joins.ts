@@ -1,6 +1,7 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
 import { type GroveCommand, type NodeControl, type ResultOf, refuse } from '../../operator/index.ts';
 import type { Invite } from '../../protocol/index.ts';
+import { errorText } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { DefaultListening } from '../default-listening.ts';
 import { type AskingNode, askWithToken } from '../enrol-node.ts';
@@ -27,7 +28,7 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     try {
       await node.listening?.reach(invite);
     } catch (error) {
-      return refuse('requirements_invalid', error instanceof Error ? error.message : String(error));
+      return refuse('requirements_invalid', errorText(error));
     }
     if (secret === undefined || !isNewcomer) return { ok: true, value: invite };
     const enrolled = await askWithToken({ invite, secret }, node);

@@ -1,14 +1,23 @@
 /** What is worth doing on a node while nothing is wrong, for `grove status` and the page. */
+
+import type { GroveSystem } from '../../../actors/index.ts';
 import type { Advice } from '../../operator/index.ts';
-import { formatTimestamp, handOverMs, parseTimestamp, problemOf, shortFingerprint, describePlace, levelSecrets } from '../../protocol/index.ts';
+import {
+  describePlace,
+  formatTimestamp,
+  handOverMs,
+  levelSecrets,
+  parseTimestamp,
+  problemOf,
+  shortFingerprint,
+} from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
 import { type CompleteSources, type ControlSources, completeSources } from '../control/control-sources.ts';
 import { emptyValuesAdvice } from './empty-values.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
 import { recoveryKeyNeeded } from './removals.ts';
 import { roomAdvice } from './room.ts';
-import type { GroveSystem } from '../../../actors/index.ts';
-import type { Payload } from '../../protocol/types.ts';
 
 // i[impl daemon.advice]
 export function findAdvice(given: ControlSources): readonly Advice[] {

@@ -4,11 +4,26 @@ import { noticesOf } from '../../../actors/index.ts';
 import { failureCode } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
-import { describeUnknownParts, isListed, isParamKind, isSealed, paramValueProblem, parseTimestamp, problemOf, unknownParts, valuesOf, linkOf, shortFingerprint } from '../../protocol/index.ts';
+import {
+  describeUnknownParts,
+  isListed,
+  isParamKind,
+  isSealed,
+  linkOf,
+  paramValueProblem,
+  parseTimestamp,
+  problemOf,
+  shortFingerprint,
+  unknownParts,
+  valuesOf,
+} from '../../protocol/index.ts';
 import { StoreError } from '../../store/index.ts';
 import { type ControlSources, completeSources } from '../control/control-sources.ts';
 import { signersProblems } from '../control/grove-signers.ts';
-import { currentPayload, connectedPeers, knownLinks } from '../control/grove-view.ts';
+import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
+import { receivedMsOf } from '../control/history-cache.ts';
+import { runningCourse } from '../control/trial-view.ts';
+import { trialSubject } from '../control/trial-words.ts';
 import { wayBackProblem } from '../way-back.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
@@ -16,9 +31,6 @@ import { noLinks } from './reach.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
 import { storageProblems } from './storage.ts';
-import { runningCourse } from '../control/trial-view.ts';
-import { trialSubject } from '../control/trial-words.ts';
-import { receivedMsOf } from '../control/history-cache.ts';
 
 // i[impl daemon.problems]
 export function findProblems(given: ControlSources): readonly Problem[] {

@@ -8,7 +8,7 @@ import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { expandHome, readTextFile, safePath } from '../../files/index.ts';
 import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
-import { assert, printable } from '../../protocol/index.ts';
+import { assert, errorText, printable } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { columnsDefault, didYouMean, fitColumns, showsValue, withoutEmptyFields } from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
@@ -164,7 +164,7 @@ function readFile(
     safePath(path);
     text = readTextFile(path, configBytesMax);
   } catch (error) {
-    throw new ConfigurationError(error instanceof Error ? error.message : String(error));
+    throw new ConfigurationError(errorText(error));
   }
   const file = new YamlFile(text, configBytesMax);
   const values = new YamlValues(file, { followsAliases: true });

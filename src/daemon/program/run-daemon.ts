@@ -1,5 +1,6 @@
 /** Runs `seedlingd`: reads the configuration, starts one node, prints the ready line, and stops cleanly. */
 
+import { errorText } from '../../protocol/index.ts';
 import { createLog } from '../log.ts';
 import { type GroveNode, startNode } from '../node.ts';
 import { type Configuration, ConfigurationError, readConfiguration } from './configuration.ts';
@@ -26,7 +27,7 @@ function writeRefusal(message: string): void {
 /** Everything expected that keeps a node from starting has a message for the operator: address in use, directory in use, … */
 export function runDaemon(stops: StopSignals): Promise<void> {
   return run(stops).catch((error: unknown) => {
-    writeRefusal(error instanceof Error ? error.message : String(error));
+    writeRefusal(errorText(error));
     process.exit(exitFailed);
   });
 }

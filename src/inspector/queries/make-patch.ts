@@ -1,4 +1,6 @@
 /** The difference between two answers to a query. `web/data/apply-patch.ts` is the other half. */
+
+import { isObject } from '../../protocol/index.ts';
 import type { Json, Patch } from '../contract.ts';
 
 type JsonObject = { readonly [name: string]: Json };
@@ -8,10 +10,6 @@ export function makePatch(before: Json, after: Json): Patch | null {
   if (before === after) return null;
   if (Array.isArray(before) && Array.isArray(after)) return listPatch(before, after);
   return isObject(before) && isObject(after) ? objectPatch(before, after) : { is: after };
-}
-
-function isObject(value: Json): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function objectPatch(before: JsonObject, after: JsonObject): Patch | null {

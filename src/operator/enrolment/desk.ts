@@ -5,18 +5,37 @@
 
 import { randomBytes } from 'node:crypto';
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
-import { completed, encodeEnrolmentToken, enrolmentTokenId, formatTimestamp, hashOfSecret, type Invite, refusalOf, shortFingerprint, newcomerProblem, printable } from '../../protocol/index.ts';
+import {
+  completed,
+  encodeEnrolmentToken,
+  enrolmentTokenId,
+  formatTimestamp,
+  hashOfSecret,
+  type Invite,
+  newcomerProblem,
+  printable,
+  refusalOf,
+  shortFingerprint,
+} from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { ListedToken, RefusedMachine } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { canBeDialled } from '../invite-builder.ts';
+import { messageCharactersMax } from '../limits.ts';
 import type { Timers } from '../timers.ts';
-import { opensGate, refusalOfToken, refuseCopy, refuseRevoked, refuseToken, stateOfToken, type TokenUse } from './judge-token.ts';
+import {
+  opensGate,
+  refusalOfToken,
+  refuseCopy,
+  refuseRevoked,
+  refuseToken,
+  stateOfToken,
+  type TokenUse,
+} from './judge-token.ts';
 import { enrolmentLimits } from './limits.ts';
 import { RefusedMachines } from './refused-machines.ts';
 import { TokenEnds } from './token-ends.ts';
-import { messageCharactersMax } from '../limits.ts';
 
 /** What the desk reads of its node: a part of `NodeControl`. */
 export interface DeskControl {

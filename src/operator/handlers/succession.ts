@@ -1,8 +1,21 @@
 /** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
 
-import { encodeInvite, isHex, isObject, type LeftBehind, type MemberCount, type Membership, payloadView, refuseField, type StartingPoint, signerOfSeed, standing, unknownParts } from '../../protocol/index.ts';
+import {
+  encodeInvite,
+  isHex,
+  isObject,
+  type LeftBehind,
+  type MemberCount,
+  type Membership,
+  payloadView,
+  refuseField,
+  type StartingPoint,
+  signerOfSeed,
+  standing,
+  unknownParts,
+} from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
-import { change, membership, numbered, execute } from '../change.ts';
+import { change, execute, membership, numbered } from '../change.ts';
 import type { Recovered } from '../contract/results.ts';
 import type { HistoryEntry } from '../control.ts';
 import { refuse } from '../errors.ts';

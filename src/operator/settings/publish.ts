@@ -3,9 +3,30 @@
  * members' reports, and the answer. A change is drafted in advance only when one of these needs the result.
  */
 
-import { type Accepting, accepts, diffPayloads, guardsOf, isNoteInPreview, listChanges, type Objections, refusalOf, secretsOf, standing, allValues, plainValue } from '../../protocol/index.ts';
+import { checkAppValue } from '../../apps/index.ts';
+import {
+  type Accepting,
+  accepts,
+  allValues,
+  diffPayloads,
+  guardsOf,
+  isNoteInPreview,
+  listChanges,
+  type Objections,
+  plainValue,
+  refusalOf,
+  secretsOf,
+  standing,
+} from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
-import { type Caller, type ChangeOptions, change, type counted, namingTheLeader, numbered } from '../change.ts';
+import {
+  type Caller,
+  type ChangeOptions,
+  change,
+  type counted,
+  namingTheLeader,
+  numbered,
+} from '../change.ts';
 import type { MembersChanged } from '../contract/results.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
@@ -16,12 +37,16 @@ import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
-import { mayAssignApps, membersBehindDefinitions, refuseNewerDefinitions, refuseOlderApps } from './older-apps.ts';
+import {
+  mayAssignApps,
+  membersBehindDefinitions,
+  refuseNewerDefinitions,
+  refuseOlderApps,
+} from './older-apps.ts';
 import { mayAddLevels, olderNotes, refuseOlder } from './older-members.ts';
 import { planTrial, planUntried, type TryOptions, wantedMembers } from './plan-trial.ts';
 import type { PlannedEdit } from './planned-edit.ts';
 import type { NamedMember, Published } from './types.ts';
-import { checkAppValue } from '../../apps/index.ts';
 
 export interface PublishOptions extends ChangeOptions {
   readonly dry_run?: boolean | undefined;

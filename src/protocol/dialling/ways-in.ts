@@ -7,8 +7,9 @@
  * This file decides which addresses are ways in, when a node is lost, and how often each address is asked. Time is counted in
  * sweeps over the list, which follow each other within 30 s.
  */
+
+import { isObject } from '../encoding/strict-json.ts';
 import { isListed } from '../payload/member-list.ts';
-import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
 import { type Book, type BookRow, isLasting, isNamed } from './book.ts';
 import { byReach, missesLeader, type ReachView } from './worth-dialling.ts';

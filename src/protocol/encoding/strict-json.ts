@@ -349,3 +349,12 @@ const loneSurrogate = /[\u{d800}-\u{dfff}]/u;
 function isDigit(unit: number): boolean {
   return unit >= digitZero && unit <= digitNine;
 }
+
+export function isObject(value: Json | undefined): value is { readonly [key: string]: Json } {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** A whole number that is not negative. */
+export function isCount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}

@@ -4,9 +4,9 @@
  * them, so a field of the wrong form is ignored and does not spoil its report.
  */
 import { utf8Length } from '../encoding/bytes.ts';
+import { isCount, isObject } from '../encoding/strict-json.ts';
 import { type RecoveryKeyPlace, readRecoveryKeyPlace } from '../leaders/recovery-key-place.ts';
 import { isFingerprint, isName } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
@@ -351,8 +351,4 @@ function isText(value: Json | undefined): value is string {
 
 function isWord(value: Json | undefined): value is string {
   return isText(value) && /^[a-z][a-z0-9_-]{0,31}$/.test(value);
-}
-
-function isCount(value: Json | undefined): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }

@@ -1,7 +1,8 @@
 /** The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and no value. */
+
+import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { isName } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
 
 /** A local app, or with `param` a value that was set on site. */

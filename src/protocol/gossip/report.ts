@@ -9,10 +9,10 @@ import { type PayloadSigner, signatureDomains, signBytes, signedBytes } from '..
 import { utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import type { Json, Report, ReportFacts } from '../types.ts';
 import { detailFields, type OwnDetails } from './report-details.ts';
 

@@ -7,10 +7,9 @@ import { normalisePeerAddress, parseNamedAddress, peerAddressProblem } from '../
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { printable } from '../encoding/printable.ts';
-import { parseStrictJson } from '../encoding/strict-json.ts';
+import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharactersMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import type { Json, Verdict } from '../types.ts';
 
 interface Inviter {

@@ -14,9 +14,8 @@ import {
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
-import { parseStrictJson } from '../encoding/strict-json.ts';
+import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { isFingerprint } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import type { Json } from '../types.ts';
 
 /** The leader's answer as JSON text, and its signature over that text and the request's hash. */

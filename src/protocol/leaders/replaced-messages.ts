@@ -2,7 +2,8 @@
 import { type PayloadVerifier, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
-import { isObject, isSeq } from '../payload/payload.ts';
+import { isObject } from '../encoding/strict-json.ts';
+import { isSeq } from '../payload/payload.ts';
 import type { Json, ReplacedClaim, ReplacedMessage, ReplacedVerdict, SetAsideMessage } from '../types.ts';
 import type { GrantSigner } from './terms.ts';
 

@@ -21,6 +21,7 @@ import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import { type SignatureDomain, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { integerMax, standbysMax, termsMax } from '../limits.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { formatLine, type LineStep } from '../payload/payload-order.ts';
@@ -299,10 +300,6 @@ function isKey(value: Json | undefined): value is string {
 
 function isSignature(value: Json | undefined): value is string {
   return typeof value === 'string' && isHex(value, 64);
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function malformed(field: string, problem: string): { ok: false; reason: MalformedField } {

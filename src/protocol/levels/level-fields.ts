@@ -2,6 +2,8 @@
  * Reads and writes the payload fields `groups`, `values` and `trial`. Released programs accept a payload whatever these fields
  * hold, so a field of the wrong form is an unknown part here too, and no reason to refuse the payload.
  */
+
+import { isCount, isObject } from '../encoding/strict-json.ts';
 import { bakeSecondsMax, groupsMax } from '../limits.ts';
 import { isFingerprint, isName, isParamKind, labelProblem } from '../payload/names.ts';
 import { isSecret } from '../secrets/secrets.ts';
@@ -180,12 +182,4 @@ function isLevel(text: Json | undefined): text is string {
 
 function isFingerprints(list: Json): list is readonly string[] {
   return Array.isArray(list) && list.every((fp) => typeof fp === 'string' && isFingerprint(fp));
-}
-
-function isCount(value: Json | undefined): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

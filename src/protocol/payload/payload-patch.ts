@@ -5,6 +5,7 @@
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
 import { entriesOf, type Range } from '../encoding/canonical-entries.ts';
 import { readCanonicalFields, readCanonicalObject } from '../encoding/read-canonical.ts';
+import { isCount } from '../encoding/strict-json.ts';
 import { type PayloadLimits, payloadLimits, payloadSplicesMax } from '../limits.ts';
 import type { Json, Splice } from '../types.ts';
 
@@ -88,11 +89,7 @@ export function readSplices(value: unknown): readonly Splice[] | null {
 function isSplice(value: unknown): value is Splice {
   if (!Array.isArray(value) || value.length !== 3) return false;
   const [at, removed, text] = value;
-  return isOffset(at) && isOffset(removed) && typeof text === 'string';
-}
-
-function isOffset(value: unknown): boolean {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+  return isCount(at) && isCount(removed) && typeof text === 'string';
 }
 
 interface Field extends Range {

@@ -7,6 +7,7 @@ import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readSuccession, successionOf } from '../leaders/terms.ts';
 import { levelsJson, readLevels } from '../levels/level-fields.ts';
@@ -309,10 +310,6 @@ function readPlainValue(entry: JsonObject): Param | null {
 /** A newer kind may have values that are no text: they are shown as JSON. */
 function textOf(value: Json | undefined): string {
   return value === undefined ? '' : new TextDecoder().decode(canonicalBytes(value));
-}
-
-export function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function malformed(field: string, problem: string): { ok: false; reason: PayloadRefusal } {

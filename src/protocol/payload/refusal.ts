@@ -1,4 +1,4 @@
-/** The verdict with which a draft refuses a change. */
+/** The verdict with which a draft refuses a change, and a method a request. */
 import type { ErrorCode, Json, Refusal } from '../types.ts';
 
 export interface Refused {

@@ -11,6 +11,8 @@
  * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
  * and its `after` names only a version.
  */
+
+import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
 import { narrowedTo } from '../levels/narrowed.ts';
@@ -100,8 +102,4 @@ export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerpri
 export function describeRetry({ app, on, param }: RetryScope, { members }: Pick<Payload, 'members'>): string {
   const what = param === undefined ? (app ?? 'all apps') : `the value of ${param}`;
   return on === undefined ? what : `${what} on ${members.find(({ fp }) => fp === on)?.label ?? on}`;
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

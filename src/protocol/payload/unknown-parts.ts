@@ -5,11 +5,12 @@
  */
 
 import { printable } from '../encoding/printable.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { levelFields, unknownLevels } from '../levels/level-fields.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { Json } from '../types.ts';
 import { isParamKind } from './names.ts';
-import { isObject, payloadView } from './payload.ts';
+import { payloadView } from './payload.ts';
 import { readRetries } from './retries.ts';
 
 type JsonObject = { readonly [key: string]: Json };

@@ -6,6 +6,7 @@
 import { sha256Hex } from '../crypto/hash.ts';
 import type { Agree, Sealing } from '../crypto/hpke.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { isFingerprint, isName, isParamKind, isSecretKind } from '../payload/names.ts';
 import type { GroveKey, Json, Param, Payload, Secret, SecretEntry, Verdict } from '../types.ts';
 import { groveKeyName, openSecretValue, unwrapKey, wrappedKeyCharacters } from './secret-values.ts';
@@ -63,10 +64,6 @@ function isReader(reader: Json): boolean {
 
 function isWrapped(key: Json | undefined): boolean {
   return typeof key === 'string' && key.length === wrappedKeyCharacters;
-}
-
-function isObject(value: Json): value is { readonly [key: string]: Json } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function groveKeyOf({ secrets }: Pick<Payload, 'secrets'>): GroveKey | null {

@@ -1,7 +1,7 @@
 /** A list of signers as a report has it, and how two lists are compared. A report is short, so it names only the first keys. */
 import { sha256Hex } from '../crypto/hash.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
-import { isObject } from '../payload/payload.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import type { Json } from '../types.ts';
 import type { SignerList } from './signer-list.ts';
 

@@ -9,7 +9,7 @@ import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes, canonicalText, rememberCanonical } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
 import { printable } from '../encoding/printable.ts';
-import { type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
+import { isObject, type JsonRefusalCode, parseStrictJsonWithNonce } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readReport, reportText } from '../gossip/report.ts';
 import { type EnrolmentMessage, readEnrolment } from '../joining/passed-enrolment.ts';
@@ -30,7 +30,6 @@ import {
   versionLineBytesMax,
 } from '../limits.ts';
 import { isFingerprint, isUuid, nilUuid } from '../payload/names.ts';
-import { isObject } from '../payload/payload.ts';
 import { parseLine } from '../payload/payload-order.ts';
 import { applySplices, patchedPayload, readSplices } from '../payload/payload-patch.ts';
 import type {

@@ -1,7 +1,19 @@
 /**
  * Reads a YAML or JSON file within limits and reports every mistake with its line. The callers interpret the fields.
  */
-import { type Document, isAlias, isCollection, isScalar, Lexer, LineCounter, type Node, type Pair, Parser, parseAllDocuments, visit } from 'yaml';
+import {
+  type Document,
+  isAlias,
+  isCollection,
+  isScalar,
+  Lexer,
+  LineCounter,
+  type Node,
+  type Pair,
+  Parser,
+  parseAllDocuments,
+  visit,
+} from 'yaml';
 import { printable, utf8Length } from '../../protocol/index.ts';
 import { withoutByteOrderMark, withoutCodeFence } from '../index.ts';
 import type { FileProblem } from './file-problem.ts';
