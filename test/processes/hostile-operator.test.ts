@@ -146,8 +146,13 @@ describe('a method', () => {
         const kinds = kindsOf(z.toJSONSchema(field, { io: 'input', unrepresentable: 'any' }));
         const wrong = samples.filter((sample) => kinds !== null && !kinds.includes(kindOf(sample)));
         const answers = await Promise.all(wrong.map((sample) => ask(method, { ...valid, [name]: sample })));
-        const error = { code: 'invalid_request', message: expect.stringContaining(name) };
-        expect(answers, `${name} of ${method}`).toMatchObject(wrong.map(() => ({ error })));
+        const errors = wrong.map((sample) => {
+          // Strict JSON has no such number, so the node refuses the request before it knows of parameters.
+          const isStrict = typeof sample !== 'number' || Number.isSafeInteger(sample);
+          const message = expect.stringContaining(isStrict ? name : 'not strict JSON');
+          return { error: { code: 'invalid_request', message } };
+        });
+        expect(answers, `${name} of ${method}`).toMatchObject(errors);
       }
     }
     expect(await statusOf(grove.leader)).toMatchObject({ current_seq: before.current_seq });

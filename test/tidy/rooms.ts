@@ -167,10 +167,10 @@ const rooms: { readonly [room: string]: Room } = {
 
 /**
  * What exists only for released programs. It may import any file, because it keeps old forms of the rooms' inner parts alive.
- * The rooms do not depend on it, except in their own `released.ts`.
+ * The rooms do not depend on it, except these, each in its own `released.ts`.
  */
 const released = 'src/released/';
-const releasedDoor = 'released.ts';
+const roomsWithReleased = ['actors', 'src/apps/changes', 'src/operator', 'src/cli', 'src/daemon'];
 
 /** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
 const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);
@@ -224,7 +224,8 @@ function judge(path: string, name: string, { specifier, isType }: Import): strin
 }
 
 function judgeReleased(path: string, name: string, target: string): string | null {
-  const importer = `${name}/${releasedDoor}`;
+  if (!roomsWithReleased.includes(name)) return `imports ${target}: in ${name}, no file may`;
+  const importer = `${name}/released.ts`;
   return path === importer ? null : `imports ${target}: in ${name}, only ${importer} may`;
 }
 
