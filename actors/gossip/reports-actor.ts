@@ -20,6 +20,7 @@ import type { ReportsChanged } from '../../machines/trial/trial-events.ts';
 import {
   closeCodes,
   detailsOf,
+  dismissedIn,
   handleInRelay,
   initialRelay,
   type LostLink,
@@ -33,6 +34,7 @@ import {
 } from '../../src/protocol/index.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
+import { noteDismissal } from './dismissed-losses.ts';
 import { noteKeyPlace } from './recovery-key-news.ts';
 import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
@@ -41,11 +43,12 @@ const verify = oncePerNode(verifyReports);
 const make = oncePerNode(makeReport);
 const clockOf = oncePerNode(({ ports }) => ports.clock);
 const noteKey = oncePerNode(noteKeyPlace);
+const noteDismissed = oncePerNode(noteDismissal);
 const save = oncePerNode(saveReports);
 
 type Output =
   | RelayOutput
-  | { readonly do: 'tell-trial' }
+  | { readonly do: 'tell-trial' | 'note-dismissal' }
   | { readonly do: 'note-recovery-key'; readonly author: string }
   | { readonly do: 'tell-operators'; readonly events: readonly GroveEvent[] };
 
@@ -78,8 +81,10 @@ export const reportsActor = reducerActor<
       if (events.length > 0) all.push({ do: 'tell-operators', events });
     }
     if (taken.type === 'reports.verified')
-      for (const { fingerprint: author, report } of taken.reports)
+      for (const { fingerprint: author, report } of taken.reports) {
         if (detailsOf(report).recoveryKey !== undefined) all.push({ do: 'note-recovery-key', author });
+        if (dismissedIn(report).length > 0) all.push({ do: 'note-dismissal' });
+      }
     return { state, outputs: all };
   },
   share: ({ fingerprint, standing, rank, links, known, lost }, { system }) =>
@@ -106,6 +111,9 @@ export const reportsActor = reducerActor<
         return;
       case 'note-recovery-key':
         if (noteKey(system)(relay, output.author)) sendFrom(self, self, { type: 'facts.changed' });
+        return;
+      case 'note-dismissal':
+        if (noteDismissed(system)(relay)) sendFrom(self, self, { type: 'facts.changed' });
         return;
       case 'make-report':
         sendFrom(self, self, make(system)({ relay, isForced: output.isForced }));

@@ -17,6 +17,7 @@ import type { LostMember, Report } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { untoldDismissals } from './dismissed-losses.ts';
 import type { Reporter } from './reporter.ts';
 
 type VerifyReports = { readonly heard: ReportsHeard; readonly relay: RelayState };
@@ -106,7 +107,11 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     if (standing === null) return { type: 'report.made', report: null, now };
     const last = known.get(fingerprint)?.report;
     const { details: ofNode, ...facts } = reporter.account(standing.version, relay.isDegraded);
-    const details = { ...ofNode, upstream: relay.evidence.upstream };
+    const details = {
+      ...ofNode,
+      upstream: relay.evidence.upstream,
+      dismissed: untoldDismissals(relay, reporter),
+    };
     const lost = lossesToTell(relay.lost);
     const said = JSON.stringify([facts, details, lost.map(({ isTold: _, ...link }) => link)]);
     if (!isForced && said === lastSaid) return { type: 'report.made', report: null, now };

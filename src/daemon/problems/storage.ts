@@ -4,6 +4,7 @@ import type { Problem, ResultOf } from '../../operator/index.ts';
 import {
   describeLostParts,
   healingOf,
+  isLossDismissed,
   parseTimestamp,
   problemOf,
   type ReportedHealing,
@@ -42,7 +43,10 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   }
   const dismissed = store.notes().dismissedLosses ?? {};
   const open = healedMembers(parts)
-    .filter(({ fp, healing }) => dismissed[fp] !== healing.id && (healing.lostCount > 0 || isRecent(healing)))
+    .filter(
+      ({ fp, healing }) =>
+        !isLossDismissed(healing, dismissed[fp]) && (healing.lostCount > 0 || isRecent(healing)),
+    )
     .sort((left, right) => right.healing.lostCount - left.healing.lostCount)
     .slice(0, membersMax);
   return [
@@ -71,10 +75,11 @@ export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove
   const before = store.notes().dismissedLosses ?? {};
   const seen = healed.filter((one) => one === member || before[one.fp] === one.healing.id);
   store.keepNotes({ dismissedLosses: Object.fromEntries(seen.map(({ fp, healing }) => [fp, healing.id])) });
+  system.reportFacts();
   return {
     seq: system.standing?.version.seq ?? 0,
     hash: id,
-    dismissed: before[member.fp] !== id,
+    dismissed: !isLossDismissed(member.healing, before[member.fp]),
     member: member.label,
   };
 }

@@ -21,7 +21,7 @@ import {
   type Wanted,
 } from './member-standing.ts';
 import { detailsOf } from './report-details.ts';
-import { healingOf } from './report-healing.ts';
+import { healingOf, isLossDismissed } from './report-healing.ts';
 import { isFailing } from './report-history.ts';
 import type { RelayState } from './report-relay.ts';
 
@@ -118,7 +118,9 @@ function hasUnseenLoss(
   { heard }: Presence,
 ): boolean {
   const healing = dismissedLosses === undefined || heard === null ? null : healingOf(heard.report);
-  return healing !== null && healing.lostCount > 0 && dismissedLosses?.[fingerprint] !== healing.id;
+  return (
+    healing !== null && healing.lostCount > 0 && !isLossDismissed(healing, dismissedLosses?.[fingerprint])
+  );
 }
 
 interface LevelNeeds {

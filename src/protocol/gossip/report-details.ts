@@ -10,7 +10,7 @@ import { isFingerprint, isName } from '../payload/names.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
-import { type Healing, healedField } from './report-healing.ts';
+import { dismissedNamedMax, type Healing, healedField } from './report-healing.ts';
 import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
 /** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
@@ -89,6 +89,8 @@ export interface OwnDetails {
   readonly listed?: OwnApps;
   readonly leftFiles?: readonly LeftFile[];
   readonly healed?: Healing;
+  /** Of the leader: the ids of dismissed losses whose members do not know that yet. */
+  readonly dismissed?: readonly string[];
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -197,6 +199,7 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
     room -= bytesOf({ [field]: fitting });
   };
   addList('conflicts', own.conflicts.slice(0, conflictsMax));
+  addList('dismissed', own.dismissed?.slice(0, dismissedNamedMax) ?? []);
   addList('troubles', own.troubles.slice(0, troublesMax));
   const follows = own.follows.slice(0, Math.max(0, Math.floor(room / digestCharacters)));
   if (follows.length > 0) fields.follows = follows.map(nameDigest).join('');

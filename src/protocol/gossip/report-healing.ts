@@ -1,5 +1,9 @@
-/** The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and no value. */
-
+/**
+ * The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and no value.
+ *
+ * An operator dismisses a loss on the leader, and the next leader has to know that. So the leader's report names the loss in the field
+ * `dismissed`, until the member has stored the dismissal and reports it itself.
+ */
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { isName } from '../payload/names.ts';
@@ -14,6 +18,8 @@ export interface Healing {
   /** Twelve hex digits that name the loss for `dismiss`. They change when more is lost. */
   readonly id: string;
   readonly lost: readonly LostPart[];
+  /** The member has heard from a leader that the loss is dismissed. */
+  readonly isDismissed?: true;
 }
 
 export interface ReportedHealing extends Healing {
@@ -23,11 +29,18 @@ export interface ReportedHealing extends Healing {
 
 const lostNamedMax = 8;
 const fieldBytesMax = 320;
+export const dismissedNamedMax = 8;
 
 // g[impl healing.told]
 /** With as many names as fit. Null when not even their number does. */
-export function healedField({ at, id, lost }: Healing, bytesMax: number): Json {
-  const field = { at, count: lost.length, id, lost: lost.slice(0, lostNamedMax) };
+export function healedField({ at, id, lost, isDismissed }: Healing, bytesMax: number): Json {
+  const field = {
+    at,
+    count: lost.length,
+    ...(isDismissed && { dismissed: true }),
+    id,
+    lost: lost.slice(0, lostNamedMax),
+  };
   while (JSON.stringify(field).length > Math.min(bytesMax, fieldBytesMax))
     if (field.lost.pop() === undefined) return null;
   return field;
@@ -37,11 +50,24 @@ export function healedField({ at, id, lost }: Healing, bytesMax: number): Json {
 export function healingOf(report: object): ReportedHealing | null {
   const { healed } = report as { readonly healed?: Json };
   if (healed === undefined || !isObject(healed)) return null;
-  const { at, count, id, lost } = healed;
+  const { at, count, dismissed, id, lost } = healed;
   if (typeof at !== 'string' || parseTimestamp(at) === null || !Array.isArray(lost)) return null;
   if (typeof id !== 'string' || !/^[0-9a-f]{12}$/.test(id) || !Number.isSafeInteger(count)) return null;
   const named = lost.slice(0, lostNamedMax).flatMap(readPart);
-  return { at, id, lost: named, lostCount: Math.max(named.length, Number(count)) };
+  const lostCount = Math.max(named.length, Number(count));
+  return { at, id, lost: named, lostCount, ...(dismissed === true && { isDismissed: true }) };
+}
+
+// g[impl healing.dismissed]
+/** `noted`: the id of the member's loss that was dismissed on this leader. */
+export function isLossDismissed({ id, isDismissed }: Healing, noted: string | undefined): boolean {
+  return isDismissed === true || noted === id;
+}
+
+/** The ids in the field `dismissed` of a leader's report. */
+export function dismissedIn(report: object): readonly Json[] {
+  const { dismissed } = report as { readonly dismissed?: Json };
+  return Array.isArray(dismissed) ? dismissed : [];
 }
 
 function readPart(value: Json): LostPart[] {

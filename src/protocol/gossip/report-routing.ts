@@ -31,6 +31,7 @@ import {
 import { type Greeting, isLeading, type RelayLink, RelayPart, type ReportsVerified } from './relay-part.ts';
 import { reportText } from './report.ts';
 import { detailsOf, upstreamPrefixOf } from './report-details.ts';
+import { dismissedIn } from './report-healing.ts';
 
 export interface RoutingState {
   /** Authors whose reports are to be handed on. */
@@ -220,13 +221,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // The leader's report, flooded over every link.
 
-  // g[impl terms.key-place]
-  /** The leader floods its report after its rest; at once if the recovery key has moved, which a successor must know. */
+  // g[impl terms.key-place] g[impl healing.dismissed]
+  /** The leader floods its report after its rest; at once with what a successor must know. */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
-    const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
     if (!isLeading(this.facts)) this.#queue([this.facts.fingerprint]);
-    else if (flood === 'idle' || keyPlaceOf(flooded ?? report) !== keyPlaceOf(report)) this.#beginFlood();
+    else if (flood === 'idle' || isNewsForSuccessor(report, flooded ?? report)) this.#beginFlood();
     else this.state.flood = 'pending';
   }
 
@@ -424,6 +424,13 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   #change(linkId: string, changes: Partial<RelayLink>): void {
     this.facts.links = this.facts.links.map((one) => (one.linkId === linkId ? { ...one, ...changes } : one));
   }
+}
+
+/** The recovery key has moved, or an operator has dismissed a loss. */
+function isNewsForSuccessor(report: Report, earlier: Report): boolean {
+  const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
+  const told = dismissedIn(earlier);
+  return keyPlaceOf(report) !== keyPlaceOf(earlier) || dismissedIn(report).some((id) => !told.includes(id));
 }
 
 /** As many reports as fit one line; the first always does. */

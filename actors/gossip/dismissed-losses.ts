@@ -1,0 +1,36 @@
+/** Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`. */
+import { dismissedIn, healingOf, type RelayState } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import type { Reporter } from './reporter.ts';
+
+// g[impl healing.dismissed]
+/** The ids for the field `dismissed` of this node's report. */
+export function untoldDismissals(
+  { standing, fingerprint, known }: RelayState,
+  reporter: Reporter,
+): readonly string[] {
+  if (standing?.leaderFingerprint !== fingerprint) return [];
+  return Object.entries(reporter.dismissedLosses()).flatMap(([member, id]) => {
+    const healing = healingOf(known.get(member)?.report ?? {});
+    return healing?.id === id && !healing.isDismissed ? [id] : [];
+  });
+}
+
+/** The returned function says whether the note has changed. After a failed write, the leader's next report tries again. */
+export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>) {
+  return ({ standing, known }: RelayState): boolean =>
+    whenStoreFails(
+      () => {
+        const { healing } = store.notes();
+        const ids = dismissedIn(known.get(standing?.leaderFingerprint ?? '')?.report ?? {});
+        if (!healing || healing.isDismissed || !ids.includes(healing.id)) return false;
+        store.keepNotes({ healing: { ...healing, isDismissed: true } });
+        return true;
+      },
+      (detail) => {
+        log.warn('the dismissal of a loss could not be stored', { detail });
+        return false;
+      },
+    );
+}
