@@ -10,6 +10,7 @@ import type {
   PrepareDone,
   RunDone,
   RunInput,
+  StoreRecorded,
 } from '../../machines/apps/app-context.ts';
 import {
   type AppFailure,
@@ -130,44 +131,56 @@ export function runOperationActor(needs: RunNeeds) {
   // g[impl apps.prepare]
   // Package managers refuse to run twice at once.
   const prepareSlot = new Slots(1);
-  return fromCallback<OperationCancel | OperationReview, RunInput>(({ input, sendBack, receive, self }) => {
-    let task: RunningTask | null = null;
-    let isSuperseded = false;
-    let release = () => {};
-    let cancelProbe = () => {};
-    const end = (outcome: OperationOutcome) => {
-      needs.outcomes.set(input.operation.id, isSuperseded ? superseded(outcome) : outcome);
-      sendBack({ type: 'operation.ended', succeeded: outcome.failure === null } satisfies RunDone);
-    };
-    const ran = (outcome: OperationOutcome, { phase }: AppRow) => {
-      release();
-      if (outcome.failure !== null || phase.is !== 'undoing' || !input.operation.isUndo) return end(outcome);
-      const [{ link }, { direction }] = [phase.change, phase.cause];
-      if (direction === undefined || link === null) return end(outcome);
-      // g[impl change.unknown]
-      cancelProbe = needs.probes.probeAny(self, link, direction, (passes) =>
-        end({ ...outcome, isLinkDown: !passes }),
-      );
-    };
-    release = (input.operation.isPrepare ? prepareSlot : slots).take(() => {
-      task = beginOperation(needs, input, ran);
-    });
-    // g[impl apps.cancel]
-    receive((event) => {
-      if (event.type === 'operation.review' && !supersedes(needs, input.app, event)) {
-        if (event.requestId !== null) sendBack({ type: 'operation.kept' } satisfies OperationKept);
-        return;
-      }
-      isSuperseded = event.type === 'operation.review';
-      if (task === null) end(cancelled(input.operation));
-      else task.stop();
-    });
-    return () => {
-      task?.cancel();
-      cancelProbe();
-      release();
-    };
-  });
+  return fromCallback<OperationCancel | OperationReview | StoreRecorded, RunInput>(
+    ({ input, sendBack, receive, self }) => {
+      let isOver = false;
+      let task: RunningTask | null = null;
+      let isSuperseded = false;
+      let release = () => {};
+      let cancelProbe = () => {};
+      const end = (outcome: OperationOutcome) => {
+        needs.outcomes.set(input.operation.id, isSuperseded ? superseded(outcome) : outcome);
+        sendBack({ type: 'operation.ended', succeeded: outcome.failure === null } satisfies RunDone);
+      };
+      const ran = (outcome: OperationOutcome, { phase }: AppRow) => {
+        release();
+        if (outcome.failure !== null || phase.is !== 'undoing' || !input.operation.isUndo)
+          return end(outcome);
+        const [{ link }, { direction }] = [phase.change, phase.cause];
+        if (direction === undefined || link === null) return end(outcome);
+        // g[impl change.unknown]
+        cancelProbe = needs.probes.probeAny(self, link, direction, (passes) =>
+          end({ ...outcome, isLinkDown: !passes }),
+        );
+      };
+      const begin = () => {
+        release = (input.operation.isPrepare ? prepareSlot : slots).take(() => {
+          task = beginOperation(needs, input, ran);
+        });
+      };
+      // g[impl healing.before-files]
+      const recording = needs.ports.store.care.record();
+      if (recording === null) begin();
+      else void recording.then(() => isOver || self.send({ type: 'store.recorded' }));
+      // g[impl apps.cancel]
+      receive((event) => {
+        if (event.type === 'store.recorded') return begin();
+        if (event.type === 'operation.review' && !supersedes(needs, input.app, event)) {
+          if (event.requestId !== null) sendBack({ type: 'operation.kept' } satisfies OperationKept);
+          return;
+        }
+        isSuperseded = event.type === 'operation.review';
+        if (task === null) end(cancelled(input.operation));
+        else task.stop();
+      });
+      return () => {
+        isOver = true;
+        task?.cancel();
+        cancelProbe();
+        release();
+      };
+    },
+  );
 }
 
 // g[impl apps.prepare-superseded]

@@ -18,6 +18,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
 import { endWayBack, floorOfWayBack } from './healing-notes.ts';
+import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
 import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
@@ -134,9 +135,9 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
 
 /**
  * Saves rows of the address book, peers' reports that this node was removed, and the end of a healing. A failed write is not retried,
- * because peers or the next start repeat it. It also passes on what the store finds out about its disk.
+ * because peers or the next start repeat it. It also passes on what the store finds out about its disk, and runs `undoUnconfirmed`.
  */
-export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' | 'secrets'>) {
+export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer'>) {
   const { store } = ports;
   const mendValues = () => {
     for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
@@ -154,7 +155,11 @@ export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' 
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
         ),
       );
-      return store.care.watch((news) => {
+      const stopUndoing = whenStoreFails<(() => void) | undefined>(
+        () => undoUnconfirmed({ ports, log }),
+        (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
+      );
+      const stopWatching = store.care.watch((news) => {
         if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
         else if (news === 'checked')
           whenStoreFails(mendValues, (detail) =>
@@ -162,6 +167,10 @@ export function bookkeeperActor({ ports, log }: Needs<'log', 'store' | 'signer' 
           );
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
+      return () => {
+        stopUndoing?.();
+        stopWatching();
+      };
     },
   );
 }

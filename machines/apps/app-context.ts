@@ -86,6 +86,8 @@ export type OperationCancel = { readonly type: 'operation.cancel' };
 export type OperationReview = { readonly type: 'operation.review'; readonly requestId: string | null };
 /** The request brings nothing that ends the running `prepare`. */
 export type OperationKept = { readonly type: 'operation.kept' };
+/** From a run to itself: the record beside the database has the version that the run is about to use. */
+export type StoreRecorded = { readonly type: 'store.recorded' };
 /** The operation has ended; the store has yet to save its result. */
 export type RunDone = { readonly type: 'operation.ended'; readonly succeeded: boolean };
 /** The operation may run, or has ended without running. */

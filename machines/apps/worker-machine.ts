@@ -18,6 +18,7 @@ import {
   type OperationReview,
   type RemoveInput,
   type RunInput,
+  type StoreRecorded,
   type VerdictInput,
 } from './app-context.ts';
 import type { AppCourse, AppOperation, AppRequest, AppSeed, AppToActuator } from './app-events.ts';
@@ -35,7 +36,9 @@ const base = setup({
     stopLeftovers: unprovidedActor<LeftoversInput>('stopLeftovers'),
     changeApp: unprovidedActor<ChangeInput>('changeApp'),
     prepareOperation: unprovidedActor<RunInput, OperationCancel>('prepareOperation'),
-    runOperation: unprovidedActor<RunInput, OperationCancel | OperationReview>('runOperation'),
+    runOperation: unprovidedActor<RunInput, OperationCancel | OperationReview | StoreRecorded>(
+      'runOperation',
+    ),
     recordOperation: unprovidedActor<RunInput>('recordOperation'),
     recordVerdict: unprovidedActor<VerdictInput>('recordVerdict'),
     removeApp: unprovidedActor<RemoveInput>('removeApp'),

@@ -25,7 +25,7 @@ export function ownRecord(dataDir: string): StoredRecord | null {
   if (record === null) return null;
   const path = join(dataDir, keyFileName);
   // No grove knows the key of a new node. For any other node, the record may have the last copy.
-  if (!existsSync(path)) return record.node.is === 'new' ? null : record;
+  if (!existsSync(path)) return ['new', 'enrolling'].includes(record.node.is) ? null : record;
   const found = keyIn(path);
   return found === null || isNear(found, Buffer.from(record.machine.key, 'base64')) ? record : null;
 }

@@ -153,6 +153,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     clock: systemClock,
     verify: createVerifier(),
     isUsed: hasIdentity(dataDir),
+    hasToken: options.join !== undefined,
   });
   try {
     const identity = loadNodeIdentity(dataDir, record, log);

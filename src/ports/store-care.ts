@@ -1,5 +1,5 @@
 /** The part of the store that looks after its own files, and what a member knows after it has healed. */
-import type { AppFailure, AppHold } from '../apps/rules/index.ts';
+import type { AppDefinition, AppFailure, AppHold, LinkTarget } from '../apps/rules/index.ts';
 import type { Healing } from '../protocol/gossip/report-healing.ts';
 import type { WayToGrove } from '../protocol/joining/way-back.ts';
 
@@ -13,6 +13,15 @@ export interface RecordedValue {
   readonly isOwn: boolean;
   /** The last good value and the wanted one. In their place, for values that do not fit the record: their hash. */
   readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
+}
+
+/** A change that may have cut the node off, and what its undo needs when the node has no payload to take a definition from. */
+export interface UnconfirmedChange {
+  readonly link: LinkTarget;
+  readonly withinMs: number;
+  /** The last good definition, or the wanted one of an app that has never worked. */
+  readonly definition: AppDefinition;
+  readonly isEarlierDefinition: boolean;
 }
 
 /** What an app needs, besides its definition, to go on where it was. */
@@ -29,6 +38,7 @@ export interface RecordedApp {
   readonly hold: AppHold | null;
   /** Why the wanted state was found bad. */
   readonly undone: AppFailure | null;
+  readonly unconfirmed: UnconfirmedChange | null;
   /** Names of grove params, by the app's param. */
   readonly follows: { readonly [appParam: string]: string };
   readonly values: readonly RecordedValue[];
@@ -42,6 +52,8 @@ export interface HealingNotes {
   readonly wayBack?: WayToGrove | null;
   /** Apps whose definition has not come back yet. */
   readonly lostApps?: readonly RecordedApp[] | null;
+  /** While `wayBack` is set: the apps that had an unconfirmed change. */
+  readonly unconfirmedApps?: readonly RecordedApp[] | null;
   readonly healing?: Healing | null;
   /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
   readonly dismissedLosses?: { readonly [fingerprint: string]: string };
@@ -70,6 +82,11 @@ export interface StoreCare {
   condition(): StoreCondition;
   /** Never tells inside a call of the store. Returns a function that ends the watch. */
   watch(tell: (news: StoreNews) => void): () => void;
+  /**
+   * Resolves when the record has all that is stored now, or could not be written. Null when the node keeps no such record.
+   * Never rejects, and writes nothing in this turn of the event loop.
+   */
+  record(): Promise<void> | null;
   /** Opens the database as at a start, which heals it. Whatever was read from the store before is outdated. */
   reopen(): void;
 }

@@ -71,6 +71,7 @@ const unverifiable: OfferRefusal = {
 const withoutCare: CompleteStore['care'] = {
   condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
   watch: () => nothing,
+  record: () => null,
   reopen: nothing,
 };
 

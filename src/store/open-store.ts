@@ -80,6 +80,7 @@ const inMemory = ':memory:';
 const plainCare: NodeStore['care'] = {
   condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
   watch: () => () => {},
+  record: () => null,
   reopen: () => {},
 };
 

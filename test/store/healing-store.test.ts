@@ -16,7 +16,8 @@ async function runningMember() {
   const directory = withDatabase(temporaryDirectory());
   const time = new ManualClock();
   const clock = Object.assign(time, { monotonicMs: () => time.now() });
-  const keeping = new HealingStore({ directory, clock, record: null, warn: () => {} });
+  const verified = vi.fn(() => true);
+  const keeping = new HealingStore({ directory, clock, record: null, warn: () => {}, verify: verified });
   onTestFinished(() => keeping.close());
   const { store } = keeping;
   store.commitPayloadUnflushed(payloadCommit(1));
@@ -42,7 +43,7 @@ async function runningMember() {
     time.advance(dayMs);
     store.care.reopen();
   }
-  return { directory, time, store, serial, pass, confirmed, loseDatabase };
+  return { directory, time, store, serial, pass, confirmed, verified, loseDatabase };
 }
 
 // g[verify healing.seldom]
@@ -62,6 +63,28 @@ it('the record is written after the turn of a commit, twice for a burst, and not
     await pass(100);
     expect([serial(), confirmed()]).toEqual([first + 2, 30]);
   });
+});
+
+// g[verify healing.seldom]
+it('a burst of versions is not read for the record, and an operator key and a removal do not wait for its end', async () => {
+  const { directory, store, pass, confirmed, verified } = await runningMember();
+  const expectRecorded = (part: object) =>
+    vi.waitFor(() => expect(readRecord(directory)?.node).toMatchObject(part), { timeout: 30_000 });
+  let seq = 1;
+  async function burst(count: number): Promise<void> {
+    for (const last = seq + count; seq < last; await pass(200))
+      store.commitPayloadUnflushed(payloadCommit(++seq));
+  }
+  await burst(2);
+  verified.mockClear();
+  await burst(20);
+  expect([confirmed(), verified.mock.calls.length]).toEqual([2, 0]);
+  store.operatorKeys.authorise({ fingerprint: 'ab'.repeat(32), label: 'laptop' });
+  await burst(2);
+  await expectRecorded({ operatorKeys: [{ label: 'laptop' }] });
+  store.commitPayloadUnflushed({ ...payloadCommit(seq + 1), revokesUs: true });
+  await pass(400);
+  await expectRecorded({ way: { isRevoked: true } });
 });
 
 // g[verify healing.daily]

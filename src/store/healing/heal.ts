@@ -44,13 +44,14 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   try {
     if (record.is === 'member') showWayBack(store, record.way);
-    else store.recording.keepFloor(record.floor);
+    else if (record.is === 'left') store.recording.keepFloor(record.floor);
     if (!isCurrent || !saved.isWhole('operator_keys')) restoreKeys(store, record);
     if (record.machineId !== null) store.enrolments.ownMachine(record.machineId);
     const areAppsWhole = appTables.every(saved.isWhole);
     const areAppsCurrent = isCurrent && areAppsWhole && saved.isWhole('grove_notes');
     const lost = areAppsCurrent ? [] : restoreApps(store, record.apps, areAppsWhole);
-    store.keepNotes({ recordSerial: serial, healing: healingAfter(record, lost, at, salt) });
+    const unconfirmedApps = record.apps.filter(({ unconfirmed }) => unconfirmed !== null);
+    store.keepNotes({ recordSerial: serial, unconfirmedApps, healing: healingAfter(record, lost, at, salt) });
     return store.image();
   } finally {
     store.close();
@@ -84,7 +85,7 @@ function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
 function isKept(membership: Membership, record: HealableRecord, isCurrent: boolean, saved: Salvage): boolean {
   // The values of a revoked node are those of an earlier payload, and cannot be made again.
   if (membership.revokedAtSeq !== null && !saved.isWhole('grove_params')) return false;
-  if (record.is === 'left') return isCurrent;
+  if (record.is !== 'member') return isCurrent;
   const { groveId, isRevoked, confirmed } = record.way;
   const version = { ...confirmed, hash: '' };
   if (membership.groveId !== groveId) return isCurrent;
@@ -142,14 +143,17 @@ function restoreApps(store: NodeStore, recorded: readonly RecordedApp[], areWhol
   ]);
 }
 
-/** An earlier loss stays, because the member cannot know whether an operator has seen it. */
+/** An earlier loss stays named. It keeps its id, and with that its dismissal, unless more is lost. */
 function healingAfter(
   { healing }: HealableRecord,
   lost: readonly LostPart[],
   at: string,
   salt: string,
 ): Healing {
-  if (healing !== null && healing.lost.length > 0 && lost.length === 0) return { ...healing, at };
+  // A lost value may have been set again since then. An app that has come back has left the list.
+  const isNamed = ({ app, param }: LostPart) =>
+    param === undefined && healing?.lost.some((part) => part.app === app && part.param === undefined);
+  if (healing !== null && healing.lost.length > 0 && lost.every(isNamed)) return { ...healing, at };
   const parts = new Map([...lost, ...(healing?.lost ?? [])].map((part) => [JSON.stringify(part), part]));
   const all = [...parts.values()];
   return { at, id: hashOf([healing?.id, all, at, salt]).slice(0, 12), lost: all };

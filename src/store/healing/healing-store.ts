@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../ports/clock.ts';
+import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import { databaseName, findDamage } from '../copy-database.ts';
@@ -24,6 +25,8 @@ export interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' |
   readonly warn: StoreLog;
   /** As it was read from the directory. */
   readonly record: StoredRecord | null;
+  /** The node joins a grove by itself, so it heals before it has joined too. */
+  readonly hasToken?: boolean;
 }
 
 /** All pages are read twice a day, so that damage is found within a day. */
@@ -38,6 +41,17 @@ const reopenPauseMsMax = 3_600_000;
 
 /** Writes that a node can do without. They would give the reserve away before the version arrives that needs it. */
 const dispensable = ['appendEvents', 'keepReports', 'savePeers', 'refuse'];
+/** Writes that may store a decision, which the record takes at once. */
+const deciding = [
+  'leave',
+  'savePeers',
+  'authorise',
+  'revoke',
+  'ownMachine',
+  'changeApp',
+  'changeSafety',
+  'finishOperation',
+];
 
 export class HealingStore implements StoreCare {
   /** Always the database that is open now. It is closed through `HealingStore.close`. */
@@ -59,23 +73,32 @@ export class HealingStore implements StoreCare {
 
   /** Throws a `StoreError`. */
   constructor(options: HealingStoreOptions) {
-    const { directory, clock, warn, record } = options;
+    const { directory, clock, warn, record: found, hasToken = false } = options;
     this.#options = options;
     this.#reserve = new Reserve(directory);
     this.#keeper = new RecordKeeper(
       {
-        ...{ directory, databasePath: join(directory, databaseName), clock, warn },
-        store: () => (this.#opened.unwritable === null && !this.#awaitsHealing() ? this.#opened.store : null),
+        ...{ directory, databasePath: join(directory, databaseName), clock, warn, hasToken },
+        store: () => (this.#isOnDisk() ? this.#opened.store : null),
         failed: (error) => this.#noteFailure(error),
         written: () => this.#fillReserve(),
       },
-      record,
+      found,
     );
     this.#opened = this.#open(null);
     this.#checkDueMs = clock.monotonicMs() + checkEveryMs;
     const passing = this.#passingOn(() => this.#opened.store);
-    const { condition, watch, reopen } = this;
-    this.store = { ...passing, care: { ...passing.care, condition, watch, reopen } };
+    const { condition, watch, record, reopen } = this;
+    const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
+      commit(version);
+      this.#keeper.noteVersion(version);
+    };
+    this.store = {
+      ...passing,
+      commitPayload: committing(passing.commitPayload),
+      commitPayloadUnflushed: committing(passing.commitPayloadUnflushed),
+      care: { condition, watch, record, reopen },
+    };
     this.#makeRoom();
     this.#look();
   }
@@ -96,6 +119,8 @@ export class HealingStore implements StoreCare {
     this.#watchers.add(tell);
     return () => this.#watchers.delete(tell);
   };
+
+  readonly record: StoreCare['record'] = () => this.#keeper.record();
 
   readonly reopen = (): void => {
     const nowMs = this.#options.clock.monotonicMs();
@@ -118,6 +143,7 @@ export class HealingStore implements StoreCare {
     await this.#filling;
     try {
       this.#opened.store.close();
+      if (this.#isOnDisk()) await this.#keeper.markClosed();
     } finally {
       this.#opened.lock?.release();
     }
@@ -155,7 +181,8 @@ export class HealingStore implements StoreCare {
   }
 
   #call<Result>(name: string, call: () => Result): Result {
-    this.#keeper.touch();
+    if (deciding.includes(name)) this.#keeper.hurry();
+    else this.#keeper.touch();
     try {
       if (dispensable.includes(name)) return call();
       const result = withRoom(this.#reserve, call);
@@ -181,6 +208,11 @@ export class HealingStore implements StoreCare {
     // A damaged page can make SQLite blame the disk.
     else this.#checkDueMs = Math.min(this.#checkDueMs, this.#checkedMs + checkPauseMs);
     this.#lookSoon();
+  }
+
+  /** The open database is the one on the disk, and stays so. */
+  #isOnDisk(): boolean {
+    return this.#opened.unwritable === null && !this.#awaitsHealing();
   }
 
   #awaitsHealing(): boolean {

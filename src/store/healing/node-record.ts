@@ -10,12 +10,14 @@ import type { OperatorKey } from '../operator-keys.ts';
 import { recordedApps } from './recorded-apps.ts';
 
 export type NodeRecord =
-  /** A leader does not heal, and a node that never was in a grove has nothing to go back to. */
+  /** A leader does not heal, and a node without a grove or a token has nothing to go back to. */
   { readonly is: 'leader' | 'new' } | HealableRecord;
 
 export type HealableRecord = (
   | { readonly is: 'member'; readonly way: WayToGrove }
   | { readonly is: 'left'; readonly floor: GroveFloor }
+  /** It has never been in a grove, and has a token. */
+  | { readonly is: 'enrolling' }
 ) & {
   readonly apps: readonly RecordedApp[];
   readonly operatorKeys: readonly OperatorKey[];
@@ -29,21 +31,27 @@ const targetsPerMemberMax = 4;
 const callersMax = 32;
 
 export function isHealable(record: NodeRecord | undefined): record is HealableRecord {
-  return record?.is === 'member' || record?.is === 'left';
+  return record !== undefined && record.is !== 'leader' && record.is !== 'new';
 }
 
 // g[impl healing.record]
-export function recordOf(store: NodeStore): NodeRecord {
+export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   if (store.recording.leads()) return { is: 'leader' };
   const { wayBack = null, lostApps, healing = null } = store.notes();
   const membership = store.membership();
   const way = membership === null ? wayBack : wayOf(membership, store.peers(), wayBack);
   const floor = store.recording.lastFloor();
   const place = way === null ? floor && { is: 'left' as const, floor } : { is: 'member' as const, way };
-  if (place === null) return { is: 'new' };
+  if (place === null && !hasToken) return { is: 'new' };
   const apps = [...recordedApps(store.apps), ...(lostApps ?? [])];
   const machineId = store.recording.machineId();
-  return { ...place, apps, operatorKeys: store.operatorKeys.list(), machineId, healing };
+  return {
+    ...(place ?? { is: 'enrolling' }),
+    apps,
+    operatorKeys: store.operatorKeys.list(),
+    machineId,
+    healing,
+  };
 }
 
 function wayOf(membership: Membership, peers: readonly PeerRow[], earlier: WayToGrove | null): WayToGrove {
@@ -52,7 +60,9 @@ function wayOf(membership: Membership, peers: readonly PeerRow[], earlier: WayTo
   const { founder, recoveryKey } = pinsOf(leader, payload);
   const [beginner = leader] = beginnersOf(leader, payload);
   const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];
-  const members = peers.filter(({ label }) => label !== null);
+  // A healed address book has no labels before the next payload. A revoked node keeps those of its last fellow members.
+  const listed = new Set(payload.members.map(({ fp }) => fp));
+  const members = peers.filter(({ fingerprint, label }) => label !== null || listed.has(fingerprint));
   const met = members.flatMap(({ fingerprint, lastConnectedAt }) => (lastConnectedAt ? [fingerprint] : []));
   const { hash: _hash, ...held } = current;
   const isBehind = earlier?.groveId === groveId && isLater({ ...earlier.confirmed, hash: '' }, current);

@@ -34,12 +34,8 @@ export interface Opened extends Pick<StoreCondition, 'healed'> {
   readonly unwritable: StoreError | null;
 }
 
-type MemberOpening = Omit<Opening, 'record'> & {
-  readonly record: HealableRecord;
-  readonly serial: number;
-  /** The last process did not stop in order. */
-  readonly wasInterrupted: boolean;
-};
+type MemberOpening = Omit<Opening, 'record'> &
+  Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
 
 /** What a leader's operator can do about a damaged database. */
 export const leaderAdvice =
@@ -48,12 +44,7 @@ export const leaderAdvice =
 /** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */
 export function openOrHeal(opening: Opening): Opened {
   const { directory, record, reserve } = opening;
-  const wasInterrupted = [`${databaseName}-wal`, 'lock.pid'].some((name) =>
-    existsSync(join(directory, name)),
-  );
-  const member = isHealable(record?.node)
-    ? { ...opening, record: record.node, serial: record.serial, wasInterrupted }
-    : null;
+  const member = isHealable(record?.node) ? { ...opening, ...record, record: record.node } : null;
   let { lock } = opening;
   try {
     const held = lock ?? withRoom(reserve, () => lockDirectory(directory, opening.log));
@@ -61,7 +52,9 @@ export function openOrHeal(opening: Opening): Opened {
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
     return { ...withRoom(reserve, onDisk), lock, unwritable: null };
   } catch (error) {
-    if (member !== null && error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io'))
+    const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
+    // A copy in memory would forget the id with which the node enrols.
+    if (isUnwritable && member !== null && member.record.is !== 'enrolling')
       return { ...openCopy(member, error), lock, unwritable: error };
     lock?.release();
     throw error;
@@ -111,14 +104,13 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): Pick<Opened, '
 
 // g[impl healing.found] g[impl healing.replaced]
 /** The open store, or what is wrong with it. */
-function openSound(open: () => NodeStore, { serial, wasInterrupted }: MemberOpening): NodeStore | string {
+function openSound(open: () => NodeStore, { serial, isClosed }: MemberOpening): NodeStore | string {
   let store: NodeStore | null = null;
   try {
     store = open();
     // Reads every app and address, whose damage SQLite does not always notice.
     if (recordOf(store).is === 'leader') return store;
-    // Only a process that ended abruptly leaves writes that a disk can lose. After an orderly stop, an older database is an operator's.
-    const hasFallenBack = wasInterrupted && (store.notes().recordSerial ?? serial) < serial;
+    const hasFallenBack = !isClosed && (store.notes().recordSerial ?? serial) < serial;
     if (!hasFallenBack && (store.repaired?.lostSeq ?? null) === null) return store;
     store.close();
     return 'the database has lost its newest writes';

@@ -24,6 +24,8 @@ export interface MachineRecord {
 export interface StoredRecord {
   /** Rises with each record. The database has it first, so a database with a lower one has lost writes. */
   readonly serial: number;
+  /** The node has stopped in order, and its log is in the database file. No write can be lost then, so an older database is an operator's. */
+  readonly isClosed?: true;
   readonly machine: MachineRecord;
   readonly node: NodeRecord;
 }

@@ -1,14 +1,18 @@
 /**
  * Decides when the record is written.
  *
- * A record that lags lets a damaged member fall back to an older version, and each write wears an SD card. So the first change after
- * a calm time is written at once, and a burst of changes when it has ended. A budget bounds the writes of a grove that never calms
- * down. Only what an operator decided (a join, a removal, a hold, a key) does not wait for the budget.
+ * A record that lags lets a damaged member fall back to an older version, and each write wears an SD card. Falling back does harm
+ * only when an app has used the newer version, so an app asks for the record before it runs. Otherwise the first change after a calm
+ * time is written at once, and a burst of changes when it has ended. A budget bounds the writes of a grove that never calms down.
+ * Only decisions (a join, a removal, a hold, a key, the verdict on a change) do not wait for the budget. Making the record reads the payload and every
+ * app, so it is made only when a write is due or a decision may have been stored.
  *
- * What must always hold: the record is never ahead of the database on the disk, and no write to the disk happens in the turn of the
- * event loop that carries a payload.
+ * What must always hold: the record is never ahead of the database on the disk, never behind the files of an app, and no write to the
+ * disk happens in the turn of the event loop that carries a payload.
  */
+import { existsSync } from 'node:fs';
 import type { Clock } from '../../ports/clock.ts';
+import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import { StoreError, toStoreError } from '../store-error.ts';
@@ -20,13 +24,14 @@ export interface RecordKeeperParts {
   readonly databasePath: string;
   readonly clock: Clock;
   readonly warn: StoreLog;
+  readonly hasToken: boolean;
   /** Null while the store is a copy in memory. */
   readonly store: () => NodeStore | null;
   readonly failed: (error: StoreError) => void;
   readonly written: (record: StoredRecord) => void;
 }
 
-type Content = Omit<StoredRecord, 'serial'>;
+type Content = Pick<StoredRecord, 'machine' | 'node'>;
 
 const lookAfterMs = 100;
 /** Looks take at most this share of the processor, however many apps a node has. */
@@ -45,14 +50,18 @@ export class RecordKeeper {
   #machine: (() => MachineRecord) | null = null;
   /** The JSON of the content that both copies have; empty when that is not known. */
   #onDisk = '';
-  #seen = { changes: -1, json: '', sinceMs: 0 };
+  #seen = { changes: -1, json: '' };
   #content: Content | null = null;
   #writtenMs = Number.NEGATIVE_INFINITY;
+  #versionMs = Number.NEGATIVE_INFINITY;
+  #mayHaveDecision = false;
   /** When the budget is whole again. */
   #spentUntilMs = Number.NEGATIVE_INFINITY;
   #pauseMs = lookAfterMs;
   #timer: unknown = null;
   #writing: Promise<void> = Promise.resolve();
+  /** One write serves all apps that ask before it begins. */
+  #asked: Promise<void> | null = null;
 
   constructor(parts: RecordKeeperParts, found: StoredRecord | null) {
     this.#parts = parts;
@@ -69,51 +78,100 @@ export class RecordKeeper {
   mend(): Promise<void> {
     return this.#inTurn(async () => {
       const serial = this.#parts.store()?.notes().recordSerial;
-      const [first, second] = readRecords(this.#parts.directory);
-      const isSound = first && second && first.serial === serial && second.serial === serial;
+      const copies = readRecords(this.#parts.directory);
+      const [first] = copies;
+      const isSound = first && copies.every((copy) => copy && copy.serial === serial && !copy.isClosed);
       this.#onDisk = isSound ? JSON.stringify({ machine: first.machine, node: first.node }) : '';
       this.#seen.changes = -1;
-      if (this.#isOutdated()) await this.#write();
+      this.#mayHaveDecision = false;
+      await this.#write();
     });
   }
 
+  // g[impl healing.before-files]
+  /** See `StoreCare.record`. */
+  record(): Promise<void> | null {
+    if (!isHealable(this.newest?.node)) return null;
+    this.#asked ??= new Promise((resolve) => this.#parts.clock.setTimeout(resolve, 0)).then(() =>
+      this.#inTurn(() => {
+        this.#asked = null;
+        return this.#write();
+      }),
+    );
+    return this.#asked;
+  }
+
   /** The store was used, and may have changed. */
-  touch(delayMs = this.#pauseMs): void {
-    if (this.#machine === null || this.#timer !== null) return;
-    this.#timer = this.#parts.clock.setTimeout(() => {
+  touch(): void {
+    if (this.#timer !== null) return;
+    this.#lookIn(Math.max(this.#pauseMs, this.#dueMs() - this.#parts.clock.monotonicMs()));
+  }
+
+  /** The store may have taken a decision. */
+  hurry(): void {
+    if (!this.#mayHaveDecision) this.#lookIn(this.#pauseMs);
+    this.#mayHaveDecision = true;
+  }
+
+  /** The store has taken this version. */
+  noteVersion({ role, revokesUs, version }: PayloadCommit): void {
+    this.#versionMs = this.#parts.clock.monotonicMs();
+    const node = this.newest?.node;
+    const way = node?.is === 'member' ? node.way : null;
+    const isInPlace = way === null || (way.isRevoked === revokesUs && way.confirmed.line === version.line);
+    if (!isInPlace || (role === 'leader' ? node?.is !== 'leader' : way === null)) this.hurry();
+  }
+
+  /** Writes what waits. */
+  async close(): Promise<void> {
+    await this.#inTurn(() => this.#write());
+    this.#machine = null;
+    this.#parts.clock.clearTimeout(this.#timer);
+    await this.#writing;
+  }
+
+  // g[impl healing.replaced]
+  /** Call it after a sound database was closed. On a full disk SQLite keeps its log, whose writes may still be lost. */
+  markClosed(): Promise<void> {
+    const { directory, databasePath } = this.#parts;
+    return this.#inTurn(async () => {
+      if (isHealable(this.newest?.node) && !existsSync(`${databasePath}-wal`))
+        await writeRecord(directory, { ...this.newest, isClosed: true });
+    });
+  }
+
+  #lookIn(delayMs: number): void {
+    const { clock } = this.#parts;
+    if (this.#machine === null) return;
+    clock.clearTimeout(this.#timer);
+    this.#timer = clock.setTimeout(() => {
       this.#timer = null;
       void this.#inTurn(() => this.#look());
     }, delayMs);
   }
 
-  /** Writes what waits. */
-  async close(): Promise<void> {
-    await this.#inTurn(async () => {
-      if (this.#isOutdated()) await this.#write();
-    });
-    this.stop();
-    await this.#writing;
-  }
-
-  stop(): void {
-    this.#machine = null;
-    this.#parts.clock.clearTimeout(this.#timer);
+  /** When a change that is no decision may be written. */
+  #dueMs(): number {
+    const quietFromMs = Math.max(this.#versionMs, this.#writtenMs) + quietMs;
+    return Math.max(
+      Math.min(quietFromMs, this.#writtenMs + calmMs),
+      this.#spentUntilMs - burstWritesMax * writeEarnedEveryMs,
+    );
   }
 
   async #look(): Promise<void> {
     const { clock } = this.#parts;
     const nowMs = clock.monotonicMs();
+    const isDue = nowMs >= this.#dueMs();
+    if (!isDue && !this.#mayHaveDecision) return this.touch();
+    this.#mayHaveDecision = false;
     const isOutdated = this.#isOutdated();
     this.#pauseMs = Math.max(lookAfterMs, (clock.monotonicMs() - nowMs) / lookShare);
     if (!isOutdated) return;
-    const dueMs = Math.max(
-      Math.min(this.#seen.sinceMs + quietMs, this.#writtenMs + calmMs),
-      this.#spentUntilMs - burstWritesMax * writeEarnedEveryMs,
-    );
-    if (nowMs < dueMs && decisionsIn(this.#content) === decisionsIn(this.newest))
-      return this.touch(Math.max(this.#pauseMs, Math.min(dueMs - nowMs, quietMs / 4)));
+    if (!isDue && decisionsIn(this.#content) === decisionsIn(this.newest)) return this.touch();
     this.#writtenMs = nowMs;
-    this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
+    // A decision is written beyond the budget, and must not delay later writes for hours.
+    if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }
 
@@ -122,18 +180,17 @@ export class RecordKeeper {
     if (store === null || this.#machine === null) return false;
     const changes = store.recording.changes();
     if (changes !== this.#seen.changes) {
-      this.#content = { machine: this.#machine(), node: recordOf(store) };
-      const json = JSON.stringify(this.#content);
-      const sinceMs = json === this.#seen.json ? this.#seen.sinceMs : this.#parts.clock.monotonicMs();
-      this.#seen = { changes, json, sinceMs };
+      this.#content = { machine: this.#machine(), node: recordOf(store, this.#parts.hasToken) };
+      this.#seen = { changes, json: JSON.stringify(this.#content) };
     }
     return this.#seen.json !== this.#onDisk;
   }
 
+  /** Writes nothing when both copies are current. */
   async #write(): Promise<void> {
     const { directory, databasePath, written } = this.#parts;
     const store = this.#parts.store();
-    if (store === null || this.#content === null) return;
+    if (!this.#isOutdated() || store === null || this.#content === null) return;
     const { json } = this.#seen;
     const record = { serial: store.recording.raiseSerial(this.newest?.serial ?? 0), ...this.#content };
     this.newest = record;
@@ -144,26 +201,30 @@ export class RecordKeeper {
   }
 
   #inTurn(step: () => Promise<void>): Promise<void> {
-    const { directory, clock, warn, failed } = this.#parts;
+    const { directory, warn, failed } = this.#parts;
     this.#writing = this.#writing.then(step).catch((thrown: unknown) => {
       const error = toStoreError(thrown, directory);
       if (!(error instanceof StoreError)) throw error;
       warn('the record beside the database could not be written', { detail: error.message });
-      clock.clearTimeout(this.#timer);
-      this.#timer = null;
-      this.touch(retryMs);
+      this.#lookIn(retryMs);
       failed(error);
     });
     return this.#writing;
   }
 }
 
-/** The parts of a record that come from an operator's decision, and without which a healed node would act against it or stay away. */
+/** The parts of a record that come from a decision, and without which a healed node would act against it or stay away. */
 function decisionsIn(content: Content | null): string {
   const node = content?.node;
   if (!isHealable(node)) return node?.is ?? '';
   const way = node.is === 'member' ? node.way : null;
-  const holds = node.apps.flatMap(({ name, hold }) => (hold === null ? [] : [name, hold]));
+  const apps = node.apps.map((app) => [
+    app.name,
+    app.hold,
+    app.hasWorked,
+    app.undone !== null,
+    app.unconfirmed !== null,
+  ]);
   const place = way && [way.groveId, way.isRevoked, way.confirmed.line, way.targets.length > 0];
-  return JSON.stringify([place, holds, node.operatorKeys]);
+  return JSON.stringify([node.is, place, apps, node.operatorKeys, node.machineId]);
 }

@@ -1,11 +1,19 @@
 /** The apps' part of a node's record. `revive-app.ts` reads it back. */
 import { createHash } from 'node:crypto';
-import { type AppDefinition, needsPrepare, resumed, undoneIn } from '../../apps/rules/index.ts';
+import {
+  type AppDefinition,
+  lastGoodDefinition,
+  needsPrepare,
+  resumed,
+  undoneIn,
+} from '../../apps/rules/index.ts';
 import type { AppRow, CompleteAppStore } from '../../ports/app-store.ts';
-import type { RecordedApp, RecordedValue } from '../../ports/store-care.ts';
+import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports/store-care.ts';
 
 /** Of the values of all apps together. */
 const valueCharactersMax = 65_536;
+/** Of the definitions of all unconfirmed changes together: room for the largest signed one. */
+const definitionCharactersMax = 1_048_576;
 
 export function recordedApps(apps: CompleteAppStore): readonly RecordedApp[] {
   const whole = apps.appsCount() === 0 ? [] : apps.apps().map((row) => recordedApp(apps, row));
@@ -21,7 +29,11 @@ export function recordedApps(apps: CompleteAppStore): readonly RecordedApp[] {
   }
   const fitted = (value: RecordedValue) =>
     unfitting.has(value) ? { ...value, kept: hashOf(value.kept) } : value;
-  return whole.map((app) => ({ ...app, values: app.values.map(fitted) }));
+  room = definitionCharactersMax;
+  return whole.map((app) => {
+    room -= JSON.stringify(app.unconfirmed).length;
+    return { ...app, unconfirmed: room < 0 ? null : app.unconfirmed, values: app.values.map(fitted) };
+  });
 }
 
 function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
@@ -33,13 +45,11 @@ function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
   // An undo that has not ended can be finished only with the last good definition.
   const isUndoing = phase.is === 'undoing' && phase.isBad && isDefinitionGood;
   const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
-  const values = apps.values(name).flatMap(({ name: param, value, toldValue }): RecordedValue[] => {
+  const values = apps.values(name).flatMap(({ name: param, value: wanted, toldValue }): RecordedValue[] => {
     const isSecret = definition.params.some((one) => one.name === param && one.secret);
     const isOwn = !follows.has(param);
     const isCopied = lastGood !== null && lastGood.sealed.includes(param) === isSecret;
     const good = isCopied ? (lastGood.values[param] ?? null) : toldValue;
-    // The grove has the wanted value of a followed param. An undone one is kept to recognise it.
-    const wanted = isOwn || undone !== null ? value : good;
     return good === null && wanted === null ? [] : [{ name: param, isSecret, isOwn, kept: { good, wanted } }];
   });
   return {
@@ -52,9 +62,21 @@ function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
     installed,
     hold,
     undone,
+    unconfirmed: unconfirmedChange(row),
     follows: Object.fromEntries(follows),
     values,
   };
+}
+
+function unconfirmedChange(row: AppRow): UnconfirmedChange | null {
+  const { phase, hold, definition: wanted } = row;
+  const isUnconfirmed =
+    phase.is === 'changing' || phase.is === 'undoing' || (phase.is === 'probation' && !phase.isRepair);
+  if (!isUnconfirmed || phase.change.link === null || hold !== null || wanted.confirm === undefined)
+    return null;
+  const definition = lastGoodDefinition(row);
+  const { link } = phase.change;
+  return { link, withinMs: wanted.confirm.within_ms, definition, isEarlierDefinition: definition !== wanted };
 }
 
 export function digestOf(definition: AppDefinition): string {

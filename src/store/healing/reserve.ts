@@ -10,9 +10,10 @@ import { damagedDirectory } from './damaged-files.ts';
 
 export const reserveFile = 'reserve';
 
-const reserveBytes = 8 * 1_048_576;
+const mebibyte = 1_048_576;
+const reserveBytesMax = 8 * mebibyte;
 /** Room for the largest payload in the log, and for the files of a small app. */
-const roomBytesMin = 1_048_576;
+const roomBytesMin = mebibyte;
 
 // g[impl healing.reserve]
 export class Reserve {
@@ -26,12 +27,12 @@ export class Reserve {
 
   /** The disk has no room, or only the room that the reserve has given. */
   isDiskFull(): boolean {
-    const held = this.#heldBytes() ?? reserveBytes;
-    return !this.hasRoom() || this.#freeBytes() + held < reserveBytes + roomBytesMin;
+    const { freeBytes, wholeBytes } = this.#disk();
+    return freeBytes + Math.min(0, (this.#heldBytes() ?? wholeBytes) - wholeBytes) < roomBytesMin;
   }
 
   hasRoom(): boolean {
-    return this.#freeBytes() >= roomBytesMin;
+    return this.#disk().freeBytes >= roomBytesMin;
   }
 
   /** Returns false when nothing is left to give. Throws the errors of the file system. */
@@ -42,12 +43,14 @@ export class Reserve {
     return held > 0;
   }
 
-  /** Makes the reserve whole on another thread, if as much room is left afterwards. Rejects with the errors of the file system. */
+  /** Grows the reserve on another thread, as far as the same room stays free beside it. Rejects with the errors of the file system. */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;
-    if (held >= reserveBytes || this.#freeBytes() + held < 2 * reserveBytes) return;
+    const { freeBytes, wholeBytes } = this.#disk();
+    const reserveBytes = Math.min(wholeBytes, inMebibytes((freeBytes + held) / 2));
+    if (held >= reserveBytes) return;
     // Random bytes, because a file system that compresses would keep no room for zeros.
-    const piece = randomBytes(roomBytesMin);
+    const piece = randomBytes(mebibyte);
     const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants;
     const file = await open(this.#path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o600);
     try {
@@ -64,10 +67,18 @@ export class Reserve {
     return stats?.isFile() ? stats.size : null;
   }
 
-  #freeBytes(): number {
+  /** `wholeBytes`: the size of a whole reserve, which takes at most a third of a small disk. */
+  #disk(): { readonly freeBytes: number; readonly wholeBytes: number } {
     const { bavail, bfree, bsize, blocks } = statfsSync(this.#directory);
     // A file system without a size, such as ramfs, says 0 of 0.
-    if (blocks === 0) return Number.POSITIVE_INFINITY;
-    return (process.geteuid?.() === 0 ? bfree : bavail) * bsize;
+    if (blocks === 0) return { freeBytes: Number.POSITIVE_INFINITY, wholeBytes: reserveBytesMax };
+    return {
+      freeBytes: (process.geteuid?.() === 0 ? bfree : bavail) * bsize,
+      wholeBytes: Math.min(reserveBytesMax, inMebibytes((blocks * bsize) / 3)),
+    };
   }
+}
+
+function inMebibytes(bytes: number): number {
+  return Math.floor(bytes / mebibyte) * mebibyte;
 }

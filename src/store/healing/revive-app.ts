@@ -10,6 +10,7 @@ import {
   type AppFailure,
   type AppPhase,
   afterRestore,
+  changeOf,
   prepareMark,
   settledPhase,
 } from '../../apps/rules/index.ts';
@@ -52,7 +53,7 @@ export function revivingApps(
 
 // g[impl healing.apps]
 function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
-  const { name: app, hasWorked, hold } = recorded;
+  const { name: app, hasWorked, hold, unconfirmed } = recorded;
   const row = (): AppRow => {
     const stored = apps.app(app);
     assert(stored !== null, `the app ${app} is stored when it is revived`);
@@ -85,6 +86,11 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   const undone = isSameDefinition ? recorded.undone : null;
   if (undone !== null)
     apps.changeSafety(app, { phase: undonePhase(row(), recorded, undone), failure: undone });
+  else if (unconfirmed !== null) {
+    // The change may be in force. Without its link, the app would wait for a working link before it runs, and never undo.
+    const change = { ...changeOf(row()), link: unconfirmed.link };
+    apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
+  }
   const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
   const isPrepared = isSameDefinition && recorded.isPrepared && definition.prepare !== undefined;
   apps.changeSafety(app, { phase, hold, prepared: isPrepared ? prepareMark(definition) : null });
@@ -103,10 +109,9 @@ function valuesFor(apps: CompleteAppStore, { name: app, params }: AppDefinition,
 }
 
 /** The undone state does not run again by itself. Without the whole last good state, that state cannot be repaired either. */
-function undonePhase({ generation, revision }: AppRow, recorded: RecordedApp, cause: AppFailure): AppPhase {
+function undonePhase(row: AppRow, recorded: RecordedApp, cause: AppFailure): AppPhase {
   const isGoodKnown =
     recorded.isDefinitionGood && recorded.values.every(({ kept }) => typeof kept !== 'string');
   if (recorded.hasWorked && !isGoodKnown) return { is: 'stopped', why: cause.message, resumes: settledPhase };
-  const change = { generation, revision, link: null, starts: 0, unknowns: 0 };
-  return { is: 'undone', change, cause, retry: 'never', templates: null };
+  return { is: 'undone', change: changeOf(row), cause, retry: 'never', templates: null };
 }

@@ -1,12 +1,12 @@
 /** A member on a small file system of its own, which is full or read-only. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync, statSync } from 'node:fs';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import { canMount, mountSmallDisk } from '../../processes/small-disk.ts';
-import { expectToFollow } from '../secret-nodes.ts';
-import { leaderAndSite, soon } from './site.ts';
+import { codesOf, expectToFollow } from '../secret-nodes.ts';
+import { leaderAndSite, overwrite, pageBytes, snapshotOf, soon } from './site.ts';
 
 async function siteOnSmallDisk() {
   const dataDir = temporaryDirectory();
@@ -41,6 +41,37 @@ describe.runIf(canMount)('a member', () => {
     );
     disk.empty();
     await expectBack(started, '4');
+  });
+
+  // g[verify healing.reserve]
+  it('keeps a smaller reserve on a disk that is nearly full', async () => {
+    const { site, dataDir, start } = await siteOnSmallDisk();
+    await site.close();
+    rmSync(join(dataDir, 'reserve'));
+    writeFileSync(join(dataDir, 'logs'), Buffer.alloc(12 * 1_048_576));
+    await start();
+    await soon(() => expect(statSync(join(dataDir, 'reserve')).size).toBe(5 * 1_048_576));
+  });
+
+  // g[verify healing.replaced]
+  it('still heals a lost log after a full disk has prevented that, and an orderly stop', async () => {
+    const { leader, site: first, dataDir, disk, start, read } = await siteOnSmallDisk();
+    await first.close();
+    const site = await start();
+    await leader.run('set', 'release', '3', '--wait');
+    const cutPower = snapshotOf(dataDir);
+    await Promise.all([site.close(), leader.close()]);
+    cutPower();
+    overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
+    rmSync(join(dataDir, 'reserve'));
+    disk.fill();
+    const inMemory = await start();
+    expect(codesOf(inMemory)).toContain('disk-full');
+    await inMemory.close();
+    disk.empty();
+    for (const name of ['grove.db-wal', 'lock.pid']) rmSync(join(dataDir, name), { force: true });
+    expect(codesOf(await start())).toContain('version-lost');
+    expect(read('route.conf')).toBe('3');
   });
 
   // g[verify healing.unwritable]

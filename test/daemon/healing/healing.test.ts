@@ -9,11 +9,12 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { describe, expect, it } from 'vitest';
 import { restore } from '../../../src/backup/index.ts';
 import { startNode } from '../../../src/daemon/node.ts';
+import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import {
   codesOf,
@@ -61,6 +62,59 @@ describe('a member whose database is gone', () => {
     expect((await leader.attempt('set', 'release', 'bad', '--wait')).exitCode).toBe(4);
     await soon(() =>
       expect([read('shop.conf'), runs()]).toEqual(['2 k8Zq-Vw3x-T7pL-9sRd attic', ['2', 'bad']]),
+    );
+  });
+
+  // g[verify healing.dismissed]
+  it('stays dismissed under the next leader, also after it has healed once more', async () => {
+    const { leader, site, dataDir, start, rowOf } = await leaderAndSite();
+    await site.close();
+    destroyDatabase(dataDir);
+    const healed = await start();
+    await soon(() => expect(rowOf()?.healed?.lost_count).toBe(1));
+    await leader.run('dismiss', rowOf()?.healed?.id ?? '');
+    await soon(() => expect(readRecord(dataDir)?.node).toMatchObject({ healing: { isDismissed: true } }));
+    await healed.close();
+    destroyDatabase(dataDir);
+    await start();
+    const next = await operatedNode({ quic: false });
+    await next.run('join', (await leader.json('invite', next.fingerprint, 'next')).invite);
+    await leader.run('standby', 'add', 'next');
+    await expectToFollow(leader, next);
+    await leader.run('hand-over', 'next');
+    await soon(() => expect(rowOf(next)).toMatchObject({ state: 'up-to-date', healed: { lost_count: 1 } }));
+  });
+
+  // g[verify healing.cut-off]
+  it('undoes an unconfirmed change while it cannot reach its grove, and judges it again afterwards', async () => {
+    const { leader, site, dataDir, machine, start, read } = await leaderAndSite();
+    const [file, conf] = [join(temporaryDirectory(), 'wall.json'), join(machine, 'wall.conf')];
+    const wall = {
+      app: 'wall',
+      params: [{ name: 'rule', required: true }],
+      follow: { rule: 'rule' },
+      render: [{ target: conf, template: '{{rule}}' }],
+      confirm: { command: ['grep', '-q', 'open', conf], link: true, for: '0s', within: '3s' },
+    };
+    writeFileSync(file, JSON.stringify(wall));
+    await site.run('apps', 'apply', file);
+    await leader.run('set', 'rule', 'open');
+    await soon(() => expect(JSON.stringify(readRecord(dataDir))).toContain('"good":"open"'));
+    await leader.run('set', 'rule', 'shut');
+    await soon(() => expect(read('wall.conf')).toBe('shut'));
+    const cutPower = snapshotOf(dataDir, machine);
+    await Promise.all([site.close(), leader.close()]);
+    cutPower();
+    destroyDatabase(dataDir);
+    const healed = await start({ appsDir: dirname(file) });
+    await soon(() => expect(read('wall.conf')).toBe('open'));
+    expect([healed.system.standing, read('runs')]).toEqual([null, '']);
+    await again(leader);
+    await soon(() =>
+      expect([codesOf(healed), read('wall.conf')]).toEqual([
+        expect.arrayContaining(['app-rolled-back']),
+        'open',
+      ]),
     );
   });
 
@@ -123,7 +177,6 @@ it('a member that lost its log changes no file below its version, until the lead
   const [leader, site] = [await again(first), await start()];
   await leader.run('set', 'other', 'x');
   await leader.run('set', 'release', '3', '--wait');
-  await recorded(site, '3');
   const cutPower = snapshotOf(dataDir);
   await Promise.all([site.close(), leader.close()]);
   cutPower();
@@ -139,6 +192,40 @@ it('a member that lost its log changes no file below its version, until the lead
   await soon(() =>
     expect([read('route.conf'), read('shop.conf')]).toEqual(['2', '2 k8Zq-Vw3x-T7pL-9sRd attic']),
   );
+});
+
+// g[verify healing.before-files]
+it('a member that loses its log in a burst of versions never runs an older value', async () => {
+  const { leader, site, dataDir, machine, start, read, runs } = await leaderAndSite();
+  for (const release of ['3', '4', '5']) {
+    await leader.run('set', 'release', release);
+    await soon(() => expect([read('route.conf'), runs().at(-1)]).toEqual([release, release]));
+  }
+  const { seq } = payloadOf(leader);
+  const cutPower = snapshotOf(dataDir, machine);
+  await Promise.all([site.close(), leader.close()]);
+  cutPower();
+  rmSync(join(machine, 'runs'));
+  overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
+  const healed = await start();
+  expect(healed.system.supervisor.getSnapshot().context.wayBack?.confirmed.seq).toBe(seq);
+  await again(leader);
+  await soon(() => expect(runs()).toEqual(['5']));
+  expect([read('route.conf'), read('shop.conf')]).toEqual(['5', '5 k8Zq-Vw3x-T7pL-9sRd attic']);
+});
+
+// g[verify healing.one-way]
+it('a machine with a token heals before it has enrolled, and keeps its key', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const { token } = await leader.json('token', 'create');
+  await leader.close();
+  const machine = await operatedNode({ join: token });
+  await machine.close();
+  truncateSync(join(machine.dataDir, 'grove.db'));
+  const started = await again(leader);
+  const healed = await operatedNode({ dataDir: machine.dataDir, join: token });
+  await expectToFollow(started, healed);
+  expect(healed.fingerprint).toBe(machine.fingerprint);
 });
 
 // g[verify healing.followed-values]

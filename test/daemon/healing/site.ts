@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   openSync,
+  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
@@ -126,7 +127,8 @@ export function snapshotOf(...directories: readonly string[]): () => void {
   });
   return () => {
     for (const { directory, copy } of copies) {
-      rmSync(directory, { recursive: true });
+      // The directory itself may be a mount point.
+      for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
       cpSync(copy, directory, { recursive: true });
     }
   };
