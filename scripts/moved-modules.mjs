@@ -1,5 +1,5 @@
 /**
- * What became of the modules of versions 0.1.0 and 0.2.0, which other programs import from below dist/. The build forwards the old paths
+ * What became of the modules of versions 0.1.0 and 0.2.0, and of their exports up to 0.3.0, which other programs import from below dist/. The build forwards the old paths
  * (`forward-modules.mjs`), and `test/processes/released-imports.test.ts` fails for a module or an export that is missing here.
  * Paths have no ending. A key is a path of the release, a target is a path of today.
  */
@@ -261,7 +261,10 @@ export const movedExports = {
       'type SettingsRequest',
     ],
   },
-  'src/operator/settings/groups': { 'src/operator/contract/params': ['groupParams', 'type GroupRequest'] },
+  'src/operator/settings/groups': {
+    'src/operator/contract/params': ['groupParams', 'type GroupRequest'],
+    'src/operator/settings/groups-of-tokens': ['groupsOfTokens'],
+  },
   'src/operator/settings/revert': { 'src/operator/contract/params': ['revertParams', 'type RevertRequest'] },
   'src/operator/settings/trial': {
     'src/operator/contract/params': [
@@ -320,6 +323,7 @@ export const movedExports = {
     'src/apps/rules/operation-steps': ['*'],
     'src/apps/rules/shared-targets': ['*'],
     'src/released/exports/pure-signer': ['createPureSigner', 'type PureSigner'],
+    'src/released/exports/standalone': ['willFollow'],
   },
   'src/apps/unread-variables': { 'src/released/exports/unread-variables': ['unreadVariables'] },
   'src/cli/commands/params': { 'src/released/exports/params': ['paramsAt'] },
@@ -354,6 +358,7 @@ export const movedExports = {
   'src/protocol/encoding/read-canonical': { 'src/released/exports/read-canonical': ['readCompactObject'] },
   'src/protocol/gossip/member-standing': {
     'src/released/exports/member-standing': [
+      'isLikelyCause',
       'isSettled',
       'judgeStanding',
       'lostMembers',
@@ -369,6 +374,19 @@ export const movedExports = {
   },
   'src/protocol/trials/judge-trial': { 'src/released/exports/standalone': ['trialMemberText'] },
   'src/protocol/wire/abort-reasons': { 'src/released/exports/standalone': ['otherAbortReasons'] },
+  'actors/index': { 'src/released/exports/standalone': ['notesIn'] },
+  'machines/events': { 'src/released/exports/standalone': ['type VoicesSave'] },
+  'src/apps/rules/index': {
+    'src/apps/rules/app-outcomes': ['afterWaitForRetry as afterLinkBack'],
+    'src/released/exports/app-outcomes': ['afterDeadlyRun', 'afterProbationFailed', 'afterProbationPassed'],
+  },
+  'src/cli/commands/rollout': { 'src/released/exports/rollout': ['unfollowedWarnings'] },
+  'src/cli/output': { 'src/released/exports/standalone': ['showAdvice', 'showRecord'] },
+  'src/ports/index': { 'src/released/exports/standalone': ['type CheckedHealth'] },
+  'src/protocol/gossip/report-details': {
+    'src/protocol/gossip/report-details': ['upstreamPrefixOf as witnessPrefixOf', 'type Upstream as Witness'],
+  },
+  'src/settings/index': { 'src/protocol/payload/names': ['paramNameOf'] },
   'src/apps/index': { 'src/released/exports/unread-variables': ['unreadVariables'] },
 };
 

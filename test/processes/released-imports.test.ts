@@ -54,7 +54,7 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
-  // 0.3.0 promises only the package's own entry, and the types that its changelog names.
+  // 0.3.0 promises the modules of 0.2.0. Its list has the exports that they had gained since.
   it('export what 0.3.0 promises', () => {
     const { modules, types = {} } = recorded('57524ec9');
     expect([

@@ -5,10 +5,13 @@ import { lossesOf } from '../../protocol/gossip/member-losses.ts';
 import type {
   MemberEvidence,
   MemberState,
+  MemberVerdict,
   PublishedVersion,
   Said,
+  Wanted,
 } from '../../protocol/gossip/member-standing.ts';
 import { holdsUpWait, judgeMember } from '../../protocol/gossip/member-standing.ts';
+import { detailsOf } from '../../protocol/gossip/report-details.ts';
 
 export interface MemberFacts {
   readonly report: Omit<Said, 'hash'> | null;
@@ -44,4 +47,21 @@ export function isSettled(state: MemberState): boolean {
 /** @deprecated Use `lossesOf`. */
 export function lostMembers(heard: readonly HeardReport[]): ReadonlyMap<string, number> {
   return new Map([...lossesOf(heard, null)].map(([fingerprint, { sinceMs }]) => [fingerprint, sinceMs]));
+}
+
+const likelyCauseMs = 15 * 60_000;
+
+/** Whether the version after which a member was lost is the likely cause of that loss. */
+export function isLikelyCause(
+  { heard, cutOff = null }: MemberEvidence,
+  { lostAfter, sinceMs }: MemberVerdict,
+  { versions }: Wanted,
+): boolean {
+  if (lostAfter === null || cutOff !== null) return false;
+  const { seq, publishedMs } = lostAfter;
+  const previousMs = versions.findLast((version) => version.seq < seq)?.publishedMs ?? publishedMs;
+  // A program without reports was heard for as long as its link lasted.
+  if (heard !== null && heard.report.seq < seq - 1 && heard.heardMs < previousMs) return false;
+  const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;
+  return (sinceMs ?? publishedMs) - publishedMs < likelyCauseMs + takesMs;
 }

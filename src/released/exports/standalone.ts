@@ -1,7 +1,9 @@
 /** Released exports that Grove no longer uses, and that import only types. So any number of modules can forward to this one. */
 
+import type { Output } from '../../cli/output.ts';
 import type { ControlSources } from '../../daemon/control/control-sources.ts';
 import type { Advice } from '../../operator/index.ts';
+import type { GroveNotes, GroveStore } from '../../ports/index.ts';
 import type { AppTrouble } from '../../protocol/index.ts';
 import type { TrialMember } from '../../protocol/trials/judge-tester.ts';
 import type { OtherAbortReason, Payload } from '../../protocol/types.ts';
@@ -35,3 +37,46 @@ export const otherAbortReasons: readonly OtherAbortReason[] = [
   'recovery_key_differs',
   'busy',
 ];
+
+export type VoicesSave = { readonly type: 'voices.save'; readonly voices: readonly string[] };
+
+/** The result of an app's regular health checks. */
+export type CheckedHealth =
+  | { readonly is: 'healthy' }
+  | {
+      readonly is: 'unhealthy';
+      readonly message: string;
+      readonly exitCode: number | null;
+      readonly output: string;
+    };
+
+export function notesIn(store: Pick<GroveStore, 'notes'>): GroveNotes {
+  return store.notes?.() ?? {};
+}
+
+type Print = (text: string) => void;
+
+export function showAdvice(
+  { line, advice = line }: Output & { readonly advice?: Print },
+  text: string,
+): void {
+  advice(text);
+}
+
+export function showRecord(
+  { line, record = line }: Output & { readonly record?: Print },
+  text: string,
+): void {
+  record(text);
+}
+
+/** Whether a member will follow a param once it runs these apps. A name counts when it stands after a colon, as it does under `follow`. */
+export function willFollow(
+  apps: Iterable<readonly [param: string, definition: string]>,
+  name: string,
+): boolean {
+  return [...apps].some(
+    ([param, definition]) =>
+      param === name || new RegExp(`:\\s*["']?${name}["']?[ \\t]*[\\n,}#]`).test(definition),
+  );
+}
