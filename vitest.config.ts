@@ -1,16 +1,16 @@
 /**
- * Four projects. `fast` has the tests that need no other process; `fast-long` those of them that explore the machines and
- * simulate groves; `processes` starts real `seedlingd` processes from dist/; `browser` looks at their pages in a headless
- * Chromium.
+ * `fast` has the tests that need no other process; `fast-long` those of them that explore the machines and simulate groves, and
+ * `fast-long-mocks` the one of these that replaces a module; `processes` starts real `seedlingd` processes from dist/, and looks
+ * at their pages in a headless Chromium. Each project costs the start of four workers.
  */
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type UserWorkspaceConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { youngFlag } from './src/simulation/program/heap.ts';
 import { isLongRun } from './test/long-run.ts';
 
 const longTests = ['test/models/**/*.test.ts', 'test/simulation/**/*.test.ts'];
-const processTests = 'test/processes/**/*.test.ts';
-const browserTests = 'test/browser/**/*.test.ts';
+const mockingTest = 'test/simulation/leaders.test.ts';
+const processTests = ['test/processes/**/*.test.ts', 'test/browser/**/*.test.ts'];
 /** The pictures of the manual repeat clicks that other tests judge. */
 const pictures =
   isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
@@ -37,68 +37,67 @@ const engineFlags = [
   '--max-inlined-bytecode-size-cumulative=200',
 ];
 
-/** Projects with long test files start first. The short files at the end keep all workers busy. */
-const projectsInOrder = ['processes', 'browser', 'fast-long', 'fast'];
+/** A worker lives only while files of its project follow each other. */
+const projectsInOrder = ['processes', 'fast-long-mocks', 'fast-long', 'fast'];
+/** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
+const slowFolders = /\/test\/(?:actors|backup|daemon|helper|threats|transport)\//;
 
-class LongProjectsFirst extends BaseSequencer {
+class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ project }: TestSpecification) => projectsInOrder.indexOf(project.name);
+    const rank = ({ project, moduleId }: TestSpecification) =>
+      2 * projectsInOrder.indexOf(project.name) + (slowFolders.test(moduleId) ? 0 : 1);
     return (await super.sort(files)).sort((left, right) => rank(left) - rank(right));
   }
 }
 
+/** The projects do not extend the root, because `--maxWorkers` would then have no effect on them. */
+function project({ execArgv = [], setupFiles = [], ...own }: ProjectOptions): UserWorkspaceConfig {
+  return {
+    test: {
+      pool: 'forks',
+      // Node loads the modules itself. Vite would rewrite them for each project, and turn each use of an import into a call.
+      experimental: { viteModuleRunner: false, nodeLoader: false },
+      execArgv: [`--import=${new URL('test/support/load-typescript.mjs', import.meta.url)}`, ...execArgv],
+      setupFiles: ['test/xstate-warnings.ts', setupFiles].flat(),
+      // Node would read these certificates at each start of a program, and no test calls another host.
+      env: { NODE_EXTRA_CA_CERTS: '' },
+      // Loading the sources takes two seconds of the processor, which nearly every file would need again.
+      isolate: false,
+      // Only tests that wait for time-outs are concurrent: all of a file wait together.
+      maxConcurrency: 20,
+      // These end a test that hangs. No test may reach them because the machine is busy.
+      testTimeout: 300_000,
+      hookTimeout: 300_000,
+      // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll waits for.
+      expect: { poll: { timeout: 90_000, interval: 100 } },
+      ...own,
+    },
+  };
+}
+type ProjectOptions = NonNullable<UserWorkspaceConfig['test']>;
+
 export default defineConfig({
   test: {
-    pool: 'forks',
-    setupFiles: ['test/xstate-warnings.ts'],
     // Four for two processors, because many tests wait.
     maxWorkers: 4,
-    // Loading the sources takes more than a second of the processor, which nearly every file would need again.
-    isolate: false,
-    // Only tests that wait for time-outs are concurrent: all of a file wait together.
-    maxConcurrency: 20,
-    // These end a test that hangs. No test may reach them because the machine is busy.
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
     teardownTimeout: 10_000,
-    // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll waits for.
-    expect: { poll: { timeout: 90_000, interval: 100 } },
-    sequence: { sequencer: LongProjectsFirst },
+    sequence: { sequencer: LongFilesFirst },
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'fast',
-          include: ['test/**/*.test.ts'],
-          exclude: [...longTests, processTests, browserTests],
-          execArgv: engineFlags,
-          setupFiles: ['test/fixed-seed.ts'],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'fast-long',
-          include: longTests,
-          execArgv: engineFlags,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'processes',
-          include: [processTests],
-          exclude: repetitions,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'browser',
-          include: [browserTests],
-          exclude: [...pictures, ...repetitions],
-        },
-      },
+      project({
+        name: 'fast',
+        include: ['test/**/*.test.ts'],
+        exclude: [...longTests, ...processTests],
+        execArgv: engineFlags,
+        setupFiles: ['test/fixed-seed.ts'],
+      }),
+      project({ name: 'fast-long', include: longTests, exclude: [mockingTest], execArgv: engineFlags }),
+      project({
+        name: 'fast-long-mocks',
+        include: [mockingTest],
+        execArgv: engineFlags,
+        experimental: { viteModuleRunner: true },
+      }),
+      project({ name: 'processes', include: processTests, exclude: [...pictures, ...repetitions] }),
     ],
   },
 });

@@ -18,15 +18,11 @@ const build = spawnSync(process.execPath, [join(root, 'scripts/build.mjs'), '--i
 });
 if (build.status !== 0) process.exit(build.status ?? 1);
 const taken = mkdtempSync(join(tmpdir(), 'grove-pictures-'));
-const run = spawnSync(
-  process.execPath,
-  [vitest, 'run', '--project', 'browser', 'test/browser/screenshots.test.ts'],
-  {
-    cwd: root,
-    stdio: 'inherit',
-    env: { ...process.env, GROVE_SCREENSHOTS: taken },
-  },
-);
+const run = spawnSync(process.execPath, [vitest, 'run', 'test/browser/screenshots.test.ts'], {
+  cwd: root,
+  stdio: 'inherit',
+  env: { ...process.env, GROVE_SCREENSHOTS: taken },
+});
 console.log(`all pictures are in ${taken}`);
 if (run.status !== 0) process.exit(run.status ?? 1);
 
