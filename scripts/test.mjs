@@ -1,11 +1,13 @@
 #!/usr/bin/env node
 /**
- * `npm test`: the build, then lint, types and rules at once, then the tests. A failing step does not hide the
- * ones after it, but for the build, without which tests would run old code. The last line printed is
+ * `npm test`: the build, then two lines of work at once. Tests with real nodes wait much of their time. Lint, rules, types, models
+ * and simulations only compute, so they run beside those tests and use the processor time that is left.
+ *
+ * A failing step hides no other, but for the build, without which tests would run old code. The last line printed is
  * `N passed, M failed` (`, K skipped`): vitest's own counts, and one failure for every other step that
  * failed. `--fast` runs only the fast tests, as `npm run test:newest-node` does.
  */
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -19,55 +21,77 @@ const require = createRequire(import.meta.url);
 const stepMinutesMax = 45;
 const outputBytesMax = 2 ** 26;
 const slowestMax = 15;
+const computingProjects = 'fast-long*';
 const started = process.hrtime.bigint();
 
 process.exitCode = await main(process.argv.includes('--fast'));
 
 /** @param {boolean} fastOnly */
 async function main(fastOnly) {
-  let failedSteps = 0;
-  let built = true;
-  if (!fastOnly) {
-    // Some programs of the tests take their types from dist/.
-    built = step('build', join(root, 'scripts/build.mjs'), ['--if-stale']) === 0;
-    const tsc = program('typescript', 'tsc');
-    // Each thread of tsc works out the same types again, so three programs with one thread each end sooner.
-    const passed = await Promise.all([
-      check('format and lint', program('@biomejs/biome', 'biome'), ['check', '--error-on-warnings', '.']),
-      check('types', tsc, ['--singleThreaded', '--noEmit']),
-      check('types of the page', tsc, ['--singleThreaded', '-p', 'src/inspector/web']),
-      check('types of the tests of the page', tsc, ['--singleThreaded', '-p', 'test/page']),
-      check('rules', join(root, 'scripts/spec.mjs'), []),
-    ]);
-    failedSteps = passed.filter((hasPassed) => !hasPassed).length;
-  }
-  const tests = built ? runTests(fastOnly) : { passed: 0, failed: 1, skipped: 0 };
-  const failed = tests.failed + failedSteps;
-  const skipped = tests.skipped > 0 ? `, ${tests.skipped} skipped` : '';
+  // Some programs of the tests take their types from dist/.
+  const isBuilt = fastOnly || (await step('build', join(root, 'scripts/build.mjs'), ['--if-stale']));
+  const [tests, computed] = await Promise.all([
+    isBuilt ? runTests('tests', [fastOnly ? '--project=fast' : `--project=!${computingProjects}`], step) : [],
+    fastOnly ? [] : compute(),
+  ]);
+  const outcomes = [isBuilt ? [] : outcomeOf('build', false), tests, computed].flat();
+  printSlowest(outcomes.flatMap(({ files }) => files));
+  /** @param {'passed' | 'failed' | 'skipped'} count */
+  const all = (count) => outcomes.reduce((sum, outcome) => sum + outcome[count], 0);
+  const failedSteps = outcomes.filter(({ failed }) => failed > 0).map(({ title }) => title);
+  if (failedSteps.length > 0) console.log(`\nFailed: ${failedSteps.join('; ')}`);
   console.log(`\n${seconds()} s in all`);
-  console.log(`${tests.passed} passed, ${failed} failed${skipped}`);
-  return failed === 0 ? 0 : 1;
+  const skipped = all('skipped') > 0 ? `, ${all('skipped')} skipped` : '';
+  console.log(`${all('passed')} passed, ${all('failed')} failed${skipped}`);
+  return failedSteps.length === 0 ? 0 : 1;
 }
 
-/** @param {boolean} fastOnly */
-function runTests(fastOnly) {
+/** The steps that never wait, one after the other and each on one processor. */
+async function compute() {
+  const tsc = program('typescript', 'tsc');
+  /** @type {readonly [title: string, script: string, options: string[]][]} */
+  const checks = [
+    ['format and lint', program('@biomejs/biome', 'biome'), ['check', '--error-on-warnings', '.']],
+    ['rules', join(root, 'scripts/spec.mjs'), []],
+    // Each further thread of tsc would work out the same types again.
+    ['types', tsc, ['--singleThreaded', '--noEmit']],
+    ['types of the page', tsc, ['--singleThreaded', '-p', 'src/inspector/web']],
+    ['types of the tests of the page', tsc, ['--singleThreaded', '-p', 'test/page']],
+  ];
+  const outcomes = [];
+  for (const [title, script, options] of checks)
+    outcomes.push(outcomeOf(title, await stepBeside(title, script, options)));
+  const options = [`--project=${computingProjects}`, '--maxWorkers=1'];
+  return [...outcomes, await runTests('models and simulations', options, stepBeside)];
+}
+
+/**
+ * @param {string} title
+ * @param {boolean} hasPassed
+ */
+function outcomeOf(title, hasPassed) {
+  return { title, passed: 0, failed: hasPassed ? 0 : 1, skipped: 0, files: [] };
+}
+
+/**
+ * @param {string} title
+ * @param {readonly string[]} options
+ * @param {typeof step} run
+ */
+async function runTests(title, options, run) {
   const folder = mkdtempSync(join(tmpdir(), 'grove-test-'));
   const report = join(folder, 'report.json');
-  const options = [
-    'run',
-    '--allowOnly=false',
-    '--reporter=default',
-    '--reporter=json',
-    `--outputFile.json=${report}`,
-  ];
   try {
-    const broken = step('tests', program('vitest', 'vitest'), [
+    const exitedWell = await run(title, program('vitest', 'vitest'), [
+      'run',
+      '--allowOnly=false',
+      '--reporter=default',
+      '--reporter=json',
+      `--outputFile.json=${report}`,
       ...options,
-      ...(fastOnly ? ['--project=fast'] : []),
     ]);
     const results = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null;
-    if (results !== null) printSlowest(results.testResults);
-    return summarise(results, broken === 0);
+    return { title, ...summarise(results, exitedWell), files: results?.testResults ?? [] };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -89,19 +113,22 @@ function printSlowest(files) {
  * @param {string} title
  * @param {string} script
  * @param {readonly string[]} options
- * @returns {0 | 1} how many steps failed
+ * @returns {Promise<boolean>} whether it passed
  */
 function step(title, script, options) {
   console.log(`\n── ${title} (after ${seconds()} s)`);
-  const run = spawnSync(process.execPath, [script, ...options], {
-    cwd: root,
-    stdio: ['ignore', 'inherit', 'inherit'],
-    timeout: stepMinutesMax * 60_000,
+  return new Promise((resolve) => {
+    spawn(process.execPath, [script, ...options], {
+      cwd: root,
+      stdio: ['ignore', 'inherit', 'inherit'],
+      timeout: stepMinutesMax * 60_000,
+    })
+      .on('error', (error) => console.error(`${title}: ${error.message}`))
+      .on('close', (code, signal) => {
+        if (signal !== null) console.error(`${title}: ended by ${signal}`);
+        resolve(code === 0);
+      });
   });
-  if (run.error !== undefined) {
-    console.error(`${title}: ${run.error.message}`);
-  }
-  return run.status === 0 ? 0 : 1;
 }
 
 /**
@@ -111,7 +138,7 @@ function step(title, script, options) {
  * @param {readonly string[]} options
  * @returns {Promise<boolean>} whether it passed
  */
-function check(title, script, options) {
+function stepBeside(title, script, options) {
   const limits = { timeout: stepMinutesMax * 60_000, maxBuffer: outputBytesMax };
   return new Promise((resolve) => {
     execFile(process.execPath, [script, ...options], { cwd: root, ...limits }, (error, stdout, stderr) => {
