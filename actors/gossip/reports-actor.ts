@@ -26,16 +26,18 @@ import {
   type LostLink,
   leavingReason,
   listedAppsOf,
+  placeAfterReport,
   type RelayEvent,
   type RelayOutput,
   type RelayState,
   unhealthyApps,
   unhealthyIn,
 } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
+import { whenStoreFails } from '../store-failure.ts';
 import { noteDismissal } from './dismissed-losses.ts';
-import { noteKeyPlace } from './recovery-key-news.ts';
 import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
 
@@ -157,4 +159,29 @@ function lossOf({ by, code, reason }: LinkEnded, sinceMs: number): Omit<LostLink
   const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
   const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
   return hasLeft || isLost ? { sinceMs, hasLeft } : null;
+}
+
+/**
+ * Notes what the reports of the leader and of the key's keeper say about the recovery key. See `recovery-key-place.ts`.
+ * The returned function says whether the note has changed. After a failed write, the author's next report tries again.
+ */
+function noteKeyPlace({ ports: { store }, log }: Needs<'log', 'store'>) {
+  return ({ known, standing }: RelayState, author: string): boolean => {
+    const report = known.get(author)?.report;
+    const said = report && detailsOf(report).recoveryKey;
+    if (said === undefined || standing === null) return false;
+    return whenStoreFails(
+      () => {
+        const { recoveryKeyPlace, recoveryKeyOrigin } = store.notes();
+        const [noted, makers] = [recoveryKeyPlace ?? 'unknown', recoveryKeyOrigin?.leaders ?? []];
+        const place = placeAfterReport(noted, said, { author, leader: standing.leaderFingerprint, makers });
+        if (place !== noted) store.keepNotes({ recoveryKeyPlace: place });
+        return place !== noted;
+      },
+      (detail) => {
+        log.warn('the place of the recovery key could not be stored', { detail });
+        return false;
+      },
+    );
+  };
 }

@@ -65,7 +65,7 @@ export async function change<Field extends string>(
 
 // i[impl guards.listed]
 /** A change that one of `objections` stops never reaches the publisher, so its refusal also lists what the publisher would object. */
-export function refuseGuarded(
+function refuseGuarded(
   { control }: Caller,
   wanted: Change,
   accepting: Accepting,

@@ -1,7 +1,7 @@
 /** Files that are no certificate with its key. */
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { certificateProblem } from '../../src/inspector/certificate-problem.ts';
+import { certificateProblem } from '../../src/inspector/certificate.ts';
 import { selfSignedCertificate } from '../../src/transport/certificate.ts';
 
 const pair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;

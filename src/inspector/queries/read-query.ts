@@ -1,15 +1,15 @@
 /** Answers a query: with a method of the operator interface that reads, or with one of the page's own summaries. */
 import * as z from 'zod';
-import type { PeerStatus, Rollout } from '../../operator/index.ts';
+import type { PeerStatus, ResultOf, Rollout } from '../../operator/index.ts';
 import { printable, termsVersion } from '../../protocol/index.ts';
 import { isTimeZone } from '../../text/index.ts';
-import type { OperatorAnswer, OperatorRequest, PageQuery, RequestActor } from '../contract.ts';
+import type { OperatorAnswer, OperatorRequest, PageQuery, RequestActor, TokenRow } from '../contract.ts';
 import type { InspectedNode } from '../inspected-node.ts';
 import { methodsHere } from '../read-only.ts';
 import { createStanding } from './grove-standing.ts';
+import { standOf } from './member-rows.ts';
 import { createMembersPage, type Wanted, wantedSchema } from './members-page.ts';
 import { createFormerNames } from './recent-versions.ts';
-import { type ListedToken, tokenRowsOf } from './token-rows.ts';
 
 export type ReadQuery = (query: OperatorRequest) => Promise<OperatorAnswer>;
 export type QueriedNode = Pick<InspectedNode, 'control' | 'answer'>;
@@ -79,4 +79,40 @@ function remember<Value>(known: Map<string, Value>, key: string, make: () => Val
 
 function invalid(message: string): OperatorAnswer {
   return { error: { code: 'invalid_request', message } };
+}
+
+const arrivalsMax = 12;
+const endedMax = 20;
+
+type Token = ResultOf<'/grove/token/list'>[number];
+
+export interface ListedToken extends Pick<Token, Exclude<keyof TokenRow, 'arrivals'>> {
+  readonly members: readonly Pick<TokenRow['arrivals'][number], 'fingerprint' | 'label' | 'host'>[];
+}
+
+/** `/page/tokens`: the tokens, newest first, each with only its newest arrivals and how they stand. */
+export function tokenRowsOf(tokens: readonly ListedToken[], rollout: Rollout): readonly TokenRow[] {
+  if (tokens.length === 0) return [];
+  const standings = new Map(rollout.members.map((member) => [member.fingerprint, member]));
+  const newest = tokens.toSorted((left, right) => right.created_at.localeCompare(left.created_at));
+  const ended = newest.filter(({ state }) => state !== 'valid').slice(0, endedMax);
+  return [...newest.filter(({ state }) => state === 'valid'), ...ended].map((token) => {
+    const { id, state, uses, used, created_at, expires_at, label_prefix, groups = [] } = token;
+    const arrivals = token.members.slice(-arrivalsMax).map(({ fingerprint, label, host }) => {
+      const member = standings.get(fingerprint);
+      const stand = member === undefined ? 'revoked' : standOf(member);
+      return { fingerprint, label: member?.label ?? label, host, stand, text: member?.text ?? 'revoked' };
+    });
+    return {
+      id,
+      state,
+      uses,
+      used,
+      created_at,
+      expires_at,
+      label_prefix,
+      groups,
+      arrivals: arrivals.reverse(),
+    };
+  });
 }

@@ -4,7 +4,7 @@
  */
 
 import type { GroveEvent } from '../../../machines/grove-events.ts';
-import { assert, ByFingerprint } from '../../protocol/index.ts';
+import { assert, ByFingerprint, type PayloadLimits, payloadLimits } from '../../protocol/index.ts';
 import type { GroveMessage, Version } from '../../protocol/types.ts';
 import { isNewerByTheRules } from '../checks/order-of-the-rules.ts';
 import { withBatchedWrites } from './batched-store.ts';
@@ -12,17 +12,14 @@ import { calmConditions, type NetworkConditions } from './conditions.ts';
 import { foundGrove } from './genesis.ts';
 import { SignatureVerdicts, simulatedSigner } from './keys.ts';
 import { knownReports } from './known-reports.ts';
-import { limitsFor } from './limits.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { type SharedPayloads, sharePayloads } from './shared-payloads.ts';
-import type { Mistakes, NodeWorld, WorldInspector } from './simulated-node.ts';
-import { SimulatedNode } from './simulated-node.ts';
+import { type Mistakes, type NodeWorld, SimulatedNode, type WorldInspector } from './simulated-node.ts';
 import type { Sites } from './sites.ts';
 import { SpreadBook } from './spread.ts';
 import { Trace } from './trace.ts';
 import { Traffic } from './traffic.ts';
-import type { VirtualLink } from './virtual-network.ts';
-import { VirtualNetwork } from './virtual-network.ts';
+import { type VirtualLink, VirtualNetwork } from './virtual-network.ts';
 import { noNode, VirtualTime } from './virtual-time.ts';
 
 export interface Violation {
@@ -396,4 +393,19 @@ function detailOf(event: GroveEvent, world: World): string {
     detail += `${detail === '' ? '' : ' '}${field}=${text}`;
   }
   return detail;
+}
+
+/**
+ * The protocol's limits of payloads, raised in proportion when there are more nodes than a grove may have. Such a world shows how
+ * a larger grove would behave.
+ */
+export function limitsFor(nodes: number): PayloadLimits {
+  const factor = Math.max(1, Math.ceil(nodes / payloadLimits.membersMax));
+  return {
+    membersMax: factor * payloadLimits.membersMax,
+    payloadBytesMax: factor * payloadLimits.payloadBytesMax,
+    payloadBytesLeaderMax: factor * payloadLimits.payloadBytesLeaderMax,
+    lineBytesMax: factor * payloadLimits.lineBytesMax,
+    jsonValuesMax: factor * payloadLimits.jsonValuesMax,
+  };
 }

@@ -38,7 +38,7 @@ type MemberOpening = Omit<Opening, 'record'> &
   Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
 
 /** What a leader's operator can do about a damaged database. */
-export const leaderAdvice =
+const leaderAdvice =
   'A leader does not heal itself: bring its backup back with `seedling-ctl restore FILE --replace`, or run `seedling-ctl take-over` on a standby';
 
 /** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */

@@ -8,7 +8,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { damagedDirectory } from './damaged-files.ts';
 
-export const reserveFile = 'reserve';
+const reserveFile = 'reserve';
 
 const mebibyte = 1_048_576;
 const reserveBytesMax = 8 * mebibyte;
