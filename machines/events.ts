@@ -365,7 +365,7 @@ export type RequestSettled = {
 };
 
 /** The bookkeeper stores which members say that this node was removed. */
-export type RemovalReportersSave = {
-  readonly type: 'removal-reporters.save';
-  readonly reporters: readonly string[];
+export type VoicesSave = {
+  readonly type: 'voices.save';
+  readonly voices: readonly string[];
 };

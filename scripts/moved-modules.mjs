@@ -380,7 +380,6 @@ export const movedExports = {
   'src/protocol/trials/judge-trial': { 'src/released/exports/standalone': ['trialMemberText'] },
   'src/protocol/wire/abort-reasons': { 'src/released/exports/standalone': ['otherAbortReasons'] },
   'actors/index': { 'src/released/exports/standalone': ['notesIn'] },
-  'machines/events': { 'src/released/exports/standalone': ['type VoicesSave'] },
   'src/apps/rules/index': {
     'src/apps/rules/app-outcomes': ['afterWaitForRetry as afterLinkBack'],
     'src/released/exports/app-outcomes': ['afterDeadlyRun', 'afterProbationFailed', 'afterProbationPassed'],

@@ -10,7 +10,7 @@ import type {
   StoreInput,
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
-import type { DepartDone, RemovalReportersSave, ReopenDue, WayBackEnded } from '../../machines/events.ts';
+import type { DepartDone, ReopenDue, VoicesSave, WayBackEnded } from '../../machines/events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import { mendFollowedValues } from '../apps/followed-values.ts';
@@ -142,14 +142,13 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   const mendValues = () => {
     for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
   };
-  return fromCallback<BookSave | RemovalReportersSave | WayBackEnded, Nothing>(
+  return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system }) => {
       receive((event) =>
         whenStoreFails(
           () => {
             if (event.type === 'way-back.ended') endWayBack(store);
-            else if (event.type === 'removal-reporters.save')
-              store.keepNotes({ revocationVoices: event.reporters });
+            else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
@@ -177,6 +176,6 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
 
 const bookkeeping = {
   'book.save': 'the address book',
-  'removal-reporters.save': "the members' claims that this node was revoked",
+  'voices.save': "the members' claims that this node was revoked",
   'way-back.ended': 'the end of the healing',
 };

@@ -15,12 +15,12 @@ import type {
   OperatorToSupervisor,
   PublisherToSupervisor,
   RefusedHash,
-  RemovalReportersSave,
   ReopenDue,
   RequestSettled,
   Standing,
   StoreReopened,
   SupervisorToApplier,
+  VoicesSave,
   WayBackEnded,
   WorldChanged,
 } from '../events.ts';
@@ -161,7 +161,7 @@ export type SupervisorEffect =
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'trial'; readonly event: SupervisorToTrial }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
-  | { readonly do: 'bookkeeper'; readonly event: BookSave | RemovalReportersSave | WayBackEnded }
+  | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave | WayBackEnded }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
   /** Starts the timer after which a failure no longer counts: of a child, or of a link to the given peer. */
   | { readonly do: 'forgive-later'; readonly fingerprint?: string }

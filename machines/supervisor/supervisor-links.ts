@@ -16,7 +16,7 @@ export function noteLinks(context: SupervisorContext, event: LinksChanged): Supe
   const saving: SupervisorEffect[] =
     reporters === undefined || context.standing === null
       ? []
-      : [{ do: 'bookkeeper', event: { type: 'removal-reporters.save', reporters } }];
+      : [{ do: 'bookkeeper', event: { type: 'voices.save', voices: reporters } }];
   return {
     changes: isRunning ? { ...changes, join } : changes,
     effects: saving.concat(event.events.map((happened) => ({ do: 'emit', event: happened }))),

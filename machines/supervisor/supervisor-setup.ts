@@ -7,7 +7,7 @@ import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
-import type { LinkReject, RemovalReportersSave, TrustSet, WayBackEnded } from '../events.ts';
+import type { LinkReject, TrustSet, VoicesSave, WayBackEnded } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
 import { interpreter } from '../interpreter.ts';
 import type { NodeChanged } from '../links/links-events.ts';
@@ -40,9 +40,7 @@ import * as trials from './supervisor-trial.ts';
 
 const actors = {
   endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
-  bookkeeper: unprovidedActor<Record<never, never>, BookSave | RemovalReportersSave | WayBackEnded>(
-    'bookkeeper',
-  ),
+  bookkeeper: unprovidedActor<Record<never, never>, BookSave | VoicesSave | WayBackEnded>('bookkeeper'),
   reopenStore: unprovidedActor<Record<never, never>>('reopenStore'),
   replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
   enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard | LinkReady | LinkEnded>('enrolments'),

@@ -38,8 +38,6 @@ export const otherAbortReasons: readonly OtherAbortReason[] = [
   'busy',
 ];
 
-export type VoicesSave = { readonly type: 'voices.save'; readonly voices: readonly string[] };
-
 /** The result of an app's regular health checks. */
 export type CheckedHealth =
   | { readonly is: 'healthy' }
