@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm test`: the build, then two lines of work at once. Tests with real nodes wait much of their time. Lint, rules, types, models
+ * `npm test`: the build, then everything else at once. Tests with real nodes wait much of their time. Lint, rules, types, models
  * and simulations only compute, so they run beside those tests and use the processor time that is left.
  *
  * A failing step hides no other, but for the build, without which tests would run old code. The last line printed is
@@ -30,11 +30,14 @@ process.exitCode = await main(process.argv.includes('--fast'));
 async function main(fastOnly) {
   // Some programs of the tests take their types from dist/.
   const isBuilt = fastOnly || (await step('build', join(root, 'scripts/build.mjs'), ['--if-stale']));
-  const [tests, computed] = await Promise.all([
+  const [tests, simulations, checks] = await Promise.all([
     isBuilt ? runTests('tests', [fastOnly ? '--project=fast' : `--project=!${computingProjects}`], step) : [],
-    fastOnly ? [] : compute(),
+    fastOnly
+      ? []
+      : runTests('models and simulations', [`--project=${computingProjects}`, '--maxWorkers=1'], stepBeside),
+    fastOnly ? [] : runChecks(),
   ]);
-  const outcomes = [isBuilt ? [] : outcomeOf('build', false), tests, computed].flat();
+  const outcomes = [isBuilt ? [] : outcomeOf('build', false), tests, simulations, checks].flat();
   printSlowest(outcomes.flatMap(({ files }) => files));
   /** @param {'passed' | 'failed' | 'skipped'} count */
   const all = (count) => outcomes.reduce((sum, outcome) => sum + outcome[count], 0);
@@ -46,8 +49,8 @@ async function main(fastOnly) {
   return failedSteps.length === 0 ? 0 : 1;
 }
 
-/** The steps that never wait, one after the other and each on one processor. */
-async function compute() {
+/** One after the other, so that the tests that start beside them have a processor too. */
+async function runChecks() {
   const tsc = program('typescript', 'tsc');
   /** @type {readonly [title: string, script: string, options: string[]][]} */
   const checks = [
@@ -61,8 +64,7 @@ async function compute() {
   const outcomes = [];
   for (const [title, script, options] of checks)
     outcomes.push(outcomeOf(title, await stepBeside(title, script, options)));
-  const options = [`--project=${computingProjects}`, '--maxWorkers=1'];
-  return [...outcomes, await runTests('models and simulations', options, stepBeside)];
+  return outcomes;
 }
 
 /**
