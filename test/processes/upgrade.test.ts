@@ -14,7 +14,7 @@ type Name = (typeof names)[number];
  * Longest time from a node's ready line to its links, as events tell it in whole seconds. Links come back within a tenth of a
  * second on an idle machine, and after 30 seconds if a node waits for the time-out of its old link.
  */
-const linkAgainMs = 25_000;
+const linkAgainMs = 10_000;
 
 interface Node {
   readonly daemon: Daemon;
