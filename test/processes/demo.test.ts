@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import { parseArguments } from '../../src/demo/arguments.ts';
 import {
@@ -21,26 +21,43 @@ import { isLongRun } from '../long-run.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const nodeNames = ['clinic-1', 'clinic-2', 'clinic-3'];
 
-let temporary = '';
-let demos: Demo[] = [];
-
 beforeAll(() => {
   const build = spawnSync(process.execPath, ['scripts/build.mjs', '--if-stale'], { cwd: root });
   expect(build.status).toBe(0);
 });
 
-beforeEach(() => {
-  temporary = mkdtempSync(join(tmpdir(), 'demo-test-'));
-  demos = [];
+interface Fixtures {
+  /** The demos make their directories in here, where the test sees what they leave behind. */
+  readonly temporary: string;
+  readonly startDemo: (words: readonly string[], environment?: Environment, program?: Program) => Demo;
+}
+
+const it = test.extend<Fixtures>({
+  // biome-ignore lint/correctness/noEmptyPattern: vitest reads the pattern
+  temporary: async ({}, use) => {
+    const path = mkdtempSync(join(tmpdir(), 'demo-test-'));
+    await use(path);
+    rmSync(path, { recursive: true, force: true });
+  },
+  startDemo: async ({ temporary }, use) => {
+    const demos: Demo[] = [];
+    await use((...how) => {
+      const demo = spawnDemo(temporary, ...how);
+      demos.push(demo);
+      return demo;
+    });
+    for (const demo of demos) {
+      demo.child.kill('SIGTERM');
+      await demo.ended;
+    }
+  },
 });
 
-afterEach(async () => {
-  for (const demo of demos) {
-    demo.child.kill('SIGTERM');
-    await demo.ended;
-  }
-  rmSync(temporary, { recursive: true, force: true });
-});
+/** The two suites run side by side, because a demo mostly waits. Within a suite, one demo runs at a time. */
+const inTurn = { concurrent: false };
+
+type Environment = { readonly [name: string]: string };
+type Program = readonly [string, ...string[]];
 
 interface Ended {
   readonly exitCode: number | null;
@@ -58,11 +75,11 @@ interface Demo {
   pids(inside?: string): readonly number[];
 }
 
-/** Its temporary directory is made inside the test's own, where what it leaves behind is seen. */
-function startDemo(
+function spawnDemo(
+  temporary: string,
   words: readonly string[],
-  environment: { readonly [name: string]: string } = {},
-  [program, ...first]: readonly [string, ...string[]] = [process.execPath, 'dist/src/demo/main.js'],
+  environment: Environment = {},
+  [program, ...first]: Program = [process.execPath, 'dist/src/demo/main.js'],
 ): Demo {
   const child = spawn(program, [...first, ...words], {
     cwd: root,
@@ -88,7 +105,7 @@ function startDemo(
     const [name = ''] = readdirSync(temporary);
     return join(temporary, name);
   };
-  const demo: Demo = {
+  return {
     child,
     ended,
     directory,
@@ -102,8 +119,6 @@ function startDemo(
       return stdout;
     },
   };
-  demos.push(demo);
-  return demo;
 }
 
 function isRunning(pid: number): boolean {
@@ -114,154 +129,182 @@ function isRunning(pid: number): boolean {
   }
 }
 
-describe('the demo, run by a script', () => {
-  it('prints one line of JSON about three nodes that agree, and leaves nothing behind', async () => {
-    const demo = startDemo(['--once', '--json', '--publishes', '3']);
-    const { exitCode, stdout, stderr } = await demo.ended;
-    expect([exitCode, stderr]).toEqual([0, '']);
-    expect(stdout.split('\n')).toHaveLength(2);
-    const result = JSON.parse(stdout);
-    expect(result).toMatchObject({ nodes: 3, converged: true, publishes: 3 });
-    const { min, p50, max } = result.latency_ms;
-    expect(min).toBeGreaterThan(0);
-    expect([min, p50, max].toSorted((left, right) => left - right)).toEqual([min, p50, max]);
-    expect(result.members.map((member: { name: string }) => member.name)).toEqual(nodeNames);
-    // Founding, two invites, the first change, three timed ones, a trial and its abort, the one that a node missed, and the signed app.
-    for (const member of result.members)
-      expect(member).toMatchObject({ seq: 11, params: { greeting: 'mōrena' } });
-    expect(result.signed_app).toEqual({
-      app: 'banner',
-      signer: expect.stringMatching(/^SHA256:/),
-      outputs: Object.fromEntries(nodeNames.map((name) => [name, '* mōrena *'])),
-    });
-    expect(result.trial).toEqual({ state: 'aborted', reason: expect.stringContaining('clinic-2') });
-    // Mapped, and changed once. clinic-2 also ran with the tried value, and undid it.
-    const [onLeader, onSecond, onThird] = result.members.map(
-      (member: { app_runs: number }) => member.app_runs,
-    );
-    expect([onLeader, onThird]).toEqual([0, 2]);
-    expect(onSecond).toBeGreaterThanOrEqual(4);
-    expect(readdirSync(temporary)).toEqual([]);
-  });
+describe.concurrent('the demo, run by a script', () => {
+  it(
+    'prints one line of JSON about three nodes that agree, and leaves nothing behind',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const demo = startDemo(['--once', '--json', '--publishes', '3']);
+      const { exitCode, stdout, stderr } = await demo.ended;
+      expect([exitCode, stderr]).toEqual([0, '']);
+      expect(stdout.split('\n')).toHaveLength(2);
+      const result = JSON.parse(stdout);
+      expect(result).toMatchObject({ nodes: 3, converged: true, publishes: 3 });
+      const { min, p50, max } = result.latency_ms;
+      expect(min).toBeGreaterThan(0);
+      expect([min, p50, max].toSorted((left, right) => left - right)).toEqual([min, p50, max]);
+      expect(result.members.map((member: { name: string }) => member.name)).toEqual(nodeNames);
+      // Founding, two invites, the first change, three timed ones, a trial and its abort, the one that a node missed, and the signed app.
+      for (const member of result.members)
+        expect(member).toMatchObject({ seq: 11, params: { greeting: 'mōrena' } });
+      expect(result.signed_app).toEqual({
+        app: 'banner',
+        signer: expect.stringMatching(/^SHA256:/),
+        outputs: Object.fromEntries(nodeNames.map((name) => [name, '* mōrena *'])),
+      });
+      expect(result.trial).toEqual({ state: 'aborted', reason: expect.stringContaining('clinic-2') });
+      // Mapped, and changed once. clinic-2 also ran with the tried value, and undid it.
+      const [onLeader, onSecond, onThird] = result.members.map(
+        (member: { app_runs: number }) => member.app_runs,
+      );
+      expect([onLeader, onThird]).toEqual([0, 2]);
+      expect(onSecond).toBeGreaterThanOrEqual(4);
+      expect(readdirSync(temporary)).toEqual([]);
+    },
+  );
 
-  it('reports the failure as JSON with the log of the failed node, and exits with 1', async () => {
-    const refusal = join(temporary, 'refuse.mjs');
-    writeFileSync(
-      refusal,
-      `if (process.argv.join(' ').includes('seedlingd.js') && process.argv.join(' ').includes('/clinic-2 ')) {
+  it(
+    'reports the failure as JSON with the log of the failed node, and exits with 1',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const refusal = join(temporary, 'refuse.mjs');
+      writeFileSync(
+        refusal,
+        `if (process.argv.join(' ').includes('seedlingd.js') && process.argv.join(' ').includes('/clinic-2 ')) {
         console.error('no luck today');
         process.exit(7);
       }`,
-    );
-    const demo = startDemo(['--once', '--json'], { NODE_OPTIONS: `--import ${pathToFileURL(refusal)}` });
-    const { exitCode, stdout, stderr } = await demo.ended;
-    expect(exitCode).toBe(1);
-    const result = JSON.parse(stdout);
-    expect(result).toMatchObject({ nodes: 3, converged: false });
-    expect(result.reason).toContain('clinic-2 ended by itself, with exit code 7');
-    expect(result.reason).toContain('no luck today');
-    expect(stderr).toContain('no luck today');
-    expect(readdirSync(temporary)).toEqual(['refuse.mjs']);
-  });
+      );
+      const demo = startDemo(['--once', '--json'], { NODE_OPTIONS: `--import ${pathToFileURL(refusal)}` });
+      const { exitCode, stdout, stderr } = await demo.ended;
+      expect(exitCode).toBe(1);
+      const result = JSON.parse(stdout);
+      expect(result).toMatchObject({ nodes: 3, converged: false });
+      expect(result.reason).toContain('clinic-2 ended by itself, with exit code 7');
+      expect(result.reason).toContain('no luck today');
+      expect(stderr).toContain('no luck today');
+      expect(readdirSync(temporary)).toEqual(['refuse.mjs']);
+    },
+  );
 
-  it('gives up when a node does not catch up, and kills even a node that ignores signals', async () => {
-    const demo = startDemo(['--once', '--timeout', '20', '--publishes', '10000']);
-    await demo.shows(/The leader publishes a change/);
-    const pids = demo.pids();
-    process.kill(pids[2] ?? 0, 'SIGSTOP');
-    const { exitCode, stderr } = await demo.ended;
-    expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/clinic-3 has not applied version \d+ within 20 s/);
-    expect(pids.map(isRunning)).toEqual([false, false, false]);
-    expect(readdirSync(temporary)).toEqual([]);
-  });
+  it(
+    'gives up when a node does not catch up, and kills even a node that ignores signals',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const demo = startDemo(['--once', '--timeout', '20', '--publishes', '10000']);
+      await demo.shows(/The leader publishes a change/);
+      const pids = demo.pids();
+      process.kill(pids[2] ?? 0, 'SIGSTOP');
+      const { exitCode, stderr } = await demo.ended;
+      expect(exitCode).toBe(1);
+      expect(stderr).toMatch(/clinic-3 has not applied version \d+ within 20 s/);
+      expect(pids.map(isRunning)).toEqual([false, false, false]);
+      expect(readdirSync(temporary)).toEqual([]);
+    },
+  );
 
-  it('refuses to keep the nodes in a directory that holds something', async () => {
-    const named = join(temporary, 'named');
-    mkdirSync(named);
-    writeFileSync(join(named, 'notes'), 'mine');
-    const { exitCode, stderr } = await startDemo(['--once', '--dir', named]).ended;
-    expect(exitCode).toBe(2);
-    expect(stderr).toContain('is not empty');
-    expect(readdirSync(named)).toEqual(['notes']);
-  });
+  it(
+    'refuses to keep the nodes in a directory that holds something',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const named = join(temporary, 'named');
+      mkdirSync(named);
+      writeFileSync(join(named, 'notes'), 'mine');
+      const { exitCode, stderr } = await startDemo(['--once', '--dir', named]).ended;
+      expect(exitCode).toBe(2);
+      expect(stderr).toContain('is not empty');
+      expect(readdirSync(named)).toEqual(['notes']);
+    },
+  );
 });
 
-describe('the demo, run by a person', () => {
-  it('explains each step, shows what the person then changes with the commands it gave, and ends at Ctrl-C without a trace', async () => {
-    const demo = startDemo(['--publishes', '2'], {}, ['npm', 'start', '--silent', '--']);
-    const told = await demo.shows(/Ctrl-C stops them and removes/);
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: the start of every colour
-    expect(told).not.toMatch(/\u001b/);
-    expect(told.split('\n').filter((line) => line.length > 110 && !line.startsWith('  node '))).toEqual([]);
-    const commands = told.split('\n').filter((line) => line.startsWith('  node '));
-    const [set = '', params = '', sign = '', peers = ''] = commands;
-    for (const [command, shown] of [
-      [set, 'set greeting, version '],
-      [params, 'ata mārie'],
-      [sign, 'follows greeting'],
-      [peers, 'clinic-3'],
-    ] as const) {
-      const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
-      expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
-      // The later commands ask members.
-      await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
-    }
-    const roles = [...told.matchAll(/http:\S+/g)].map(async ([address]) => {
-      const { origin, host, searchParams } = new URL(address);
-      const page = { origin, host, token: searchParams.get('token') ?? '' };
-      const session = await signIn(page);
-      expect((await ask(page, '/', { headers: session })).status).toBe(200);
-      return (await call(page, session, '/grove/status')).result;
-    });
-    expect(await Promise.all(roles)).toMatchObject([{ role: 'leader' }, { role: 'follower' }]);
+describe.concurrent('the demo, run by a person', () => {
+  it(
+    'explains each step, shows what the person then changes with the commands it gave, and ends at Ctrl-C without a trace',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const demo = startDemo(['--publishes', '2'], {}, ['npm', 'start', '--silent', '--']);
+      const told = await demo.shows(/Ctrl-C stops them and removes/);
+      // biome-ignore lint/suspicious/noControlCharactersInRegex: the start of every colour
+      expect(told).not.toMatch(/\u001b/);
+      expect(told.split('\n').filter((line) => line.length > 110 && !line.startsWith('  node '))).toEqual([]);
+      const commands = told.split('\n').filter((line) => line.startsWith('  node '));
+      const [set = '', params = '', sign = '', peers = ''] = commands;
+      for (const [command, shown] of [
+        [set, 'set greeting, version '],
+        [params, 'ata mārie'],
+        [sign, 'follows greeting'],
+        [peers, 'clinic-3'],
+      ] as const) {
+        const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
+        expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
+        // The later commands ask members.
+        await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
+      }
+      const roles = [...told.matchAll(/http:\S+/g)].map(async ([address]) => {
+        const { origin, host, searchParams } = new URL(address);
+        const page = { origin, host, token: searchParams.get('token') ?? '' };
+        const session = await signIn(page);
+        expect((await ask(page, '/', { headers: session })).status).toBe(200);
+        return (await call(page, session, '/grove/status')).result;
+      });
+      expect(await Promise.all(roles)).toMatchObject([{ role: 'leader' }, { role: 'follower' }]);
 
-    const pids = demo.pids();
-    expect(pids.map(isRunning)).toEqual([true, true, true]);
-    // Ctrl-C reaches npm as well.
-    process.kill(-(demo.child.pid ?? process.pid), 'SIGINT');
-    expect(await demo.ended).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(pids.map(isRunning)).toEqual([false, false, false]);
-    expect(readdirSync(temporary)).toEqual([]);
-  });
+      const pids = demo.pids();
+      expect(pids.map(isRunning)).toEqual([true, true, true]);
+      // Ctrl-C reaches npm as well.
+      process.kill(-(demo.child.pid ?? process.pid), 'SIGINT');
+      expect(await demo.ended).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(pids.map(isRunning)).toEqual([false, false, false]);
+      expect(readdirSync(temporary)).toEqual([]);
+    },
+  );
 
   it.runIf(isLongRun)(
     'goes on with a trial in waves, a member that is off, and an undo',
-    { timeout: 240_000 },
-    async () => {
+    { ...inTurn, timeout: 240_000 },
+    async ({ startDemo }) => {
       const told = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
       expect(told).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
       expect(told).not.toContain('skips this step');
     },
   );
 
-  it('leaves no process and no directory when it is interrupted', async () => {
+  it(
+    'leaves no process and no directory when it is interrupted',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const demo = startDemo(['--publishes', '10000']);
+      await demo.shows(/The leader publishes a change/);
+      const pids = demo.pids();
+      demo.child.kill('SIGTERM');
+      expect(await demo.ended).toMatchObject({ exitCode: 143, stderr: '' });
+      expect(pids.map(isRunning)).toEqual([false, false, false]);
+      expect(readdirSync(temporary)).toEqual([]);
+    },
+  );
+
+  it(
+    'goes on without ssh-keygen, reports a node that dies with the end of its log, and keeps the nodes in the directory named',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const named = join(temporary, 'named');
+      const demo = startDemo(['--publishes', '1', '--dir', named], { PATH: temporary });
+      expect(await demo.shows(/Ctrl-C stops them/)).toMatch(/skips its signed app: .*openssh-client/);
+      const pids = demo.pids(named);
+      process.kill(pids[1] ?? 0, 'SIGKILL');
+      const { exitCode, stderr } = await demo.ended;
+      expect(exitCode).toBe(1);
+      expect(stderr).toContain('clinic-2 ended by itself, by SIGKILL');
+      expect(stderr).toContain('"msg":"grove.');
+      expect(pids.map(isRunning)).toEqual([false, false, false]);
+      expect(readdirSync(named)).toEqual(nodeNames.flatMap((name) => [name, `${name}.log`]));
+    },
+  );
+
+  it('has nodes that stop when the demo itself is killed', inTurn, async ({ startDemo }) => {
     const demo = startDemo(['--publishes', '10000']);
     await demo.shows(/The leader publishes a change/);
-    const pids = demo.pids();
-    demo.child.kill('SIGTERM');
-    expect(await demo.ended).toMatchObject({ exitCode: 143, stderr: '' });
-    expect(pids.map(isRunning)).toEqual([false, false, false]);
-    expect(readdirSync(temporary)).toEqual([]);
-  });
-
-  it('reports a node that dies, with the end of its log, and keeps the nodes in the directory named', async () => {
-    const named = join(temporary, 'named');
-    const demo = startDemo(['--publishes', '1', '--dir', named]);
-    await demo.shows(/Ctrl-C stops them/);
-    const pids = demo.pids(named);
-    process.kill(pids[1] ?? 0, 'SIGKILL');
-    const { exitCode, stderr } = await demo.ended;
-    expect(exitCode).toBe(1);
-    expect(stderr).toContain('clinic-2 ended by itself, by SIGKILL');
-    expect(stderr).toContain('"msg":"grove.');
-    expect(pids.map(isRunning)).toEqual([false, false, false]);
-    expect(readdirSync(named)).toEqual(nodeNames.flatMap((name) => [name, `${name}.log`]));
-  });
-
-  it('goes on without ssh-keygen, and its nodes stop when the demo itself is killed', async () => {
-    const demo = startDemo(['--publishes', '1'], { PATH: temporary });
-    expect(await demo.shows(/Ctrl-C stops them/)).toMatch(/skips its signed app: .*openssh-client/);
     const clients = await Promise.all(nodeNames.map((name) => connectTo(join(demo.directory(), name))));
     demo.child.kill('SIGKILL');
     const ends = await Promise.all(clients.map((client) => client.closed));
@@ -305,7 +348,7 @@ describe('the arguments of the demo', () => {
     });
   });
 
-  it('wrong options exit with 2, and --help prints to stdout and exits with 0', async () => {
+  it('wrong options exit with 2, and --help prints to stdout and exits with 0', async ({ startDemo }) => {
     expect(await startDemo(['--bogus']).ended).toMatchObject({
       exitCode: 2,
       stdout: '',
