@@ -25,7 +25,7 @@ export function invitationLines(
     ctl(third.dataDir, 'params'),
     'see that the app on a member followed it:',
     ctl(second.dataDir, 'apps show sign'),
-    `  tail ${quoted(relative(workingDirectory, second.signFile))}`,
+    `  tail ${quoted(second.signFile)}`,
     'see who is linked to whom, or what happens as it happens:',
     ctl(second.dataDir, 'peers'),
     ctl(second.dataDir, 'events --follow'),

@@ -52,7 +52,7 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.once) return 0;
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
-    const [page, memberPage] = await Promise.all([cast.leader.servePage(), cast.second.servePage()]);
+    const [page, memberPage] = await servePages(cast);
     live.begin();
     report.invitation(
       invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage),
@@ -92,6 +92,14 @@ function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report
   const cast: Cast = { leader: make('clinic-1'), second: make('clinic-2'), third: make('clinic-3') };
   const scenes: Scenes = new Scenes(cast, report, over.signal);
   return { cast, nodes: [cast.leader, cast.second, cast.third], live, scenes };
+}
+
+/** A node advertises its address from its second start on. Without that, the member's page would warn of listening on loopback. */
+async function servePages({ leader, second }: Cast): Promise<readonly [string, string]> {
+  await second.stop();
+  await second.start();
+  await second.linked([leader]);
+  return Promise.all([leader.servePage(), second.servePage()]);
 }
 
 /** Resolves with 0 when the user ends the demo; throws when a node dies. */
