@@ -1,6 +1,7 @@
 /**
- * The broadcast tree as an actor. It alone knows which links are eager, which peers announced a payload, and what
- * each peer holds. `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and links.
+ * The broadcast tree sends each version over the eager links, and announces it on the lazy ones. It alone knows which links are
+ * eager, which peers announced a payload, and what each peer holds.
+ * `src/protocol/gossip/broadcast-tree.ts` decides; this file connects the decisions to timers and links.
  */
 
 import type { PayloadRefused, ToTree, TreeInput } from '../../machines/gossip-events.ts';

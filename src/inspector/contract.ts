@@ -385,7 +385,7 @@ export const standWords: { readonly [stand in Stand]: readonly [one: string, man
   behind: ['behind', 'behind'],
   off: ['off', 'off'],
   silent: ['silent', 'silent'],
-  probation: ['in probation', 'in probation'],
+  probation: ['on probation', 'on probation'],
   applying: ['applying it', 'applying it'],
   invited: ['invited', 'invited'],
   unknown: ['not known', 'not known'],

@@ -122,9 +122,9 @@ describe('the machines view', () => {
     await above.getByRole('link', { name: 'Gossip' }).click();
     await below.locator('[data-actor="tree"]').click();
     await leader.ask('set', 'greeting', 'kia ora');
-    await draws(above, 'Version 3 was published here', { To: [/^clinic-1 eager · sent version 3$/] });
+    await draws(above, 'Version 3 was published here', { To: [/^clinic-1 eager · sent$/] });
     await draws(below, 'Version 3 came from office', {
-      From: [/^office eager · received version 3$/],
+      From: [/^office eager · received$/],
       To: [/^office (eager|lazy)$/],
     });
     const steps = below.getByLabel('Last events');

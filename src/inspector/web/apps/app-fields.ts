@@ -8,7 +8,7 @@ const states: { readonly [State in App['state']]: { readonly word: string; reado
   operating: { word: 'runs a command', tone: 'busy' },
   retrying: { word: 'failed, tries again', tone: 'bad' },
   held: { word: 'on hold', tone: 'bad' },
-  probation: { word: 'in probation', tone: 'busy' },
+  probation: { word: 'on probation', tone: 'busy' },
   undoing: { word: 'undoes a change', tone: 'busy' },
   'rolled-back': { word: 'undid a change', tone: 'bad' },
 };

@@ -44,7 +44,7 @@ export function GossipView() {
 function Tree({ seq, from, inbound, outbound }: TreeGossip) {
   const boxes = (rows: TreeGossip['inbound']) =>
     boxesOf(rows, ({ mode, newest }) => ({
-      note: newest === null ? mode : `${mode} · ${newest} version ${seq}`,
+      note: newest === null ? mode : `${mode} · ${newest}`,
       look: `${mode === 'lazy' ? 'dashed' : ''} ${newest === null ? '' : 'used'} ${newest === 'announced' ? 'thin' : ''}`,
     }));
   return (
@@ -75,7 +75,7 @@ function originOf(seq: number, from: string | null): string {
 
 function Reports(gossip: ReportsGossip) {
   const { leader, rank, relayed, waiting, unconfirmed } = gossip;
-  const inbound = boxesOf(gossip.inbound, () => ({ note: 'over a link of its own', look: 'used' }));
+  const inbound = boxesOf(gossip.inbound, () => ({ note: 'reports directly', look: 'used' }));
   if (relayed > 0)
     inbound.push({ name: counted(relayed, 'member'), note: 'through other members', look: 'used many' });
   const outbound = boxesOf(gossip.outbound, ({ fingerprint, isNextHop, isSilent }) => ({
@@ -83,7 +83,6 @@ function Reports(gossip: ReportsGossip) {
     look: isNextHop ? 'used' : '',
   }));
   const hop = gossip.outbound.find(({ isNextHop }) => isNextHop)?.fingerprint ?? null;
-  const further = rank === null ? 'leader' : `leader · ${counted(rank - 1, 'link')} on`;
   const isBeyond = leader !== null && hop !== null && hop !== leader;
   return (
     <Flow
@@ -91,7 +90,7 @@ function Reports(gossip: ReportsGossip) {
       note={rank === 0 ? 'leader' : 'member'}
       inbound={inbound}
       outbound={outbound}
-      beyond={isBeyond ? { name: nameOf(leader), note: further, look: 'used' } : undefined}
+      beyond={isBeyond ? { name: nameOf(leader), note: 'leader', look: 'used' } : undefined}
     >
       {inbound.length + outbound.length > 0 && <Key look="used">the way to the leader</Key>}
       {rank === 0 && inbound.length === 0 && <li>No member has reported yet.</li>}
@@ -140,7 +139,7 @@ interface FlowProps {
   readonly note: string;
   readonly inbound: readonly Box[];
   readonly outbound: readonly Box[];
-  /** Where the used outbound link leads on to. */
+  /** The end of the way that begins with the used outbound link. */
   readonly beyond?: Box | undefined;
   /** The legend. */
   readonly children: ComponentChildren;
@@ -164,7 +163,7 @@ function Flow({ title, note, inbound, outbound, beyond, children }: FlowProps) {
         {beyond !== undefined && (
           <>
             <Lines boxes={outbound} isInbound only={isUsed} />
-            <Boxes label="Then to" boxes={[beyond]} isTarget />
+            <Boxes label="In the end" boxes={[beyond]} isTarget />
           </>
         )}
       </ScrollBox>

@@ -54,7 +54,8 @@ interface RunningActorProps {
 function RunningActor({ actor, timeline, isOnly }: RunningActorProps) {
   const value = cursor.value === null ? actor.value : timeline.valueAt(actor.id, cursor.value);
   const state = valueText(value) || 'runs';
-  const whom = actorTitle(actor).slice(baseName(actor.name).length).trim();
+  // A worker is known by its app.
+  const whom = subjectOf(actor) || subjectOf(timeline.actors.get(actor.parent ?? '') ?? actor);
   return (
     <li>
       <button type="button" class={`is-${toneOf(value)}`} onClick={() => showActor(actor)}>
@@ -64,6 +65,11 @@ function RunningActor({ actor, timeline, isOnly }: RunningActorProps) {
       </button>
     </li>
   );
+}
+
+/** The peer or app that an actor is about, or nothing. */
+function subjectOf(actor: TimelineActor): string {
+  return actorTitle(actor).slice(baseName(actor.name).length).trim();
 }
 
 function runningOf(timeline: Timeline, machine: string): readonly TimelineActor[] {
