@@ -132,34 +132,26 @@ describe('during a trial', () => {
 });
 
 describe('inside a node', () => {
-  let patch = 1;
-  async function publish(): Promise<void> {
-    patch += 1;
-    await set('release', `1.5.${patch}`);
-  }
   picture(
     'publish',
     'machines',
     async (page) => {
       await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
       await publish();
-      await page.locator('.event.of-app', { hasText: 'settled' }).last().waitFor();
+      await leader.ask('rollout', '--wait');
+      await expect.poll(() => page.locator('.event').last().textContent()).toContain('settled');
     },
     () => member,
   );
-  picture('chart', 'machines', async (page) => {
-    await page.getByRole('link', { name: 'Chart', exact: true }).click();
-    await page.locator('[data-state="member.leading"].active').waitFor();
-    await publish();
-  });
   picture(
-    'gossip',
+    'chart',
     'machines',
     async (page) => {
-      await page.getByRole('link', { name: 'Gossip' }).click();
-      await page.locator('.flow').waitFor();
+      await page.goto(
+        new URL(`#/machines/chart?actor=peer.${leader.fingerprint.slice(0, 8)}`, page.url()).href,
+      );
+      await page.locator('[data-state="linked"].active').waitFor();
       await publish();
-      await page.locator('.steps li', { hasText: 'announcements.due' }).first().waitFor();
     },
     () => member,
   );
@@ -189,9 +181,19 @@ describe('with a member that reaches the leader only through another', () => {
     await leader.ask('rollout', '--wait');
   });
   picture(
+    'gossip',
+    'machines',
+    async (page) => {
+      await publish();
+      await openGossip(page, 'Versions', 'hill-post eager · sent');
+      await page.locator('[data-actor="app.till"]', { hasText: 'settled' }).waitFor({ state: 'attached' });
+    },
+    () => member,
+  );
+  picture(
     'reports',
     'machines',
-    (page) => openGossip(page, 'Reports', 'hill-post over a link'),
+    (page) => openGossip(page, 'Reports', 'hill-post reports directly'),
     () => member,
   );
   picture(
@@ -202,6 +204,12 @@ describe('with a member that reaches the leader only through another', () => {
   );
   picture('reports-leader', 'machines', (page) => openGossip(page, 'Reports', 'through other members'));
 });
+
+let patch = 1;
+async function publish(): Promise<void> {
+  patch += 1;
+  await set('release', `1.5.${patch}`);
+}
 
 async function openGossip(page: Page, drawing: 'Versions' | 'Reports', words: string): Promise<void> {
   await page.getByRole('link', { name: 'Gossip' }).click();
