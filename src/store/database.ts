@@ -96,6 +96,8 @@ export class Connection {
 
   /** The content of the whole database file. */
   image(): Uint8Array {
+    // `serialize` calls every failure "Out of memory". This reads the header and the schema first, and fails with the cause.
+    this.pragma('page_count');
     const image = wrapErrors(this.path, () => this.#database.serialize());
     // What reads and writes the file: 2 is write-ahead logging, which memory does not have.
     image[18] = 1;

@@ -96,6 +96,8 @@ async function run(stops: StopSignals): Promise<void> {
 
   // i[impl daemon.ready]
   const { fingerprint, listening, inspector } = node;
+  // Read before the node is ready: from then on, damage of its database must not end it.
+  const { problems } = node.control.status();
   manager.ready();
   process.stdout.write(`ready fingerprint=${fingerprint} listen=${listening.join(',')}\n`);
   log.info({ fingerprint, listen: listening, dataDir: configuration.dataDir }, 'ready');
@@ -106,7 +108,7 @@ async function run(stops: StopSignals): Promise<void> {
   }
   if (node.metricsUrl !== null) log.info({ url: node.metricsUrl }, 'metrics are served');
   // i[impl daemon.problems]
-  for (const { code, message } of node.control.status().problems) log.warn({ code }, message);
+  for (const { code, message } of problems) log.warn({ code }, message);
 }
 
 async function check(configuration: Configuration): Promise<void> {

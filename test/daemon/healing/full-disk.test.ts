@@ -75,6 +75,18 @@ describe.runIf(canMount)('a member', () => {
   });
 
   // g[verify healing.unwritable]
+  it('starts on a read-only disk with a log beside a database that is garbage', async () => {
+    const { leader, site, dataDir, start, rowOf } = await siteOnSmallDisk();
+    const cutPower = snapshotOf(dataDir);
+    await site.close();
+    cutPower();
+    writeFileSync(join(dataDir, 'grove.db'), Buffer.alloc(200, 0xa5));
+    expect(spawnSync('mount', ['-o', 'remount,ro', dataDir]).status).toBe(0);
+    await expectToFollow(leader, await start());
+    await soon(() => expect(rowOf()?.problems).toContain('disk-read-only'));
+  });
+
+  // g[verify healing.unwritable]
   it.each(['disk-read-only', 'disk-full'] as const)(
     'starts and reports %s without a reserve, and goes on when the disk does',
     async (code) => {
