@@ -139,6 +139,9 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       if (outcome.ok) {
         const at = formatTimestamp(clock.now());
         store.appendAudit({ at, actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
+        // g[impl healing.before-answer]
+        // The record has no definitions, and a directory of them must not cost a write for each.
+        if (ask.what !== 'apply') await store.care.record();
       }
       return outcome;
     },

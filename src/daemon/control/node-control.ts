@@ -242,14 +242,17 @@ async function execute(
       );
   }
 
-  /** Adds an audit entry after a successful command. Publishes write theirs in the payload's transaction. */
+  /** Adds an audit entry after a successful command, and waits for the record. Publishes write theirs in the payload's transaction. */
   async function audited(
     method: string,
     summary: string,
     run: () => Promise<SettledRequest>,
   ): Promise<SettledRequest> {
     const settled = await run();
-    if (settled.ok) store.appendAudit({ at: formatTimestamp(clock.now()), actor, method, summary });
+    if (!settled.ok) return settled;
+    store.appendAudit({ at: formatTimestamp(clock.now()), actor, method, summary });
+    // g[impl healing.before-answer]
+    await store.care.record();
     return settled;
   }
 }

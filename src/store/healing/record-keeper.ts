@@ -91,7 +91,8 @@ export class RecordKeeper {
   // g[impl healing.before-files]
   /** See `StoreCare.record`. */
   record(): Promise<void> | null {
-    if (!isHealable(this.newest?.node)) return null;
+    const store = this.#parts.store();
+    if (store === null || (this.newest?.node.is === 'leader' && store.recording.leads())) return null;
     this.#asked ??= new Promise((resolve) => this.#parts.clock.setTimeout(resolve, 0)).then(() =>
       this.#inTurn(() => {
         this.#asked = null;

@@ -214,6 +214,25 @@ it('a member that loses its log in a burst of versions never runs an older value
   expect([read('route.conf'), read('shop.conf')]).toEqual(['5', '5 k8Zq-Vw3x-T7pL-9sRd attic']);
 });
 
+// g[verify healing.before-answer]
+it('the record has a join, a hold and a departure when they are answered', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const site = await operatedNode();
+  const recordAfter = async (...words: string[]) => {
+    await site.run(...words);
+    return readRecord(site.dataDir)?.node;
+  };
+  const { invite } = await leader.json('invite', site.fingerprint, 'site');
+  expect(await recordAfter('join', invite)).toMatchObject({
+    way: { targets: [{ fingerprint: leader.fingerprint }] },
+  });
+  const file = join(temporaryDirectory(), 'idle.json');
+  writeFileSync(file, JSON.stringify({ app: 'idle', on_change: ['true'] }));
+  await site.run('apps', 'apply', file);
+  expect(await recordAfter('apps', 'hold', 'idle')).toMatchObject({ apps: [{ hold: expect.anything() }] });
+  expect(await recordAfter('leave')).toMatchObject({ is: 'left' });
+});
+
 // g[verify healing.one-way]
 it('a machine with a token heals before it has enrolled, and keeps its key', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
