@@ -17,7 +17,7 @@ export function LineHead({ line }: { readonly line: Lifeline }) {
       class={`line-head ${line.kind === 'remote' ? 'remote' : ''}`}
       title={`${line.label} ${line.detail}`}
     >
-      <b>{line.label}</b>
+      <b>{line.label.split(/(?=[A-Z])/).flatMap((word) => [word, <wbr key={word} />])}</b>
       <small>{line.detail}</small>
     </span>
   );
