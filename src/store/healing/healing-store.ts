@@ -63,6 +63,7 @@ export class HealingStore implements StoreCare {
   #opened: Opened;
   #damage: string | null = null;
   #isDiskFull = false;
+  #lacksInodes = false;
   #checkedMs = Number.NEGATIVE_INFINITY;
   #checkDueMs: number;
   #reopenedMs = Number.NEGATIVE_INFINITY;
@@ -110,7 +111,9 @@ export class HealingStore implements StoreCare {
 
   readonly condition = (): StoreCondition => {
     const { unwritable, healed } = this.#opened;
-    const isFull = unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full';
+    // SQLite cannot tell a disk without inodes from a read-only one.
+    const isFull =
+      this.#lacksInodes || (unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full');
     const disk = isFull ? 'full' : unwritable && 'read-only';
     return { disk, unwritable: unwritable?.message ?? null, damage: this.#damage, healed };
   };
@@ -229,18 +232,19 @@ export class HealingStore implements StoreCare {
     const { directory, clock } = this.#options;
     const { unwritable } = this.#opened;
     const nowMs = clock.monotonicMs();
-    const wasDiskFull = this.#isDiskFull;
+    const { disk } = this.condition();
     if (nowMs >= this.#checkDueMs && unwritable === null) this.#check(nowMs);
     this.#isDiskFull = this.#guarded(() => this.#reserve.isDiskFull()) === true;
+    this.#lacksInodes = this.#guarded(() => this.#reserve.lacksInodes()) === true;
     this.#fillReserve();
     const isDamaged = this.#awaitsHealing();
-    const isInTrouble = isDamaged || unwritable !== null || this.#isDiskFull;
+    const isInTrouble = isDamaged || this.condition().disk !== null;
     clock.clearTimeout(this.#timer);
     this.#timer = clock.setTimeout(() => this.#look(), isInTrouble ? troubleLookEveryMs : diskLookEveryMs);
     const isWorthIt = unwritable === null ? isDamaged : takesWrites(directory, this.#reserve);
     const isDue = isWorthIt && nowMs >= this.#reopenedMs + this.#reopenPauseMs;
     if (isDue) this.#tell('reopen-due');
-    else if (wasDiskFull !== this.#isDiskFull) this.#tell('changed');
+    else if (disk !== this.condition().disk) this.#tell('changed');
   }
 
   #tell(news: StoreNews): void {

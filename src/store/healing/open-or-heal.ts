@@ -185,7 +185,7 @@ function readImage(path: string): Uint8Array | null {
 export function takesWrites(directory: string, reserve: Reserve): boolean {
   try {
     accessSync(directory, constants.W_OK);
-    return reserve.hasRoom();
+    return reserve.hasRoom() && !reserve.lacksInodes();
   } catch {
     return false;
   }

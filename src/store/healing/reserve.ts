@@ -14,6 +14,8 @@ const mebibyte = 1_048_576;
 const reserveBytesMax = 8 * mebibyte;
 /** Room for the largest payload in the log, and for the files of a small app. */
 const roomBytesMin = mebibyte;
+/** For SQLite's log and its index, and the files that say which process runs. */
+const inodesMin = 4;
 
 // g[impl healing.reserve]
 export class Reserve {
@@ -33,6 +35,12 @@ export class Reserve {
 
   hasRoom(): boolean {
     return this.#disk().freeBytes >= roomBytesMin;
+  }
+
+  /** The disk has no inode for another file. One without a fixed number of inodes, such as Btrfs, says 0 of 0. */
+  lacksInodes(): boolean {
+    const { files, ffree } = statfsSync(this.#directory);
+    return files > 0 && ffree < inodesMin;
   }
 
   /** Returns false when nothing is left to give. Throws the errors of the file system. */

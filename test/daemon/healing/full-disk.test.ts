@@ -1,6 +1,6 @@
 /** A member on a small file system of its own, which is full or read-only. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../apps/fixture.ts';
@@ -72,6 +72,21 @@ describe.runIf(canMount)('a member', () => {
     for (const name of ['grove.db-wal', 'lock.pid']) rmSync(join(dataDir, name), { force: true });
     expect(codesOf(await start())).toContain('version-lost');
     expect(read('route.conf')).toBe('3');
+  });
+
+  // g[verify healing.unwritable]
+  it('calls a disk without inodes full, and goes on when it has some', async () => {
+    const { leader, site, dataDir, start, rowOf, expectBack } = await siteOnSmallDisk();
+    await site.close();
+    const { files, ffree } = statfsSync(dataDir);
+    const allow = (count: number) =>
+      expect(spawnSync('mount', ['-o', `remount,nr_inodes=${count}`, dataDir]).status).toBe(0);
+    allow(files - ffree);
+    const started = await start();
+    await leader.run('set', 'release', '3');
+    await soon(() => expect(rowOf()?.problems).toEqual(['disk-full']));
+    allow(files);
+    await expectBack(started, '3');
   });
 
   // g[verify healing.unwritable]
