@@ -8,8 +8,9 @@ describe('the room of the rules', () => {
     const bundle = await build({
       stdin: {
         contents: `
-          import { createPureSigner, digestPayload, encodeMessage, parseMessage, signPayload, verifyDigest } from './index.ts';
-          const signer = createPureSigner('01'.repeat(32));
+          import { digestPayload, encodeMessage, parseMessage, signPayload, verifyDigest } from './index.ts';
+          import { signerOfSeed } from './crypto/ed25519.ts';
+          const signer = signerOfSeed('01'.repeat(32));
           const { signed, digest } = signPayload({ seq: 1 }, signer);
           const read = parseMessage(encodeMessage({ type: 'version', ...signed }));
           globalThis.outcome = [digest.hash, read.ok, verifyDigest(digestPayload(read.value.payload), signed.signature, signed.leader_key, signer)];
