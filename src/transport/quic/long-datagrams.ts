@@ -72,11 +72,14 @@ export class LongDatagrams {
   heard(): void {
     const period = this.#period;
     if (period === null) return;
-    const lostBytes = this.#lostBytes() - this.#countedLostBytes;
     const nowMs = this.#nowMs();
+    // Asking quiche for its losses is slow. Without a sign of trouble, it is asked only at the end of the period.
+    const isCalm = this.#timeouts === 0 && period.lostBytes === 0 && period.badBefore === 0;
+    if (isCalm && nowMs - period.sinceMs < this.#periodMs) return;
+    const lostBytes = this.#lostBytes() - this.#countedLostBytes;
     if (lostBytes === 0) {
       const isOverdue = nowMs - period.sinceMs > overdueFactor * this.#periodMs;
-      if (isOverdue && this.#timeouts < timeoutsBeforeProbe) {
+      if (isCalm || (isOverdue && this.#timeouts < timeoutsBeforeProbe)) {
         this.#period = null;
         this.#timeouts = 0;
       }
