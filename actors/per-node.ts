@@ -75,6 +75,16 @@ export function actorOfEachNode<Event extends EventObject, Input extends NonRedu
   return {
     ...fromCallback<Event, Input>(() => {}),
     start: (state, scope) => logicOf(scope.system).start?.(state, scope),
-    transition: (state, event, scope) => logicOf(scope.system).transition(state, event, scope),
+    transition: (state, event, scope) => {
+      const logic = logicOf(scope.system);
+      try {
+        return logic.transition(state, event, scope);
+      } catch (error) {
+        // g[impl membership.supervision]
+        // XState cleans up only after an actor that is stopped. One that has thrown would keep its timers and watches.
+        if (event.type !== 'xstate.stop') logic.transition(state, { type: 'xstate.stop' } as Event, scope);
+        throw error;
+      }
+    },
   };
 }

@@ -46,13 +46,7 @@ export function listenerActor({
         sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
     });
 
-    const stop = () => {
-      stopListening();
-      stopOffering();
-      stopWatching();
-    };
-
-    const handle = (event: TrustSet | LinkReject) => {
+    receive((event) => {
       if (event.type === 'link.reject') {
         links.get(event.linkId)?.close(event.code, event.reason);
         links.drop(event.linkId);
@@ -83,20 +77,14 @@ export function listenerActor({
           ? nobody()
           : { code: closeCodes.revoked, reason: revokedReason(Math.max(seq, 1)) };
       });
-    };
-
-    receive((event) => {
-      try {
-        handle(event);
-      } catch (error) {
-        // XState does not run the clean-up function of an actor that throws.
-        stop();
-        throw error;
-      }
     });
 
     // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has already closed the gate.
-    return stop;
+    return () => {
+      stopListening();
+      stopOffering();
+      stopWatching();
+    };
   });
 }
 
