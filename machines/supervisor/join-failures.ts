@@ -89,6 +89,12 @@ export function joinRefusal(join: FailedJoin): Refusal {
   return named('not_found', has('timeout', 'unreachable') ? `${nobody}. ${natWaysOut}` : nobody);
 }
 
+/** Whether a member ended the link with `revoked`, or sent a version that does not list this node. */
+export function saysRemoved({ details }: Refusal): boolean {
+  const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };
+  return failures.some(({ kind }) => kind === 'revoked' || kind === 'not-listed');
+}
+
 export function failureOfDial({ address, kind, code, detail }: AddressFailure): JoinFailure {
   return { address, kind: code === null ? kind : closeCodeName(code), detail };
 }

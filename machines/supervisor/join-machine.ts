@@ -32,6 +32,8 @@ export interface JoinInput {
   readonly targets: JoinRequest['targets'];
   /** The leader dials this node, and has not got through yet. */
   readonly leaderDials?: boolean;
+  /** No invitation is on its way to the members, so one that refuses is not asked again. */
+  readonly asksOnce?: boolean;
 }
 
 export interface JoinContext extends JoinInput {
@@ -63,7 +65,8 @@ export const joinMachine = setup({
   guards: {
     awaitsPayload: stateIn({ trying: { linked: 'awaiting' } }),
     hasTargets: ({ context }) => remaining(context).length > 0,
-    comesTooEarly: ({ context }) => context.retries < joinRetriesMax && hasEarlyRefusal(context),
+    comesTooEarly: ({ context }) =>
+      context.asksOnce !== true && context.retries < joinRetriesMax && hasEarlyRefusal(context),
     awaitsLeader: ({ context }) => context.leaderDials === true,
     connected: ({ event }) => 'output' in event && event.output.outcome === 'connected',
     isUnfit: ({ event }) => event.type === 'candidate.judged' && failureOfVerdict(event.outcome) !== null,

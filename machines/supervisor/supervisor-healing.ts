@@ -7,8 +7,10 @@
  */
 import type { WayToGrove } from '../../src/protocol/index.ts';
 import { isLater, parseTimestamp } from '../../src/protocol/index.ts';
+import type { Refusal } from '../../src/protocol/types.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { Standing, StoreReopened } from '../events.ts';
+import { saysRemoved } from './join-failures.ts';
 import {
   inSequence,
   nothing,
@@ -71,6 +73,13 @@ export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
   if (link === undefined) return nothing;
   const { linkId, address } = link;
   return { changes: {}, effects: [{ do: 'join', event: { type: 'join.dialled', linkId, address } }] };
+}
+
+// g[impl healing.revoked-meanwhile]
+/** The record cannot know of a revocation while the member was off. Nothing is stored, because the first try after a start finds it again. */
+export function noteRemoval({ wayBack }: SupervisorContext, refusal: Refusal): SupervisorStep {
+  if (wayBack == null || !saysRemoved(refusal)) return nothing;
+  return { changes: { wayBack: { ...wayBack, isRevoked: true } }, effects: [] };
 }
 
 export function rejoinDelay({ wayBack, rejoins = 0 }: SupervisorContext): number {

@@ -26,9 +26,11 @@ export function beginJoin(_context: SupervisorContext, event: JoinRequest): Supe
 
 export function joinInput({ join }: SupervisorContext): JoinInput {
   if (join === null) throw new Error('no join is under way');
-  const input = { leaderFingerprint: join.pin.leaderFingerprint, targets: join.targets };
+  const { pin, targets, callers } = join;
+  const isRejoin = callers !== undefined;
+  const input = { leaderFingerprint: pin.leaderFingerprint, targets, ...(isRejoin && { asksOnce: true }) };
   // A healed member may know no address. Its join must not fail as it begins, which would close the link of a member that has dialled.
-  return join.leaderDials === true || join.targets.length === 0 ? { ...input, leaderDials: true } : input;
+  return join.leaderDials === true || targets.length === 0 ? { ...input, leaderDials: true } : input;
 }
 
 // g[impl membership.join]

@@ -177,6 +177,9 @@ export const supervisorMachine = base
       beginJoin: on('join', joins.beginJoin),
       settleJoined: on('payload.applied', joins.settleJoined),
       failJoin: on('xstate.done.actor.join', (context, { output }) => joins.failJoin(context, output)),
+      noteRemoval: on('xstate.done.actor.join', (context, { output }) =>
+        healing.noteRemoval(context, output),
+      ),
       withdrawJoin: take(joins.withdrawJoin),
       abandonJoin: take(joins.abandonJoin),
       beginRejoin: take(healing.beginRejoin),
@@ -287,7 +290,12 @@ export const supervisorMachine = base
           asking: {
             invoke: joinInvite,
             entry: 'passCaller',
-            on: { 'xstate.done.actor.join': { target: 'resting', actions: ['abandonJoin', 'beginRejoin'] } },
+            on: {
+              'xstate.done.actor.join': {
+                target: 'resting',
+                actions: ['noteRemoval', 'abandonJoin', 'beginRejoin'],
+              },
+            },
           },
           resting: { always: { guard: 'hasCaller', target: 'asking' }, after: { rejoinRetry: 'asking' } },
         },

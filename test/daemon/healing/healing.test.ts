@@ -167,6 +167,20 @@ describe('a member whose database is gone', () => {
       ]);
     },
   );
+
+  // g[verify healing.revoked-meanwhile]
+  it('learns that it was revoked while it was off, and comes back with a new invite', async () => {
+    const [leader, site] = await pair();
+    await site.close();
+    await leader.run('revoke', 'site');
+    destroyDatabase(site.dataDir);
+    const healed = await again(site);
+    await soon(() => expect(codesOf(healed)).toContain('revoked'));
+    expect(healed.system.standing).toBeNull();
+    const { invite } = await leader.json('invite', 'site');
+    await healed.run('join', invite);
+    await expectToFollow(leader, healed);
+  });
 });
 
 // g[verify healing.floor]
