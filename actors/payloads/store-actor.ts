@@ -144,19 +144,25 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   };
   return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system }) => {
+      const beginUndoing = () =>
+        whenStoreFails<(() => void) | undefined>(
+          () => undoUnconfirmed({ ports, log }),
+          (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
+        );
+      const stopsOfUndos = [beginUndoing()];
+      const endWait = () => {
+        endWayBack(store);
+        stopsOfUndos.push(beginUndoing());
+      };
       receive((event) =>
         whenStoreFails(
           () => {
-            if (event.type === 'way-back.ended') endWayBack(store);
+            if (event.type === 'way-back.ended') endWait();
             else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
         ),
-      );
-      const stopUndoing = whenStoreFails<(() => void) | undefined>(
-        () => undoUnconfirmed({ ports, log }),
-        (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
       const stopWatching = store.care.watch((news) => {
         if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
@@ -167,7 +173,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
       return () => {
-        stopUndoing?.();
+        for (const stop of stopsOfUndos) stop?.();
         stopWatching();
       };
     },

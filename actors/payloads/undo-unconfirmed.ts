@@ -1,8 +1,10 @@
 /**
- * The one thing that apps do while a healed member waits for its version: the undo of a change that may have cut the member off.
+ * Undoes an unconfirmed change of a healed member from its record, in the two cases where the app's machine cannot do it.
  *
  * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. So
- * the record has what the undo needs, and the change gets its usual time. When the version is back, the app runs and judges the change again.
+ * the change gets its usual time, and is then undone. When the version is back, the app runs and judges the change again.
+ *
+ * A signed app that the grove has withdrawn meanwhile never gets a machine again. Its change is undone as soon as the version is back.
  */
 import { type AppValues, afterRestore, effectiveValues } from '../../src/apps/rules/index.ts';
 import type { RecordedApp, UnconfirmedChange } from '../../src/ports/store-care.ts';
@@ -11,18 +13,27 @@ import { whenStoreFails } from '../store-failure.ts';
 
 export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'changes' | 'secrets'>;
 
-// g[impl healing.cut-off]
+// g[impl healing.cut-off] g[impl healing.withdrawn]
 /** Returns the function that stops it. */
 export function undoUnconfirmed(needs: UndoNeeds): () => void {
   const { wayBack = null, unconfirmedApps } = needs.ports.store.notes();
-  const apps = wayBack === null ? [] : (unconfirmedApps ?? []);
-  const stops = apps.map((app) => app.unconfirmed && undoLater(needs, app, app.unconfirmed));
+  const isWithdrawn = wayBack === null;
+  const stops = (unconfirmedApps ?? []).map((app) => {
+    const { unconfirmed } = app;
+    if (unconfirmed === null || (unconfirmed.link === null && !isWithdrawn)) return null;
+    return undoLater(needs, app, unconfirmed, isWithdrawn);
+  });
   return () => {
     for (const stop of stops) stop?.();
   };
 }
 
-function undoLater(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChange): () => void {
+function undoLater(
+  needs: UndoNeeds,
+  app: RecordedApp,
+  change: UnconfirmedChange,
+  isWithdrawn: boolean,
+): () => void {
   const { ports, log } = needs;
   const { store, clock, changes } = ports;
   const { withinMs, definition, isEarlierDefinition } = change;
@@ -31,23 +42,33 @@ function undoLater(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChange
     log.warn('an unconfirmed change could not be undone, and is tried again', { app: app.name, detail });
     timer = clock.setTimeout(due, withinMs);
   };
+  const forget = () => {
+    const others = store.notes().unconfirmedApps?.filter(({ name }) => name !== app.name);
+    store.keepNotes({ unconfirmedApps: others ?? null });
+  };
   const undo = () => {
-    if (store.notes().wayBack == null) return;
     const row = store.apps.app(app.name);
+    // The grove has assigned the app again, and its machine is in charge.
+    if (isWithdrawn && row !== null) return forget();
+    if (!isWithdrawn && store.notes().wayBack == null) return;
     // A probation that went on would take the last good files for those of the change.
     if (row !== null) store.apps.changeSafety(app.name, { phase: afterRestore(row).phase });
-    log.warn('an unconfirmed change is undone, because it may keep this node from its grove', {
-      app: app.name,
-    });
+    const why = isWithdrawn ? 'the grove has withdrawn its app' : 'it may keep this node from its grove';
+    log.warn(`an unconfirmed change is undone, because ${why}`, { app: app.name });
     const task = { id: 'unconfirmed', definition, isEarlierDefinition, hasWorked: app.hasWorked };
     const news = { reason: 'undo', groveSeq: null, changes: [], stamp: null } as const;
     ({ cancel } = changes.undo(
       { ...task, ...news, values: goodValues(needs, app, change) },
-      { done: ({ failure }) => failure && failed(failure.message) },
+      {
+        done: ({ failure }) => {
+          if (failure !== null) failed(failure.message);
+          else if (isWithdrawn) whenStoreFails(forget, failed);
+        },
+      },
     ));
   };
   const due = () => whenStoreFails(undo, failed);
-  let timer = clock.setTimeout(due, withinMs);
+  let timer = clock.setTimeout(due, isWithdrawn ? 0 : withinMs);
   return () => {
     clock.clearTimeout(timer);
     cancel();

@@ -15,9 +15,9 @@ export interface RecordedValue {
   readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
 }
 
-/** A change that may have cut the node off, and what its undo needs when the node has no payload to take a definition from. */
+/** A change that may have cut the node off or may be withdrawn, and what its undo needs when no payload has the definition. */
 export interface UnconfirmedChange {
-  readonly link: LinkTarget;
+  readonly link: LinkTarget | null;
   readonly withinMs: number;
   /** The last good definition, or the wanted one of an app that has never worked. */
   readonly definition: AppDefinition;
@@ -52,7 +52,7 @@ export interface HealingNotes {
   readonly wayBack?: WayToGrove | null;
   /** Apps whose definition has not come back yet. */
   readonly lostApps?: readonly RecordedApp[] | null;
-  /** While `wayBack` is set: the apps that had an unconfirmed change. */
+  /** The apps that had an unconfirmed change. Once `wayBack` has ended: those that the grove has withdrawn, until they are undone. */
   readonly unconfirmedApps?: readonly RecordedApp[] | null;
   readonly healing?: Healing | null;
   /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */

@@ -224,7 +224,7 @@ function decisionsIn(content: Content | null): string {
     app.hold,
     app.hasWorked,
     app.undone !== null,
-    app.unconfirmed !== null,
+    app.unconfirmed?.link != null,
   ]);
   const place = way && [way.groveId, way.isRevoked, way.confirmed.line, way.targets.length > 0];
   return JSON.stringify([node.is, place, apps, node.operatorKeys, node.machineId]);

@@ -72,10 +72,10 @@ function unconfirmedChange(row: AppRow): UnconfirmedChange | null {
   const { phase, hold, definition: wanted } = row;
   const isUnconfirmed =
     phase.is === 'changing' || phase.is === 'undoing' || (phase.is === 'probation' && !phase.isRepair);
-  if (!isUnconfirmed || phase.change.link === null || hold !== null || wanted.confirm === undefined)
-    return null;
-  const definition = lastGoodDefinition(row);
+  if (!isUnconfirmed || hold !== null || wanted.confirm === undefined) return null;
   const { link } = phase.change;
+  if (link === null && wanted.signed === undefined) return null;
+  const definition = lastGoodDefinition(row);
   return { link, withinMs: wanted.confirm.within_ms, definition, isEarlierDefinition: definition !== wanted };
 }
 

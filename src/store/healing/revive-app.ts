@@ -86,7 +86,7 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   const undone = isSameDefinition ? recorded.undone : null;
   if (undone !== null)
     apps.changeSafety(app, { phase: undonePhase(row(), recorded, undone), failure: undone });
-  else if (unconfirmed !== null) {
+  else if (unconfirmed?.link != null) {
     // The change may be in force. Without its link, the app would wait for a working link before it runs, and never undo.
     const change = { ...changeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });

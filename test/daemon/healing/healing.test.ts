@@ -9,6 +9,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { describe, expect, it } from 'vitest';
@@ -116,6 +117,27 @@ describe('a member whose database is gone', () => {
         'open',
       ]),
     );
+  });
+
+  // g[verify healing.withdrawn]
+  it('undoes the unconfirmed change of a signed app that was withdrawn meanwhile', async () => {
+    const { leader, site, dataDir, machine, key, start, read } = await leaderAndSite();
+    const file = join(temporaryDirectory(), 'gate.signed');
+    const gate = {
+      app: 'gate',
+      user: userInfo().username,
+      render: [{ target: join(machine, 'gate.conf'), template: 'shut' }],
+      confirm: { command: ['true'], for: '4m', within: '5m' },
+    };
+    writeFileSync(file, key.sign(`${JSON.stringify(gate)}\n`));
+    await leader.run('set', 'app-gate', '--kind', 'app', '--file', file, '--on', 'site');
+    await soon(() => expect(read('gate.conf')).toBe('shut'));
+    await site.close();
+    destroyDatabase(dataDir);
+    await leader.run('unset', 'app-gate', '--on', 'site');
+    expect(read('gate.conf')).toBe('shut');
+    await start();
+    await soon(() => expect(read('gate.conf')).toBe(''));
   });
 
   it('does not run an undone value again, and gets the apps of its files back with their holds', async () => {

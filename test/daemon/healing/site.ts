@@ -88,7 +88,7 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
   rmSync(pathOf('runs'));
 
   return {
-    ...{ leader, site, dataDir, machine, start, read, rowOf, routeFile: join(keys, 'route.json') },
+    ...{ leader, site, dataDir, machine, key, start, read, rowOf, routeFile: join(keys, 'route.json') },
     /** The releases that the commands of the signed app got since the set-up, each once. */
     runs: () => [...new Set(read('runs').split('\n').filter(Boolean))],
     /** The site has reported from this process that its signed app runs the newest version. */
