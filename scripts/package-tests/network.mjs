@@ -110,9 +110,15 @@ export async function tryFullDisk(site, image) {
   }
 
   await cutOffWithFullDisk('192.0.2.0/26');
-  await undone(pair, 'grove-net');
+  // Once the member has noticed its full disk, the leader names the disk in place of the undo.
+  await leader.shows(
+    'seedling-ctl grove rollout',
+    /clinic-3.*(?:undid .*grove-net|disk is full)/,
+    undoneWithinMs,
+  );
   assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/26/);
   await member.run('rm /filler');
+  await undone(pair, 'grove-net');
   say('on a full disk the reserve makes room for an undo');
 
   await cutOffWithFullDisk('192.0.2.0/24');
