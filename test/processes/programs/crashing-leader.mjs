@@ -102,6 +102,8 @@ prototype.prepare = function prepareWatched(sql) {
 const node = await startNode({
   dataDir,
   listen: ['127.0.0.1:0'],
+  // On a busy machine a dial over TCP can win, and then no datagram would show the steps.
+  tcp: false,
   inspect: (inspection) => {
     if (inspection.type === '@xstate.event') see(inspection.event);
   },
