@@ -466,7 +466,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
       machine: redefined(workerMachine, (root) => {
         state(root, 'removing').on['remove.failed'] = { target: 'removed', actions: 'noteRemoveFailed' };
       }),
-      complaint: /should know/,
+      complaint: /on cannot be removed: .*should tell settled/,
     },
   ],
 };
