@@ -47,7 +47,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
   it('tells apart a member that is off, a full disk, a failing command, an invited and a revoked one', async () => {
     const troubles = {
       'far-1': 'off',
-      'far-2': 'behind',
+      'far-2': 'failing',
       'far-3': 'failing',
       'far-4': 'revoked',
       laptop: 'invited',
@@ -57,8 +57,9 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
       /^11 of 15 members are up to date\./m,
       // It stopped a moment before a publish, so the leader may have heard of that only afterwards.
       /^far-1: (lost after version \d+, )?off since \d\d:\d\d/m,
-      /^far-2: behind since \d\d:\d\d, because it cannot store the new version: its disk is full/m,
-      /^far-3: sign failed (once|\d+ times), on_change exited with \d+\./m,
+      // Its reserve made room for the version.
+      /^far-2: has the new version, but its disk is full, since \d\d:\d\d\./m,
+      /^far-3: sign failed (once|\d+ times), on_change exited with \d+, since \d\d:\d\d\./m,
       /^far-4: revoked since \d\d:\d\d\./m,
       /^laptop: invited, has not joined, since /m,
     ];
