@@ -58,6 +58,7 @@ export function wireActor(needs: WireNeeds) {
     let over = false;
     let hasGreeted = false;
     let isClosing = false;
+    let hasThrown = false;
     /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
     const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
     const end = () => {
@@ -139,7 +140,7 @@ export function wireActor(needs: WireNeeds) {
       },
     });
 
-    receive((event) => {
+    const write = (event: PeerToWire) => {
       // The tree and the reports hear of a close only when the link has ended.
       if (isClosing) return;
       // g[impl removal.sent-nothing-else]
@@ -160,11 +161,20 @@ export function wireActor(needs: WireNeeds) {
       } else {
         link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
       }
+    };
+    receive((event) => {
+      try {
+        write(event);
+      } catch (error) {
+        hasThrown = true;
+        throw error;
+      }
     });
 
     // g[impl gossip.close]
     return () => {
-      if (over) return;
+      // The links actor closes the link of a wire that has thrown, with a code that tells the peer of the mistake.
+      if (over || hasThrown) return;
       end();
       link.close(closeCodes.ok, 'nobody uses this link any more');
     };

@@ -180,6 +180,8 @@ describe('an actor that fails is replaced', () => {
     await leader.set('greeting', 'one');
     grove.advance(1_000);
     expect([mistakes, member.context.restarts]).toEqual([0, 0]);
+    const reasons = nodes.flatMap((node) => node.told('grove.peer-disconnected')).map(({ reason }) => reason);
+    expect(reasons).toContain('protocol_error: internal mistake on this link');
     await expectGoesOn(nodes, { restarts: 0 });
     expect(nodes.map((node) => Object.keys(node.context.links).length)).toEqual([2, 2, 2]);
   });
