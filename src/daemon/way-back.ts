@@ -4,7 +4,7 @@
  * and the node accepts no change while that file is there. The time in the file is only for the operator: an upgrade that overruns
  * it can still go back.
  */
-import { existsSync, lstatSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCode, readTextFile } from '../files/index.ts';
 import type { Problem } from '../operator/index.ts';
@@ -29,7 +29,8 @@ export function wayBackProblem({ dataDir, startedMs }: ControlSources): Problem 
   const problem = (untilMs: number | null) =>
     problemOf('may-go-back', { path, until: untilMs === null ? null : formatTimestamp(untilMs) });
   try {
-    if (existsSync(path)) return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
+    if (lstatSync(path, { throwIfNoEntry: false }))
+      return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
   } catch (error) {
     // A file that cannot be read is there all the same.
     if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
