@@ -5,12 +5,7 @@ import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.t
 export function endWayBack(store: CompleteStore): void {
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
-  const { lostApps } = store.notes();
-  store.keepNotes({
-    wayBack: null,
-    unconfirmedApps: lostApps?.filter((app) => !isAwaited(app) && app.unconfirmed !== null) ?? null,
-    lostApps: lostApps?.filter(isAwaited) ?? null,
-  });
+  store.keepNotes({ wayBack: null, lostApps: store.notes().lostApps?.filter(isAwaited) ?? null });
 }
 
 /** For a healed member that leaves before it has found its grove. */

@@ -144,15 +144,16 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   };
   return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system }) => {
-      const beginUndoing = () =>
-        whenStoreFails<(() => void) | undefined>(
-          () => undoUnconfirmed({ ports, log }),
-          (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
-        );
-      const stopsOfUndos = [beginUndoing()];
+      const undos = whenStoreFails(
+        () => undoUnconfirmed({ ports, log }),
+        (detail) => {
+          log.warn('unconfirmed changes could not be read', { detail });
+          return [];
+        },
+      );
       const endWait = () => {
         endWayBack(store);
-        stopsOfUndos.push(beginUndoing());
+        for (const undo of undos) undo.hurry();
       };
       receive((event) =>
         whenStoreFails(
@@ -173,7 +174,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
       return () => {
-        for (const stop of stopsOfUndos) stop?.();
+        for (const undo of undos) undo.stop();
         stopWatching();
       };
     },

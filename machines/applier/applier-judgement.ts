@@ -75,6 +75,7 @@ export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | nul
       return {
         kind: 'unfit',
         why: 'not-listed',
+        seq: verdict.version.seq,
         detail: 'the grove does not list this node: ask its operator to invite it, or whether it was revoked',
       };
     case 'below-floor':

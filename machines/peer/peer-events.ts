@@ -23,7 +23,13 @@ export type CandidateOutcome =
   | { readonly kind: 'ignored' }
   | { readonly kind: 'parked'; readonly version: Version; readonly why: 'created_in_future' | 'seq_jump' }
   /** The payload is correctly signed, but does not make a joining node a member. */
-  | { readonly kind: 'unfit'; readonly why: 'not-listed' | 'below-floor'; readonly detail: string }
+  | {
+      readonly kind: 'unfit';
+      readonly why: 'not-listed' | 'below-floor';
+      readonly detail: string;
+      /** Of a payload that does not list the node. */
+      readonly seq?: number;
+    }
   | { readonly kind: 'refused'; readonly reason: AbortReason; readonly detail: string };
 
 /** How a link closed, for the links actor and the dial loop. */

@@ -1,5 +1,11 @@
 /** How an address of an invite can fail, and what the operator is told when all addresses have failed. */
-import { abortReasonText, closeCodeName, natWaysOut } from '../../src/protocol/index.ts';
+import {
+  abortReasonText,
+  closeCodeName,
+  closeCodes,
+  natWaysOut,
+  parseRevokedReason,
+} from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressFailure } from '../dial/dial-events.ts';
 import type { JoinRequest } from '../events.ts';
@@ -11,6 +17,8 @@ export interface JoinFailure {
   /** A dial failure's kind, an abort reason, a close code's name, or why the payload does not fit. */
   readonly kind: string;
   readonly detail: string;
+  /** The number of a version that does not list this node, where the member has named one. */
+  readonly seq?: number;
 }
 
 interface FailedJoin {
@@ -34,7 +42,12 @@ const busyKinds: readonly string[] = ['busy', 'shutting_down'];
 // g[impl membership.join-failures]
 /** The answer to a join that failed: the most informative failure in words, and all failures as details. */
 export function joinRefusal(join: FailedJoin): Refusal {
-  const failures = join.failures.map(({ address, kind, detail }) => ({ address, kind, detail }));
+  const failures = join.failures.map(({ address, kind, detail, seq }) => ({
+    address,
+    kind,
+    detail,
+    ...(seq !== undefined && { seq }),
+  }));
   const details = { failures };
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
@@ -89,10 +102,13 @@ export function joinRefusal(join: FailedJoin): Refusal {
   return named('not_found', has('timeout', 'unreachable') ? `${nobody}. ${natWaysOut}` : nobody);
 }
 
-/** Whether a member ended the link with `revoked`, or sent a version that does not list this node. */
-export function saysRemoved({ details }: Refusal): boolean {
+/** Whether a member ended the link with `revoked`, or sent a version that does not list this node, after the version `listedSeq`. */
+export function saysRemoved({ details }: Refusal, listedSeq: number): boolean {
   const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };
-  return failures.some(({ kind }) => kind === 'revoked' || kind === 'not-listed');
+  return failures.some(
+    ({ kind, seq }) =>
+      (kind === 'revoked' || kind === 'not-listed') && (seq === undefined || seq > listedSeq),
+  );
 }
 
 export function failureOfDial({ address, kind, code, detail }: AddressFailure): JoinFailure {
@@ -104,14 +120,20 @@ export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
   const { aborted, by, code } = event;
   const detail = endText(event);
   if (aborted !== null) return { kind: abortReasonText(aborted), detail };
-  return { kind: code === null || by === 'transport' ? 'closed' : closeCodeName(code), detail };
+  if (code === null || by === 'transport') return { kind: 'closed', detail };
+  const seq = code === closeCodes.revoked ? parseRevokedReason(event.reason) : null;
+  return { kind: closeCodeName(code), detail, ...(seq !== null && { seq }) };
 }
 
 /** Why a payload does not make this node a member; null if the verdict leaves that open. */
 export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<JoinFailure, 'address'> | null {
   switch (outcome.kind) {
     case 'unfit':
-      return { kind: outcome.why, detail: outcome.detail };
+      return {
+        kind: outcome.why,
+        detail: outcome.detail,
+        ...(outcome.seq !== undefined && { seq: outcome.seq }),
+      };
     case 'parked':
       return {
         kind: outcome.why,

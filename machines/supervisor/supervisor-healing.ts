@@ -78,7 +78,7 @@ export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
 // g[impl healing.revoked-meanwhile]
 /** The record cannot know of a revocation while the member was off. Nothing is stored, because the first try after a start finds it again. */
 export function noteRemoval({ wayBack }: SupervisorContext, refusal: Refusal): SupervisorStep {
-  if (wayBack == null || !saysRemoved(refusal)) return nothing;
+  if (wayBack == null || !saysRemoved(refusal, wayBack.confirmed.seq)) return nothing;
   return { changes: { wayBack: { ...wayBack, isRevoked: true } }, effects: [] };
 }
 

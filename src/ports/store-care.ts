@@ -52,7 +52,7 @@ export interface HealingNotes {
   readonly wayBack?: WayToGrove | null;
   /** Apps whose definition has not come back yet. */
   readonly lostApps?: readonly RecordedApp[] | null;
-  /** The apps that had an unconfirmed change. Once `wayBack` has ended: those that the grove has withdrawn, until they are undone. */
+  /** The apps that had an unconfirmed change, until it is undone or the app is back. */
   readonly unconfirmedApps?: readonly RecordedApp[] | null;
   readonly healing?: Healing | null;
   /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */

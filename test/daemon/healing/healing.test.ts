@@ -120,24 +120,66 @@ describe('a member whose database is gone', () => {
   });
 
   // g[verify healing.withdrawn]
-  it('undoes the unconfirmed change of a signed app that was withdrawn meanwhile', async () => {
-    const { leader, site, dataDir, machine, key, start, read } = await leaderAndSite();
-    const file = join(temporaryDirectory(), 'gate.signed');
-    const gate = {
-      app: 'gate',
-      user: userInfo().username,
-      render: [{ target: join(machine, 'gate.conf'), template: 'shut' }],
-      confirm: { command: ['true'], for: '4m', within: '5m' },
-    };
-    writeFileSync(file, key.sign(`${JSON.stringify(gate)}\n`));
-    await leader.run('set', 'app-gate', '--kind', 'app', '--file', file, '--on', 'site');
-    await soon(() => expect(read('gate.conf')).toBe('shut'));
-    await site.close();
-    destroyDatabase(dataDir);
-    await leader.run('unset', 'app-gate', '--on', 'site');
-    expect(read('gate.conf')).toBe('shut');
-    await start();
-    await soon(() => expect(read('gate.conf')).toBe(''));
+  describe('with an unconfirmed change of a signed app that was withdrawn meanwhile', () => {
+    /** The site is off, its database is gone, and `gate.conf` has the untested text. The app's first undo ends with `undoEnd`. */
+    async function withdrawGate(undoEnd: string, confirm: object = {}) {
+      const grove = await leaderAndSite();
+      const { leader, site, dataDir, machine, key, read } = grove;
+      const assign = (app: string, template: string, rest: object = {}) => {
+        const file = join(temporaryDirectory(), `${app}.signed`);
+        const render = [{ target: join(machine, 'gate.conf'), template }];
+        writeFileSync(
+          file,
+          key.sign(`${JSON.stringify({ app, user: userInfo().username, render, ...rest })}\n`),
+        );
+        return leader.run('set', `app-${app}`, '--kind', 'app', '--file', file, '--on', 'site');
+      };
+      await assign('gate', 'shut', {
+        on_first_undo: ['/bin/sh', '-c', `echo undo >> ${join(machine, 'undos')}; ${undoEnd}`],
+        confirm: { command: ['false'], for: '0s', within: '3s', ...confirm },
+      });
+      await soon(() => expect(read('gate.conf')).toBe('shut'));
+      const cutPower = snapshotOf(dataDir, machine);
+      await site.close();
+      cutPower();
+      destroyDatabase(dataDir);
+      await leader.run('unset', 'app-gate', '--on', 'site');
+      const isSettled = () =>
+        soon(() => {
+          const database = new SqliteDatabase(join(dataDir, 'grove.db'), { readonly: true });
+          const notes = JSON.stringify(database.prepare('SELECT * FROM grove_notes').all());
+          database.close();
+          expect(notes).not.toContain('gate.conf');
+        });
+      return { ...grove, assign, isSettled };
+    }
+
+    it('undoes the change', async () => {
+      const { start, read, isSettled } = await withdrawGate('true');
+      await start();
+      await isSettled();
+      expect([read('gate.conf'), read('undos')]).toEqual(['', 'undo\n']);
+    });
+
+    it('does not repeat the undo that gave it the link back', async () => {
+      const { leader, start, read, isSettled } = await withdrawGate('true', { link: true });
+      await leader.close();
+      const healed = await start();
+      await soon(() => expect(read('undos')).toBe('undo\n'));
+      await again(leader);
+      await soon(() => expect(healed.system.standing).not.toBeNull());
+      await isSettled();
+      await soon(() => expect(read('runs')).toBe('2\n'));
+      expect(read('undos')).toBe('undo\n');
+    });
+
+    it('gives a failing undo up at the third time, and leaves the file that another app has taken over', async () => {
+      const { start, read, assign, isSettled } = await withdrawGate('false');
+      await assign('door', 'open');
+      await start();
+      await isSettled();
+      expect([read('gate.conf'), read('undos')]).toEqual(['open', 'undo\n'.repeat(3)]);
+    });
   });
 
   it('does not run an undone value again, and gets the apps of its files back with their holds', async () => {
@@ -189,6 +231,23 @@ describe('a member whose database is gone', () => {
       ]);
     },
   );
+
+  // g[verify healing.revoked-meanwhile]
+  it('does not count as revoked by a member that has missed its second invitation', async () => {
+    const [leader, site] = await pair();
+    await leader.run('revoke', 'site');
+    await soon(() => expect(codesOf(site)).toContain('revoked'));
+    const putLeaderBack = snapshotOf(leader.dataDir);
+    await site.run('join', (await leader.json('invite', 'site')).invite);
+    await expectToFollow(leader, site);
+    await Promise.all([site.close(), leader.close()]);
+    putLeaderBack();
+    destroyDatabase(site.dataDir);
+    await again(leader);
+    const healed = await again(site);
+    await soon(() => expect(healed.system.supervisor.getSnapshot().value).toEqual({ rejoining: 'resting' }));
+    expect(codesOf(healed)).not.toContain('revoked');
+  });
 
   // g[verify healing.revoked-meanwhile]
   it('learns that it was revoked while it was off, and comes back with a new invite', async () => {

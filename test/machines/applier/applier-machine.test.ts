@@ -147,7 +147,7 @@ describe('a node that joins', () => {
     const offered = offer({ members: [{ fp: leader.fingerprint, label: 'clinic-1' }] });
     expect(judged(offered, joining()).out).toEqual([
       rejected(offered.version.hash, { other: 'not-listed' }),
-      toLink({ kind: 'unfit', why: 'not-listed', detail }),
+      toLink({ kind: 'unfit', why: 'not-listed', seq: offered.version.seq, detail }),
     ]);
   });
 
