@@ -5,7 +5,13 @@ import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.t
 export function endWayBack(store: CompleteStore): void {
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
-  store.keepNotes({ wayBack: null, lostApps: store.notes().lostApps?.filter(isAwaited) ?? null });
+  const { lostApps, unconfirmedApps } = store.notes();
+  store.keepNotes({
+    wayBack: null,
+    unconfirmedApps:
+      unconfirmedApps?.filter(({ name, isSigned }) => isSigned && store.apps.app(name) === null) ?? null,
+    lostApps: lostApps?.filter(isAwaited) ?? null,
+  });
 }
 
 /** For a healed member that leaves before it has found its grove. */

@@ -144,21 +144,14 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   };
   return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system }) => {
-      const undos = whenStoreFails(
+      const stopUndoing = whenStoreFails<(() => void) | undefined>(
         () => undoUnconfirmed({ ports, log }),
-        (detail) => {
-          log.warn('unconfirmed changes could not be read', { detail });
-          return [];
-        },
+        (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
-      const endWait = () => {
-        endWayBack(store);
-        for (const undo of undos) undo.hurry();
-      };
       receive((event) =>
         whenStoreFails(
           () => {
-            if (event.type === 'way-back.ended') endWait();
+            if (event.type === 'way-back.ended') endWayBack(store);
             else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
@@ -174,7 +167,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
       return () => {
-        for (const undo of undos) undo.stop();
+        stopUndoing?.();
         stopWatching();
       };
     },

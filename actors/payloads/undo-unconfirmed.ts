@@ -1,12 +1,12 @@
 /**
  * Undoes an unconfirmed change of a healed member from its record, in the two cases where the app's machine cannot do it.
  *
- * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. So
- * the change gets its usual time, and is then undone. When the version is back, the app runs and judges the change again.
+ * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. And a
+ * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and
+ * is then undone. An app that does come back runs and judges the change again.
  *
- * A signed app that the grove withdraws before the app is back never gets a machine again. Its change is undone without a wait.
- *
- * What must always hold: a change stays in the note `unconfirmedApps` until it is undone or its app is back, and is undone only once.
+ * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when it is undone, when the
+ * app's machine takes over, and when the node leaves its grove.
  */
 import { type AppValues, afterRestore, effectiveValues } from '../../src/apps/rules/index.ts';
 import type { CompleteStore } from '../../src/ports/index.ts';
@@ -17,30 +17,34 @@ import { whenStoreFails } from '../store-failure.ts';
 
 export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'changes' | 'secrets'>;
 
-export interface Undoing {
-  /** The member has its version again. */
-  hurry(): void;
-  stop(): void;
-}
-
 /** Nobody can hold or mend a withdrawn app, so its undo is given up after so many failures. */
 const withdrawnFailuresMax = 3;
 
-export function undoUnconfirmed(needs: UndoNeeds): readonly Undoing[] {
+/** Returns the function that stops it. */
+export function undoUnconfirmed(needs: UndoNeeds): () => void {
   const apps = needs.ports.store.notes().unconfirmedApps ?? [];
-  return apps.flatMap((app) => (app.unconfirmed === null ? [] : [watchChange(needs, app, app.unconfirmed)]));
+  const stops = apps.map((app) => app.unconfirmed && undoLater(needs, app, app.unconfirmed));
+  return () => {
+    for (const stop of stops) stop?.();
+  };
 }
 
 // g[impl healing.cut-off] g[impl healing.withdrawn]
-function standingOf(store: CompleteStore, { name, isSigned }: RecordedApp, { link }: UnconfirmedChange) {
-  if (store.notes().wayBack != null) return link === null ? 'waits' : 'may-cut-off';
-  if (!isSigned || store.apps.app(name) !== null) return 'is-back';
+function standingOf(store: CompleteStore, name: string, { link }: UnconfirmedChange) {
+  const { wayBack = null, unconfirmedApps } = store.notes();
+  if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
+  if (wayBack !== null) return link === null ? 'waits' : 'may-cut-off';
+  const { apps, care } = store;
+  // An app whose definition is still being verified may have taken a file over.
+  const isVerifying = apps.assignments
+    .all()
+    .some(({ app, is }) => is === 'offered' && apps.app(app) === null);
   // A store in memory would forget the undo.
-  const isWritable = store.care.condition().unwritable === null;
-  return isWritable && store.apps.assignments.of(name) === null ? 'withdrawn' : 'waits';
+  const canUndo = !isVerifying && care.condition().unwritable === null;
+  return canUndo && apps.assignments.of(name) === null ? 'withdrawn' : 'waits';
 }
 
-function watchChange(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChange): Undoing {
+function undoLater(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChange): () => void {
   const { ports, log } = needs;
   const { store, clock, changes } = ports;
   const { withinMs, definition, isEarlierDefinition } = change;
@@ -49,49 +53,29 @@ function watchChange(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChan
   let cancel = () => {};
   let withdrawnFailures = 0;
 
-  const lookIn = (delayMs: number) => {
-    clock.clearTimeout(timer);
-    timer = clock.setTimeout(() => whenStoreFails(look, failed), delayMs);
-  };
-  const failed = (detail: string) => {
-    log.warn('an unconfirmed change could not be undone, and is tried again', { app: name, detail });
-    lookIn(withinMs);
-  };
-  const without = (apps: readonly RecordedApp[] | null = null) =>
-    apps?.filter((other) => other.name !== name) ?? null;
-  const forgetChange = () => store.keepNotes({ unconfirmedApps: without(store.notes().unconfirmedApps) });
-  const forgetApp = () => {
-    forgetChange();
-    if (standingOf(store, app, change) !== 'withdrawn') return;
-    store.keepNotes({ lostApps: without(store.notes().lostApps) });
-    changes.forget(
-      { id: 'forget', definition },
-      {
-        done: ({ failure }) =>
-          failure && log.warn('the journal of a removed app stays', { app: name, detail: failure.message }),
-      },
-    );
-  };
-  const failedWithdrawn = (detail: string) => {
-    withdrawnFailures += 1;
-    if (withdrawnFailures < withdrawnFailuresMax) return failed(detail);
-    log.warn('the unconfirmed change of a withdrawn app could not be undone, and stays', {
-      app: name,
-      detail,
-    });
-    forgetApp();
-  };
-
-  function look(): void {
-    timer = null;
-    const standing = standingOf(store, app, change);
-    if (standing === 'waits') lookIn(withinMs);
-    else if (standing === 'is-back') forgetChange();
-    else if (standing === 'withdrawn') undo('the grove has withdrawn its app', failedWithdrawn);
-    else undo('it may keep this node from its grove', failed);
+  /** Only this step is repeated when the store fails, so that a full disk does not repeat the undo. */
+  function attempt(step: () => void): void {
+    whenStoreFails(step, (detail) => tryAgain(step, detail));
   }
 
-  function undo(why: string, whenFailed: (detail: string) => void): void {
+  function later(step: () => void): void {
+    timer = clock.setTimeout(() => attempt(step), withinMs);
+  }
+
+  function tryAgain(step: () => void, detail: string): void {
+    log.warn('an unconfirmed change could not be undone, and is tried again', { app: name, detail });
+    later(step);
+  }
+
+  function look(): void {
+    const standing = standingOf(store, name, change);
+    if (standing === 'waits') later(look);
+    else if (standing === 'withdrawn') undo('the grove has withdrawn its app', failWithdrawn);
+    else if (standing === 'may-cut-off')
+      undo('it may keep this node from its grove', (detail) => tryAgain(look, detail));
+  }
+
+  function undo(why: string, fail: (detail: string) => void): void {
     const row = store.apps.app(name);
     // A probation that went on would take the last good files for those of the change.
     if (row !== null) store.apps.changeSafety(name, { phase: afterRestore(row).phase });
@@ -100,22 +84,41 @@ function watchChange(needs: UndoNeeds, app: RecordedApp, change: UnconfirmedChan
     const news = { reason: 'undo', groveSeq: null, changes: [], stamp: null } as const;
     ({ cancel } = changes.undo(
       { ...task, ...news, ...filesOfOthers(store.apps, definition), values: goodValues(needs, app, change) },
-      {
-        done: ({ failure }) =>
-          whenStoreFails(() => (failure === null ? forgetApp() : whenFailed(failure.message)), failed),
-      },
+      { done: ({ failure }) => (failure === null ? attempt(forget) : fail(failure.message)) },
     ));
   }
 
-  lookIn(store.notes().wayBack == null ? 0 : withinMs);
-  return {
-    hurry: () => {
-      if (timer !== null) lookIn(0);
-    },
-    stop: () => {
-      clock.clearTimeout(timer);
-      cancel();
-    },
+  function failWithdrawn(detail: string): void {
+    withdrawnFailures += 1;
+    if (withdrawnFailures < withdrawnFailuresMax) tryAgain(look, detail);
+    else {
+      log.warn('the change of a withdrawn app could not be undone, and stays', { app: name, detail });
+      attempt(forget);
+    }
+  }
+
+  function forget(): void {
+    const isWithdrawn = standingOf(store, name, change) === 'withdrawn';
+    const { unconfirmedApps, lostApps } = store.notes();
+    const isOther = (other: RecordedApp) => other.name !== name;
+    store.keepNotes({
+      unconfirmedApps: unconfirmedApps?.filter(isOther) ?? null,
+      ...(isWithdrawn && { lostApps: lostApps?.filter(isOther) ?? null }),
+    });
+    if (!isWithdrawn) return;
+    changes.forget(
+      { id: 'forget', definition },
+      {
+        done: ({ failure }) =>
+          failure && log.warn('the journal of a removed app stays', { app: name, detail: failure.message }),
+      },
+    );
+  }
+
+  later(look);
+  return () => {
+    clock.clearTimeout(timer);
+    cancel();
   };
 }
 

@@ -50,7 +50,8 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
     const areAppsWhole = appTables.every(saved.isWhole);
     const areAppsCurrent = isCurrent && areAppsWhole && saved.isWhole('grove_notes');
     const lost = areAppsCurrent ? [] : restoreApps(store, record.apps, areAppsWhole);
-    const unconfirmedApps = record.apps.filter(({ unconfirmed }) => unconfirmed !== null);
+    const unconfirmedApps =
+      record.is === 'member' ? record.apps.filter(({ unconfirmed }) => unconfirmed !== null) : [];
     store.keepNotes({ recordSerial: serial, unconfirmedApps, healing: healingAfter(record, lost, at, salt) });
     return store.image();
   } finally {

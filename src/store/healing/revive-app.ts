@@ -30,7 +30,7 @@ export function revivingApps(
   const created = ({ name }: AppDefinition, create: () => void) =>
     connection.write(() => {
       create();
-      const { lostApps, healing = null } = notes.notes();
+      const { lostApps, unconfirmedApps, healing = null } = notes.notes();
       const recorded = lostApps?.find((app) => app.name === name);
       if (recorded === undefined) return;
       reviveApp(apps, recorded);
@@ -38,6 +38,7 @@ export function revivingApps(
       const isStillLost = ({ app, param }: LostPart) => app !== name || param !== undefined;
       notes.keepNotes({
         lostApps: lostApps?.filter((app) => app !== recorded) ?? null,
+        unconfirmedApps: unconfirmedApps?.filter((app) => app.name !== name) ?? null,
         healing: healing && { ...healing, lost: healing.lost.filter(isStillLost) },
       });
     });

@@ -135,7 +135,13 @@ describe('a member whose database is gone', () => {
         return leader.run('set', `app-${app}`, '--kind', 'app', '--file', file, '--on', 'site');
       };
       await assign('gate', 'shut', {
-        on_first_undo: ['/bin/sh', '-c', `echo undo >> ${join(machine, 'undos')}; ${undoEnd}`],
+        on_first_undo: [
+          '/bin/sh',
+          '-c',
+          `echo undo >> "$1"; ${undoEnd}`,
+          join(machine, 'gate.conf'),
+          join(machine, 'undos'),
+        ],
         confirm: { command: ['false'], for: '0s', within: '3s', ...confirm },
       });
       await soon(() => expect(read('gate.conf')).toBe('shut'));
@@ -161,6 +167,15 @@ describe('a member whose database is gone', () => {
       expect([read('gate.conf'), read('undos')]).toEqual(['', 'undo\n']);
     });
 
+    it('undoes nothing for an app that was assigned again and is back', async () => {
+      const { start, read, assign, isSettled } = await withdrawGate('true', { within: '1h' });
+      await assign('gate', 'open');
+      await start();
+      await soon(() => expect(read('gate.conf')).toBe('open'));
+      await isSettled();
+      expect(read('undos')).toBe('');
+    });
+
     it('does not repeat the undo that gave it the link back', async () => {
       const { leader, start, read, isSettled } = await withdrawGate('true', { link: true });
       await leader.close();
@@ -174,7 +189,9 @@ describe('a member whose database is gone', () => {
     });
 
     it('gives a failing undo up at the third time, and leaves the file that another app has taken over', async () => {
-      const { start, read, assign, isSettled } = await withdrawGate('false');
+      const { start, read, assign, isSettled } = await withdrawGate(
+        'grep -q open "$0" || echo gone >> "$1"; false',
+      );
       await assign('door', 'open');
       await start();
       await isSettled();
