@@ -142,7 +142,7 @@ describe('a member whose database is gone', () => {
           join(machine, 'gate.conf'),
           join(machine, 'undos'),
         ],
-        confirm: { command: ['false'], for: '0s', within: '3s', ...confirm },
+        confirm: { command: ['/bin/false'], for: '0s', within: '3s', ...confirm },
       });
       await soon(() => expect(read('gate.conf')).toBe('shut'));
       const cutPower = snapshotOf(dataDir, machine);

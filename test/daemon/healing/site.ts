@@ -46,7 +46,7 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
     render: [{ target: pathOf('shop.conf'), template: '{{release}} {{token}} {{room}}' }],
     on_change: ['/bin/sh', '-c', `echo "$PARAM_RELEASE" >> ${pathOf('runs')}; [ "$PARAM_RELEASE" != bad ]`],
     on_first_undo: ['/bin/sh', '-c', `echo flushed >> ${pathOf('runs')}`],
-    confirm: { command: ['true'], for: '0s' },
+    confirm: { command: ['/bin/true'], for: '0s' },
   };
   const route = {
     app: 'route',
