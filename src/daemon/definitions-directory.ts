@@ -18,8 +18,8 @@ import { StoreError } from '../store/index.ts';
 import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 
-/** A helper that could not start comes back by itself, and is then asked again. */
-const helperRetryMs = 30_000;
+/** A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then tried again. */
+const retryMs = 30_000;
 const problemsMax = 10;
 const problemCharactersMax = 1_024;
 
@@ -97,6 +97,11 @@ export class DefinitionsDirectory {
     );
   }
 
+  #retryLater(apps: AppsControl): void {
+    clearTimeout(this.#askAgain);
+    if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), retryMs);
+  }
+
   async #applyAll(
     directory: string | null,
     apps: AppsControl,
@@ -134,8 +139,7 @@ export class DefinitionsDirectory {
   ) {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
-      clearTimeout(this.#askAgain);
-      if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), helperRetryMs);
+      this.#retryLater(apps);
       return [];
     }
     // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.
@@ -194,6 +198,7 @@ export class DefinitionsDirectory {
       this.#accepted.set(definition.name, path);
       return definition.name;
     }
+    if (outcome.reason instanceof StoreError || outcome.reason.code === 'internal') this.#retryLater(apps);
     return this.#isOver ? null : this.#refuse(path, outcome.reason.message);
   }
 

@@ -10,20 +10,30 @@ import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 
 // i[verify daemon.apps-directory]
-it('a definition that cannot be recorded is a problem, and no error that would stop the node', async () => {
-  const grove = new TestGrove();
-  onTestFinished(() => grove.close());
-  const { system, store, clock, fingerprint } = grove.node(1);
-  const directory = temporaryDirectory();
-  writeFileSync(join(directory, 'web.yaml'), 'app: web');
-  vi.spyOn(store, 'appendAudit').mockImplementation(() => {
-    throw new StoreError('disk_full', 'no room left');
-  });
-  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
-  expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, apps)).toMatchObject({
-    refused: [expect.stringContaining('no room left')],
-  });
-});
+it.each(['audit', 'app'])(
+  'a definition is a problem while its %s cannot be stored, and is applied when there is room',
+  async (part) => {
+    const grove = new TestGrove();
+    onTestFinished(() => grove.close());
+    const { system, store, clock, fingerprint } = grove.node(1);
+    const directory = temporaryDirectory();
+    writeFileSync(join(directory, 'web.yaml'), 'app: web');
+    const write = part === 'audit' ? vi.spyOn(store, 'appendAudit') : vi.spyOn(store.apps, 'createApp');
+    write.mockImplementation(() => {
+      throw new StoreError('disk_full', 'no room left');
+    });
+    const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+    const definitions = new DefinitionsDirectory(fingerprint, silentNodeLog);
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    expect(await definitions.apply(directory, apps)).toMatchObject({
+      refused: [expect.stringContaining('no room left')],
+    });
+    write.mockRestore();
+    await vi.advanceTimersByTimeAsync(30_000);
+    await vi.waitFor(() => expect([definitions.problems(), store.apps.appsCount()]).toEqual([[], 1]));
+  },
+);
 
 // g[verify signed.local-wins]
 it('a file that a signed app replaces while the directory is applied is no problem', async () => {
