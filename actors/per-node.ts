@@ -81,7 +81,7 @@ export function actorOfEachNode<Event extends EventObject, Input extends NonRedu
         return logic.transition(state, event, scope);
       } catch (error) {
         // g[impl membership.supervision]
-        // XState cleans up only after an actor that is stopped. One that has thrown would keep its timers and watches.
+        // XState runs a callback's clean-up function only at `xstate.stop`. Without that event, a failed actor would keep its timers.
         if (event.type !== 'xstate.stop') logic.transition(state, { type: 'xstate.stop' } as Event, scope);
         throw error;
       }

@@ -35,7 +35,7 @@ function standingOf(store: CompleteStore, name: string, { link }: UnconfirmedCha
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
   if (wayBack !== null) return link === null ? 'waits' : 'may-cut-off';
   const { apps, care } = store;
-  // An app whose definition is still being verified may have taken a file over.
+  // `filesOfOthers` knows only apps with a row, so the undo waits until the helper has verified each new definition.
   const isVerifying = apps.assignments
     .all()
     .some(({ app, is }) => is === 'offered' && apps.app(app) === null);

@@ -52,7 +52,7 @@ export async function benchApps(settings, groups, log) {
       ...lossy.notes,
       'There every member has an app without a command that follows the document. It has its value at the event `ParamSet`.',
       `Starts: a leader and a member, each a process of its own; from the request to the leader until the command has read the clock. ${settings.changes} changes, ${settings.gapMs} ms apart.`,
-      `Commits: one param of ${commits.params} changes. The database is in memory, so that the disk is not what is measured. ${settings.apps} apps.`,
+      `Commits: one param of ${commits.params} changes. SQLite runs in memory, so the times include no disk write. ${settings.apps} apps.`,
       ...(idle === null
         ? []
         : [

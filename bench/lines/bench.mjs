@@ -53,7 +53,7 @@ export async function benchLines(settings, log, names) {
       catchUpTable(catchUps, settings),
     ],
     notes: [
-      `Medians, with the slowest in brackets. What did not arrive within ${settings.arrivalLimitMs / 1_000} s counts as that time, and is marked with >. The loss is random, and is that of each way. TCP uses cubic.`,
+      `Medians, with the slowest in brackets. What did not arrive within ${settings.arrivalLimitMs / 1_000} s counts as that time, and is marked with >. Each direction drops the given percentage of packets at random. TCP uses cubic.`,
       `Dropped links are those of ${settings.windowMs / 60_000} minutes: a third with the timed changes, a third with a change of ${settings.steadyBytes} bytes every second, and a third with one every ${settings.seldomMs / 1_000} s. A small change of grove is one short value beside the large ones.`,
       'Joining lasts from the first dial until the hub would send the site a document, with failed attempts. Catching up counts all packets from the start of the site, with handshakes and headers, over a line without loss.',
       ...all.filter(({ failure }) => failure).map((pair) => `Failed: ${nameOf(pair)}: ${pair.failure}`),

@@ -32,7 +32,7 @@ export interface JoinInput {
   readonly targets: JoinRequest['targets'];
   /** The leader dials this node, and has not got through yet. */
   readonly leaderDials?: boolean;
-  /** No invitation is on its way to the members, so one that refuses is not asked again. */
+  /** For a healed member, which waits for no new invitation: an address that refuses the join is not dialled again. */
   readonly asksOnce?: boolean;
 }
 

@@ -167,7 +167,7 @@ describe('a member whose database is gone', () => {
       expect([read('gate.conf'), read('undos')]).toEqual(['', 'undo\n']);
     });
 
-    it('undoes nothing for an app that was assigned again and is back', async () => {
+    it('runs no on_first_undo when the leader has assigned the app again', async () => {
       const { start, read, assign, isSettled } = await withdrawGate('true', { within: '1h' });
       await assign('gate', 'open');
       await start();
@@ -176,7 +176,7 @@ describe('a member whose database is gone', () => {
       expect(read('undos')).toBe('');
     });
 
-    it('does not repeat the undo that gave it the link back', async () => {
+    it('runs on_first_undo once when the change had also cut the link', async () => {
       const { leader, start, read, isSettled } = await withdrawGate('true', { link: true });
       await leader.close();
       const healed = await start();
@@ -267,7 +267,7 @@ describe('a member whose database is gone', () => {
   });
 
   // g[verify healing.revoked-meanwhile]
-  it('learns that it was revoked while it was off, and comes back with a new invite', async () => {
+  it('reports the problem revoked after a revocation in its absence, and joins with a new invite', async () => {
     const [leader, site] = await pair();
     await site.close();
     await leader.run('revoke', 'site');
