@@ -269,7 +269,7 @@ async function tryArchive(site, { archive }) {
   const fields =
     'params: [{name: text, default_value: hello}]\nrender: [{target: /var/www/sign, template: "{{text}}"}]';
   machine.write('sign.yaml', `app: sign\nuser: www-data\n${fields}\n`);
-  await machine.run('chown www-data /var/www; seedling-ctl apps apply sign.yaml; seedling-ctl apps run sign');
+  await machine.run('chown www-data /var/www; seedling-ctl apps apply sign.yaml');
   await machine.shows('stat --format=%U /var/www/sign; cat /var/www/sign', /^www-data\nhello$/);
   await machine.run(`systemctl stop seedlingd; cp ${basename(archive)} /srv; chown www-data /srv`);
   machine.write('/srv/start.sh', nextBlock('Other Linux systems'));
