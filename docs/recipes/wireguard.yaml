@@ -70,7 +70,19 @@ on_first_undo:
     systemctl disable --quiet --now wg-quick@grove0.service
     if ip link show grove0; then ip link delete grove0; fi
 confirm:
-  command: [sh, -c, 'ping -c 1 -W 3 -I grove0 "$PARAM_SERVER_ADDRESS"']
+  command:
+    - sh
+    - -ec
+    - |
+      # A tunnel whose routes cover an endpoint can carry packets for some seconds, and then stops for good.
+      mark=$(wg show grove0 fwmark | sed s/off/0/)
+      for endpoint in $(wg show grove0 endpoints | sed -En 's/.*\t\[?([0-9a-f.:]+)\]?:[0-9]+$/\1/p'); do
+        if ip route get "$endpoint" mark "$mark" | grep -q ' dev grove0 '; then
+          echo "the networks of a peer route the endpoint $endpoint into the tunnel" >&2
+          exit 1
+        fi
+      done
+      ping -c 1 -W 3 -I grove0 "$PARAM_SERVER_ADDRESS"
   link: true
   for: 5s
   within: 1m
