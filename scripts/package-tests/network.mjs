@@ -42,7 +42,9 @@ export async function tryWireGuard(site, image) {
     [`${server}\t10.77.0.0/24 10.79.0.0/24`, `${laptop}\t10.78.0.9/32`].sort(),
   );
   say('the tunnel has each peer of the list, with its networks');
-  await leader.run(`ping -c 1 10.77.0.3; seedling-ctl grove param set ${cutting}`);
+  // While the server sends, wireguard-go answers it past the routes. The bad tunnel then seems to work.
+  await leader.run(`ping -c 1 10.77.0.3; systemd-run ping -q -w 90 10.77.0.3
+    seedling-ctl grove param set ${cutting}`);
   await undone(pair, 'vpn-peers');
   await member.reboot();
   await leader.shows('ping -c 1 -W 1 10.77.0.3', / 1 received/);
