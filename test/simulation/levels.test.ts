@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { GrovePorts } from '../../actors/index.ts';
 import type { PayloadCommit } from '../../src/ports/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
+import { unfollowed } from '../../src/simulation/checks/values-by-the-rules.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { parsePlan } from '../../src/simulation/plan/plan-schema.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
@@ -103,6 +104,37 @@ describe('in a sound grove', () => {
     expect(restarted()).toEqual({ found: [], greetings: [...others, 'its own'] });
     const invited = restarted(...at(7 * second, { do: 'invite', node: 3 }));
     expect(invited).toEqual({ found: [], greetings: [...others, 'of the grove'] });
+  });
+
+  // g[verify undone.no-keys]
+  it('a member whose removal a takeover lost gets no new key, until it is revoked and invited again', () => {
+    const withRemovalLost = (...afterwards: Plan) => {
+      const plan: Plan = [
+        ...at(0, { do: 'settings', set: [], secrets: [{ name: 'site-key' }] }),
+        ...following(2, { app: 'vault', params: [], secrets: ['site-key'] }),
+        ...at(20 * second, { do: 'standby', node: 1 }),
+        ...at(23 * second, { do: 'partition', parts: [[1]] }),
+        ...at(24 * second, { do: 'revoke', node: 2 }),
+        ...at(25 * second, { do: 'take-over', node: 1 }),
+        ...at(30 * second, { do: 'mend' }),
+        // A removal seals the secret with a new key.
+        ...at(2 * minute, { do: 'revoke', node: 3 }),
+        ...afterwards,
+      ];
+      const { world, violations } = play({ seed: 4, nodes: 4, plan });
+      const unopened = world.nodes.slice(2, 3).flatMap((node) => [...unfollowed(node).values()]);
+      world.close();
+      return { violations, unopened };
+    };
+    expect(withRemovalLost()).toEqual({
+      violations: [],
+      unopened: ['vault follows site-key, which does not open'],
+    });
+    const invited = withRemovalLost(
+      ...at(3 * minute, { do: 'revoke', node: 2 }),
+      ...at(4 * minute, { do: 'invite', node: 2 }),
+    );
+    expect(invited).toEqual({ violations: [], unopened: [] });
   });
 });
 

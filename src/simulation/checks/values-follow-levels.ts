@@ -3,8 +3,8 @@
  * every app runs with them.
  */
 
-import { isSealed } from '../../protocol/index.ts';
-import type { Param, Payload } from '../../protocol/types.ts';
+import { allReturnedReaders, isSealed } from '../../protocol/index.ts';
+import type { Param, Payload, Value } from '../../protocol/types.ts';
 import { isWrongValue } from '../plan/app-deeds.ts';
 import { serviceApp } from '../plan/service-deeds.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -76,10 +76,18 @@ export function valuesBehind(world: World): readonly Finding[] {
 /** The secret is meant for this member, and the leader can open it, and so can give its key. */
 function isKeyExpected({ leader }: World, node: SimulatedNode, payload: Payload, param: string): boolean {
   const secret = valueByTheRules(payload, node.fingerprint, param);
-  if (secret === undefined || !isSealed(secret)) return false;
+  if (secret === undefined || !isSealed(secret) || isWithheld(leader, node, payload, secret)) return false;
   return (
     (secret.on !== undefined || secret.for === undefined) && textOf(leader, payload, secret) !== undefined
   );
+}
+
+/** The leader names the member's removal as undone, and so gives it no key until an operator has decided. */
+function isWithheld(leader: SimulatedNode, node: SimulatedNode, payload: Payload, secret: Value): boolean {
+  return leader.store
+    .replacedPayloads()
+    .flatMap(({ undone }) => (undone === null ? [] : allReturnedReaders(undone, payload, secret)))
+    .some(({ members }) => members.some(({ fp }) => fp === node.fingerprint));
 }
 
 function lists({ members }: Payload, { fingerprint }: SimulatedNode): boolean {
