@@ -41,7 +41,9 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   for (const [app, misfit] of ofPresent(apps.misfits())) mark(app, { misfit });
   for (const app of apps.differingApps()) mark(app, { filesDiffer: true });
   for (const { app, installed } of followers) if (!installed) mark(app, { lacksInstall: true });
-  const undelivered = new Set([...apps.pending().map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
+  // Values that fail in a trial were delivered, and the store says so until the steps of their undo have ended.
+  const behind = [...apps.pending(), ...safety.filter(({ isUndoing }) => isUndoing)];
+  const undelivered = new Set([...behind.map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
   const mayLackValue = apps.listing.needingOwnValues([...undelivered]);
   for (const app of undelivered)
     mark(app, {

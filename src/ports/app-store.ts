@@ -56,6 +56,8 @@ export interface AppSafetyRow {
   } | null;
   readonly isHeldByOperator: boolean;
   readonly isOnProbation: boolean;
+  /** A change is being undone. Absent in a store that was written for 0.3.0. */
+  readonly isUndoing?: boolean;
   /** The longest time from a new value to its verdict, without the change's own commands: `prepare`, `rest`, `spread` and `within`. */
   readonly takesMs: number;
 }

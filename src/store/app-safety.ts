@@ -98,6 +98,7 @@ export function safetyTable({
           : { step: cause.step, reason: cause.message, params: undelivered.all(app).map(({ name }) => name) },
       isHeldByOperator: hold_json !== null,
       isOnProbation: phase.is === 'probation',
+      isUndoing: phase.is === 'undoing',
       takesMs: (rest ?? restMs({ restart })) + (spread ?? 0) + queuedMs + (confirm?.within_ms ?? 0),
     };
   }

@@ -1,5 +1,6 @@
 /** Whole nodes whose apps find back to a state that worked, also when a second thing goes wrong. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { reportedApps } from '../../../actors/apps/app-summary.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
@@ -323,6 +324,17 @@ describe('a tried value', () => {
       }),
     );
     expect(member.store.apps.safety()).toMatchObject([{ undone: { params: ['release'] } }]);
+  });
+
+  // g[verify report.undone]
+  it('that has failed does not count as followed while the command of its undo runs', async () => {
+    await tryRelease('tried');
+    await leader.crash();
+    member.hooks.manner = ({ command: [program] }) =>
+      program === 'health' ? { exitCode: 1 } : { exitCode: 0, ms: 300_000 };
+    grove.advance(30_000);
+    expect(state()[1]).toBe('undoing');
+    expect(reportedApps(member.store).apps).toEqual({ followed: 0, waiting: 1, failing: 0 });
   });
 });
 
