@@ -56,7 +56,7 @@ export interface AppSafetyRow {
   } | null;
   readonly isHeldByOperator: boolean;
   readonly isOnProbation: boolean;
-  /** A change is being undone. Absent in a store that was written for 0.3.0. */
+  /** A change is being undone. An implementation of this port for 0.3.0 leaves it out. */
   readonly isUndoing?: boolean;
   /** The longest time from a new value to its verdict, without the change's own commands: `prepare`, `rest`, `spread` and `within`. */
   readonly takesMs: number;

@@ -82,7 +82,7 @@ function isKeyExpected({ leader }: World, node: SimulatedNode, payload: Payload,
   );
 }
 
-/** The leader names the member's removal as undone, and so gives it no key until an operator has decided. */
+/** The member's removal from the grove or a group was lost, so the leader gives it no key until an operator has decided. */
 function isWithheld(leader: SimulatedNode, node: SimulatedNode, payload: Payload, secret: Value): boolean {
   return leader.store
     .replacedPayloads()
