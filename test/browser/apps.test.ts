@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect } from 'vitest';
+import { describe, expect, vi } from 'vitest';
 import { appsReported } from '../processes/publishing.ts';
 import { confirmWithin } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
@@ -92,8 +92,14 @@ describe('apps on the page', () => {
     const page = await browser.open(node, { view: 'node' });
     await page.getByText('Last runs').click();
     await page.locator('.output', { hasText: 'the file is missing' }).first().waitFor();
-    await page.getByRole('button', { name: 'Try again: sign' }).click();
-    await page.getByText('sign is tried again.').waitFor();
+    // The button is gone while the node tries again by itself, so a click can miss it.
+    await vi.waitFor(
+      async () => {
+        await page.getByRole('button', { name: 'Try again: sign' }).click();
+        await page.getByText('sign is tried again.').waitFor({ timeout: 15_000 });
+      },
+      { timeout: 90_000 },
+    );
 
     await page.getByRole('button', { name: 'Change the app sign' }).click();
     await page.getByRole('button', { name: 'Preview' }).click();
