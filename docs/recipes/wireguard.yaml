@@ -74,7 +74,7 @@ confirm:
     - sh
     - -ec
     - |
-      # A tunnel whose routes cover an endpoint can carry packets for some seconds, and then stops for good.
+      # A tunnel whose routes cover an endpoint can answer a ping while that peer sends, and later stop for good.
       mark=$(wg show grove0 fwmark | sed s/off/0/)
       for endpoint in $(wg show grove0 endpoints | sed -En 's/.*\t\[?([0-9a-f.:]+)\]?:[0-9]+$/\1/p'); do
         if ip route get "$endpoint" mark "$mark" | grep -q ' dev grove0 '; then
