@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm run test:long`: an hour and a half of repeated tests, of which `npm test` runs a few rounds: hundreds of killed nodes,
+ * `npm run test:long`: up to three hours of repeated tests, of which `npm test` runs a few rounds: hundreds of killed nodes,
  * thousands of random walks through the machines, every simulated scenario with many seeds. Run it before a release,
  * and after changes to storing or spreading payloads. It continues after a failed step. `npm run test:long -- kills`
  * runs the steps with that word in their title.
