@@ -46,10 +46,11 @@ async function onTerminal(line: string): Promise<string> {
   return (await run(line)).text;
 }
 
-/** Tokens, invites, paths and the long word of `longValue` may be longer than a line. */
+/** Tokens, invites, paths, the long word of `longValue` and the command that invites `longLabel` may be longer than a line. */
 function tooWide(text: string): readonly string[] {
   return text
     .split('\n')
+    .filter((line) => line !== `  \`seedling-ctl invite ${longLabel}\``)
     .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *(?:\/\S+|x+…?\)?)$/.test(line));
 }
 
@@ -63,8 +64,10 @@ beforeAll(async () => {
   node = await startNode();
   for (const [name, text] of Object.entries(files)) writeFileSync(join(node.directory, name), text);
   await expectToFit('init --label office');
-  for (const label of labels)
-    await expectToFit('invite --group north', createEphemeralIdentity().fingerprint, label);
+  // Advice for many members takes the one with the lowest fingerprint as its example. The long label is the hardest to fit.
+  const fingerprints = labels.map(() => createEphemeralIdentity().fingerprint).sort();
+  for (const [at, label] of labels.entries())
+    await expectToFit('invite --group north', fingerprints[at] ?? '', label);
   await expectToFit('set greeting', longValue);
   await expectToFit('set greeting hello --on', longLabel);
   await expectToFit('set env-tz UTC');
@@ -151,6 +154,7 @@ describe('on 80 columns', () => {
     const { stdout } = await run('status');
     expect(stdout).toContain('\n14 members (clinic-1, clinic-2,');
     expect(stdout.match(/has not joined|And \d+ more/g)).toEqual(['has not joined']);
+    expect(stdout).toContain(`\n  \`seedling-ctl invite ${longLabel}\`\n`);
   });
 
   // i[verify ctl.tables]
