@@ -255,7 +255,7 @@ describe('a member whose database is gone', () => {
     await leader.run('revoke', 'site');
     await soon(() => expect(codesOf(site)).toContain('revoked'));
     const putLeaderBack = snapshotOf(leader.dataDir);
-    await site.run('join', (await leader.json('invite', 'site')).invite);
+    await leader.run('invite', 'site');
     await expectToFollow(leader, site);
     await Promise.all([site.close(), leader.close()]);
     putLeaderBack();
