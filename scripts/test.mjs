@@ -100,7 +100,7 @@ async function runTests(title, options, run) {
 }
 
 /**
- * Where to look when the run no longer fits into its ten minutes.
+ * Where to look when the run takes too long.
  * @param {readonly { name: string, startTime: number, endTime: number }[]} files
  */
 function printSlowest(files) {
