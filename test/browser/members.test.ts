@@ -39,8 +39,10 @@ describe('the members view', () => {
     await page.getByRole('button', { name: 'Change groups…' }).click();
     await page.getByRole('dialog').getByLabel('Group', { exact: true }).fill('north');
     await page.getByRole('button', { name: 'Add to the group' }).click();
-    await page.getByRole('button', { name: 'More about site-2', exact: true }).click();
     await page.locator('[data-member="site-2"] .chip', { hasText: 'north' }).waitFor();
+    // Until all members have reported the change, rows move between pages, and a row that comes back is folded.
+    await page.getByRole('button', { name: '60 up to date' }).waitFor();
+    await page.getByRole('button', { name: 'More about site-2', exact: true }).click();
     await page.getByRole('button', { name: 'Groups of site-2' }).click();
     await page.getByLabel('Remove from a group').check();
     await page.getByRole('button', { name: 'Remove from the group' }).click();
