@@ -30,8 +30,9 @@ const repetitions = isLongRun
 /** For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no processor free for that. */
 const engineFlags = [
   youngFlag,
-  '--min-semi-space-size=64',
-  '--max-semi-space-size=64',
+  // A larger young generation is no faster, and a worker copies the map of its memory for each program that it starts.
+  '--min-semi-space-size=16',
+  '--max-semi-space-size=16',
   '--no-parallel-scavenge',
   '--no-flush-bytecode',
   '--max-inlined-bytecode-size-cumulative=200',
