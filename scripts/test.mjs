@@ -100,7 +100,7 @@ async function runTests(title, options, run) {
 }
 
 /**
- * Where to look when the run takes too long.
+ * Prints the slowest test files with their durations.
  * @param {readonly { name: string, startTime: number, endTime: number }[]} files
  */
 function printSlowest(files) {
