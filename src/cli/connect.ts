@@ -2,6 +2,7 @@
 
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
+import { inDataDirectory, pidFileName, runningPid } from '../files/index.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,
@@ -30,11 +31,20 @@ interface Timeouts {
   readonly answerTimeoutMs?: number;
 }
 
+interface Patience extends Timeouts {
+  /** Takes the remark that a node on this machine gets a second try. Without it there is only one. */
+  readonly onSlowNode?: (remark: string) => void;
+}
+
+/** How long each address of a node on this machine may take to answer. */
+const firstTryMs = 2_000;
+const secondTryMs = 10_000;
+
 /** Throws `OperatorError` when there is no node to talk to, `CtlError` for wrong usage. */
 export function connect(
   io: CtlIo,
   options: GlobalOptions,
-  timeouts: Timeouts = {},
+  { onSlowNode, ...timeouts }: Patience = {},
 ): Promise<ClosableOperatorClient> {
   if (options.dataDir === '') throw usageError('--data-dir names no directory');
   if (options.host === undefined) {
@@ -43,18 +53,42 @@ export function connect(
         '--fingerprint and --accept-new go with --host: a node on this machine is known by its files',
       );
     }
-    return connectLocally(dataDirectoryOf(io, options), io.env, timeouts);
+    return connectLocally(dataDirectoryOf(io, options), io.env, timeouts, onSlowNode);
   }
   if (options.dataDir !== undefined) throw usageError('give --data-dir or --host, not both');
   return connectToHost(io, options.host, options, timeouts);
 }
 
-// i[impl local.access]
+// i[impl local.busy]
+/** A node that has crashed is reported after the first try. One whose process exists gets a second, longer try. */
 async function connectLocally(
   directory: string,
   env: Environment,
   timeouts: Timeouts,
+  onSlowNode: Patience['onSlowNode'],
 ): Promise<ClosableOperatorClient> {
+  const tryFor = (ms: number) => tryAddresses(directory, env, { ...timeouts, connectTimeoutMs: ms });
+  const first = await tryFor(timeouts.connectTimeoutMs ?? firstTryMs);
+  if (!(first instanceof OperatorError)) return first;
+  const pid = inDataDirectory(directory, [pidFileName], () => runningPid(directory));
+  if (pid === null)
+    throw noAnswer(directory, isService(directory) ? startService : 'is seedlingd running?', first);
+  const restart = isService(directory) ? 'run `systemctl restart seedlingd`' : 'restart seedlingd';
+  const busy = `its process ${pid} may be busy or suspended; try again, or ${restart}`;
+  if (onSlowNode === undefined) throw noAnswer(directory, busy, first);
+  onSlowNode(`No answer yet: waiting for process ${pid}.`);
+  const second = await tryFor(secondTryMs);
+  if (second instanceof OperatorError) throw noAnswer(directory, busy, second);
+  return second;
+}
+
+// i[impl local.access]
+/** Returns the error when no address answers, and throws any other. */
+async function tryAddresses(
+  directory: string,
+  env: Environment,
+  timeouts: Timeouts,
+): Promise<ClosableOperatorClient | OperatorError> {
   const addresses = readNodeAddresses(directory);
   const fingerprint = readNodeFingerprint(directory);
   const identity = readLocalOperatorKey(directory);
@@ -62,22 +96,18 @@ async function connectLocally(
   let failure: unknown;
   for (const address of addresses) {
     try {
-      return await connectOperator({
-        address,
-        fingerprint,
-        identity,
-        user,
-        connectTimeoutMs: 2_000,
-        ...timeouts,
-      });
+      return await connectOperator({ address, fingerprint, identity, user, ...timeouts });
     } catch (error) {
       failure = error;
     }
   }
-  if (!(failure instanceof OperatorError) || failure.failure !== 'unreachable') throw failure;
-  const next = isService(directory) ? startService : 'is seedlingd running?';
-  const message = `the node of ${directory} does not answer: ${next} (${failure.message})`;
-  throw new OperatorError('unreachable', message, { cause: failure });
+  if (failure instanceof OperatorError && failure.failure === 'unreachable') return failure;
+  throw failure;
+}
+
+function noAnswer(directory: string, advice: string, cause: OperatorError): OperatorError {
+  const message = `the node of ${directory} does not answer: ${advice} (${cause.message})`;
+  return new OperatorError('unreachable', message, { cause });
 }
 
 async function connectToHost(

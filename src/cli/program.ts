@@ -20,9 +20,11 @@ import { withSecretAdvice } from './secret-advice.ts';
 export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCode> {
   let failure: unknown = null;
   let client: Promise<ClosableOperatorClient> | null = null;
-  const underWay = new ChangesUnderWay((text) => outputFor(io, argv.includes('--json')).note(text));
+  const note = (text: string) => outputFor(io, argv.includes('--json')).note(text);
+  const underWay = new ChangesUnderWay(note);
   /** The code of connections takes longer to load than everything else, and help needs none. */
-  const connectNow = async (options: GlobalOptions) => (await import('./connect.ts')).connect(io, options);
+  const connectNow = async (options: GlobalOptions) =>
+    (await import('./connect.ts')).connect(io, options, { onSlowNode: note });
   const run: Run =
     (action) =>
     async (...given) => {

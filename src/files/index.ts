@@ -3,6 +3,7 @@ export { makeDirectory } from './directory.ts';
 export { type Disk, diskOf } from './disk.ts';
 export { createFileDurably, isCode, replaceFileDurably, syncDirectory } from './durable-file.ts';
 export { fileReason, writeReason } from './file-reason.ts';
+export { pidFileName, readPid, runningPid } from './pid-file.ts';
 export { expandHome, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
 export {
   inDataDirectory,

@@ -1,17 +1,18 @@
 /**
  * One process per data directory. The lock is an exclusive transaction on a small database of its own, held for
  * the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid` beside it
- * only makes the refusal readable.
+ * only names the holder.
  */
 import { chmodSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { isCode, isLink, makeDirectory, readBytes } from '../files/index.ts';
+import { isCode, isLink, makeDirectory, pidFileName, readPid, runningPid } from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
 
-const lockFiles = ['lock.db', 'lock.db-journal', 'lock.pid', 'lock.pid.new'];
+const newPidFileName = `${pidFileName}.new`;
+const lockFiles = ['lock.db', 'lock.db-journal', pidFileName, newPidFileName];
 
 export interface DirectoryLock {
   readonly directory: string;
@@ -65,7 +66,6 @@ function openLock(directory: string, mayMend = true): SqliteDatabase.Database {
 
 // g[impl store.lock-freed]
 function takeExclusively(database: SqliteDatabase.Database, directory: string): void {
-  let holder: number | null = null;
   for (let attempt = 0; attempt < lockAttemptsMax; attempt += 1) {
     try {
       // A journal on the disk would need room.
@@ -75,8 +75,8 @@ function takeExclusively(database: SqliteDatabase.Database, directory: string): 
       if (!isBusy(error)) throw error;
     }
     // A holder that has only just started may not have written its pid yet: ask again.
-    holder = readPid(directory);
-    if (holder !== null && isAlive(holder)) throw lockedBy(holder, directory);
+    const holder = runningPid(directory);
+    if (holder !== null) throw lockedBy(holder, directory);
   }
   throw lockedBy(null, directory);
 }
@@ -95,39 +95,18 @@ function announce(directory: string, log: StoreLog | undefined): void {
   const left = readPid(directory);
   if (left !== null)
     log?.('took over a data directory whose last process did not stop cleanly', { pid: left });
-  writeFileSync(join(directory, 'lock.pid.new'), `${process.pid}\n`, { mode: 0o600 });
-  renameSync(join(directory, 'lock.pid.new'), join(directory, 'lock.pid'));
+  writeFileSync(join(directory, newPidFileName), `${process.pid}\n`, { mode: 0o600 });
+  renameSync(join(directory, newPidFileName), join(directory, pidFileName));
 }
 
 function release(database: SqliteDatabase.Database, directory: string): void {
   if (!database.open) return;
   try {
-    rmSync(join(directory, 'lock.pid'), { force: true });
+    rmSync(join(directory, pidFileName), { force: true });
   } catch (error) {
     if (!isCode(error, 'EROFS')) throw error;
   } finally {
     database.close();
-  }
-}
-
-const pidFileBytesMax = 64;
-
-function readPid(directory: string): number | null {
-  try {
-    const pid = Number(readBytes(join(directory, 'lock.pid'), pidFileBytesMax).toString());
-    return Number.isSafeInteger(pid) && pid > 0 ? pid : null;
-  } catch {
-    return null;
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    // EPERM means that the process exists and belongs to another user.
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }
 
