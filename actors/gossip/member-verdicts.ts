@@ -24,7 +24,7 @@ export interface JudgingNode extends Pick<NodeResources, 'shelf' | 'reporter'> {
 
 /** The dial loop's address book, by fingerprint. */
 export function bookOf({ children }: Supervisor) {
-  const dialLoop = children['dialLoop']?.getSnapshot();
+  const dialLoop = children.dialLoop?.getSnapshot();
   return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context
     ? dialLoop.context.book
     : {};

@@ -44,7 +44,7 @@ export function createAppPorts(
   });
   const first = beFirstProcess({ clock: systemClock, log, isOwnChild: runner.owns });
   const kept = new KeptFiles(dataDir, systemClock.now);
-  const local = { runner, kept, path: process.env['PATH'] };
+  const local = { runner, kept, path: process.env.PATH };
   const changes = openAppChanges({
     ...local,
     ...(seals === undefined ? {} : { seals }),

@@ -10,7 +10,7 @@ const temporary = /(?:^|[\s"'=>])(\/(?:var\/)?tmp\/[^\s"';]*)/;
 
 /** Whether systemd runs this process as a service that can gain no rights. */
 export function isSandboxed(environment: { readonly [name: string]: string | undefined }): boolean {
-  if (process.platform !== 'linux' || environment['INVOCATION_ID'] === undefined) return false;
+  if (process.platform !== 'linux' || environment.INVOCATION_ID === undefined) return false;
   return /^NoNewPrivs:\s*1$/m.test(readFileSync('/proc/self/status', 'utf8'));
 }
 

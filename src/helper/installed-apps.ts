@@ -18,7 +18,7 @@ export interface InstalledApps extends Pick<DescribedApps, 'problems'> {
 const namesUser = /\buser"?\s*:/;
 
 export function systemAppsDirectory(environment: Environment): string {
-  return environment['SEEDLING_SYSTEM_APPS_DIR'] || '/etc/seedling/apps';
+  return environment.SEEDLING_SYSTEM_APPS_DIR || '/etc/seedling/apps';
 }
 
 export class InstalledAppsReader {

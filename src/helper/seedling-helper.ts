@@ -27,7 +27,7 @@ const clock: Clock = {
 };
 
 function warn(message: string): void {
-  const priority = environment['JOURNAL_STREAM'] === undefined ? '' : '<4>';
+  const priority = environment.JOURNAL_STREAM === undefined ? '' : '<4>';
   process.stderr.write(`${priority}${printable(message, lineCharactersMax)}\n`);
 }
 
@@ -35,13 +35,13 @@ function warn(message: string): void {
 function serve(): void {
   const helper = new Helper({
     appsDirectory: systemAppsDirectory(environment),
-    directory: environment['STATE_DIRECTORY'] || helperDirectoryDefault,
+    directory: environment.STATE_DIRECTORY || helperDirectoryDefault,
     program: fileURLToPath(import.meta.url),
     clock,
     environment,
     warn,
   });
-  const idleMs = Number(environment['SEEDLING_HELPER_IDLE_MS']) || idleMsDefault;
+  const idleMs = Number(environment.SEEDLING_HELPER_IDLE_MS) || idleMsDefault;
   const connections = new Set<Socket>();
   let idle = setTimeout(end, idleMs);
   const server = createServer((socket) => {
@@ -72,7 +72,7 @@ if (option === workerOption) {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => {});
   await work(words, { clock, environment, warn });
   process.exit(0);
-} else if (environment['LISTEN_FDS'] === '1') serve();
+} else if (environment.LISTEN_FDS === '1') serve();
 else {
   warn('seedling-helper is started by its socket: run `systemctl start seedling-helper.socket`');
   process.exitCode = 2;

@@ -124,7 +124,7 @@ export function judgeSystemApp(definition: AppDefinition, environment: Environme
   if (account === null) return noAccount(user);
   if (![0, account.uid].includes(process.getuid?.() ?? -1))
     return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: run it as the service of the Debian package or of the archive, or take \`user\` out`;
-  return untrustedPart(definition, account, environment['PATH'] || pathDefault) ?? account;
+  return untrustedPart(definition, account, environment.PATH || pathDefault) ?? account;
 }
 
 export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {
@@ -139,7 +139,7 @@ export function openOwnChanges({ directory, node, environment, clock, warn }: Ow
     directory,
     runner,
     kept: new KeptFiles(directory, clock.now),
-    path: environment['PATH'],
+    path: environment.PATH,
     warn: (message, details) => warn(`${message}: ${JSON.stringify(details)}`),
   });
   return {

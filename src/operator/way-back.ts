@@ -12,5 +12,5 @@ export function refuseOnWayBack(problem: Problem | null): Refused | null {
 /** A method counts as a change unless the contract says otherwise, so that a new one cannot be forgotten. */
 export function isChange(method: string, params: { readonly [key: string]: Json }): boolean {
   const entry = entries.get(method);
-  return entry?.role !== 'read' && entry?.storesNothing !== true && params['dry_run'] !== true;
+  return entry?.role !== 'read' && entry?.storesNothing !== true && params.dry_run !== true;
 }

@@ -99,7 +99,7 @@ export function findDamage(directory: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'corrupt') throw error;
-    return `${path} is damaged (${String(error.details['reason'])})`;
+    return `${path} is damaged (${String(error.details.reason)})`;
   }
 }
 
@@ -108,7 +108,7 @@ function refuseDamaged(connection: Connection, path: string): void {
     connection.checkPages();
   } catch (cause) {
     if (!(cause instanceof StoreError) || cause.code !== 'corrupt') throw cause;
-    throw new StoreError('corrupt', `${path} is damaged: ${String(cause.details['reason'])}`, {
+    throw new StoreError('corrupt', `${path} is damaged: ${String(cause.details.reason)}`, {
       cause,
       details: { path },
     });

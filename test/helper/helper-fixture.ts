@@ -25,7 +25,7 @@ export function helperPlace() {
     connections: () => connections,
     /** As root does by hand. */
     install(definition: { readonly [field: string]: unknown }): void {
-      writeFileSync(join(apps, `${definition['app']}.json`), JSON.stringify(definition), { mode: 0o644 });
+      writeFileSync(join(apps, `${definition.app}.json`), JSON.stringify(definition), { mode: 0o644 });
     },
     /** Returns the socket. All helpers of a place have one directory. */
     start(): string {

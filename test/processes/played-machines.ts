@@ -42,7 +42,7 @@ export async function createSite(): Promise<Site> {
   for (const directory of [programs, stick]) mkdirSync(directory);
   symlinkSync(ctlProgram, join(programs, 'seedling-ctl'));
   symlinkSync(daemonProgram, join(programs, 'seedlingd'));
-  const env = { PATH: [programs, dirname(process.execPath), process.env['PATH']].join(':') };
+  const env = { PATH: [programs, dirname(process.execPath), process.env.PATH].join(':') };
   const center = await hold([...own, 'sh', '-c'], 'ip link add br0 type bridge && ip link set br0 up');
   const holders = [center];
   const nodes = new Set<ChildProcess>();

@@ -74,7 +74,7 @@ async function formGrove(machines: Own<TwoMachines>): Promise<Own<Grove>> {
 async function converge({ leader, member, expect }: Own<Grove>, letter: string): Promise<void> {
   const { seq } = await leader.ask('grove', 'param', 'set', 'notice', letter.repeat(5_000));
   const applied = () =>
-    member.daemon.log().flatMap((line) => (line.msg === 'grove.payload-applied' ? [line['seq']] : []));
+    member.daemon.log().flatMap((line) => (line.msg === 'grove.payload-applied' ? [line.seq] : []));
   await expect.poll(applied, { timeout: convergedMs }).toContain(seq);
 }
 

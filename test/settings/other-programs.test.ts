@@ -31,7 +31,7 @@ it('the samples give the values that their own readers give, and their export ch
       expect((await apply(leader, text, '--prune')).stdout).toContain('nothing differs');
   }
   await apply(leader, 'set: {classes: [one, two]}');
-  expect(valuesOn(leader)['classes']).toBe('one\ntwo');
+  expect(valuesOn(leader).classes).toBe('one\ntwo');
 });
 
 // i[verify settings.flatten]

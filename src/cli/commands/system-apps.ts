@@ -67,8 +67,7 @@ async function orAsRoot<Answer>(
   try {
     return await ask();
   } catch (error) {
-    const needed =
-      error instanceof CtlError && isRootHere(context) ? error.details?.['system_app'] : undefined;
+    const needed = error instanceof CtlError && isRootHere(context) ? error.details?.system_app : undefined;
     if (needed === 'install' && install !== undefined) return install();
     if (needed !== 'uninstall') throw error;
     const { uninstallApp } = await import('../../helper/index.ts');

@@ -28,7 +28,7 @@ export function leaderClockAhead({
   const newest =
     waiting === null
       ? { seq: standing.version.seq, at: standing.createdAt }
-      : { seq: waiting.seq, at: String(waiting.signed.payload['created_at']) };
+      : { seq: waiting.seq, at: String(waiting.signed.payload.created_at) };
   const payloadAheadMs = (parseTimestamp(newest.at) ?? 0) - nowMs;
   if (newest.seq > (known?.report.seq ?? 0) && payloadAheadMs > futureToleranceMs)
     return Math.round(payloadAheadMs / 1_000);

@@ -70,14 +70,14 @@ export function readConfiguration(
   const fromLine = checked(line.settings, (row) => optionOf(row).long);
   const variables = gather(settingRows, (row) => fromText(row, nonEmpty(environment[row.variable])));
   const fromEnvironment = checked(variables, ({ variable }) => variable);
-  const named = line.config ?? nonEmpty(environment['SEEDLING_CONFIG']);
+  const named = line.config ?? nonEmpty(environment.SEEDLING_CONFIG);
   const file = readFile(named === undefined ? undefined : home(named), dataDir);
   const settings = { ...file.settings, ...fromEnvironment, ...fromLine };
   const inspector = inspectorOf(settings, home);
   if (typeof inspector === 'string') throw new ConfigurationError(inspector);
   const fields = fieldsOf(settings, home);
   const { quic, tcp } = fields;
-  const helper = nonEmpty(environment['SEEDLING_HELPER']);
+  const helper = nonEmpty(environment.SEEDLING_HELPER);
   if (helper?.startsWith('/') === false)
     throw new ConfigurationError('SEEDLING_HELPER must be the full path of a socket');
   if (!quic && !tcp)

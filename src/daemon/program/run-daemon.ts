@@ -17,7 +17,7 @@ const exitUsage = 2;
 /** Longest time for a clean stop. All reachable peers get the close message within this time. */
 const stopMsMax = 10_000;
 
-const journal = isJournal(2, process.env['JOURNAL_STREAM']);
+const journal = isJournal(2, process.env.JOURNAL_STREAM);
 
 function writeRefusal(message: string): void {
   process.stderr.write(refusalText(message, { journal }));

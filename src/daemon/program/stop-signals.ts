@@ -11,9 +11,9 @@ export function hearStops(): StopSignals {
   let stop = (): void => process.exit(0);
   for (const name of ['SIGTERM', 'SIGINT']) process.on(name, () => stop());
   // i[impl daemon.hangup]
-  const ignoresHangup = process.env['SEEDLING_HANGUP'] === 'ignored';
+  const ignoresHangup = process.env.SEEDLING_HANGUP === 'ignored';
   // Programs that the node starts find out for themselves.
-  delete process.env['SEEDLING_HANGUP'];
+  delete process.env.SEEDLING_HANGUP;
   // SIGHUP: the terminal it was started on is gone. A listener that does nothing is how Node ignores a signal.
   process.on('SIGHUP', () => {
     if (!ignoresHangup) stop();

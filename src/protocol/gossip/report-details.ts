@@ -171,7 +171,7 @@ function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
   if (own.upstream !== undefined) fields.witness = `${own.upstream.prefix}:${own.upstream.boot}`;
   const { recoveryKey = 'unknown' } = own;
   if (recoveryKey !== 'unknown')
-    fields['recovery_key'] = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
+    fields.recovery_key = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
   if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
   let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
   const healed = own.healed && healedField(own.healed, room - ',"healed":'.length);
@@ -230,8 +230,8 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
-  const waiting = fields['waiting_follows'];
-  const recoveryKey = readRecoveryKeyPlace(fields['recovery_key']);
+  const waiting = fields.waiting_follows;
+  const recoveryKey = readRecoveryKeyPlace(fields.recovery_key);
   const signers = readReportedSigners(fields.signers);
   const leftFiles = readLeftFiles(fields);
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;

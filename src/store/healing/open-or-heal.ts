@@ -123,7 +123,7 @@ function openSound(open: () => NodeStore, { serial, isClosed }: MemberOpening): 
 
 /** The damage in a few words, without the advice that is meant for a node that cannot heal. */
 export function causeOf({ details }: StoreError): string {
-  return `the database is damaged (${String(details['reason'] ?? 'it is empty, or a row cannot be read')})`;
+  return `the database is damaged (${String(details.reason ?? 'it is empty, or a row cannot be read')})`;
 }
 
 function healed({ directory, record, serial, at, verify }: MemberOpening, damage: string): Uint8Array {

@@ -2,6 +2,6 @@
 import { hearStops } from '../../../dist/src/daemon/program/stop-signals.js';
 
 const stops = hearStops();
-process.kill(process.pid, process.env['STOP_WITH']);
+process.kill(process.pid, process.env.STOP_WITH);
 await stops.become(() => process.exit(1));
 process.stdout.write('started\n');
