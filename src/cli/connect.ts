@@ -36,9 +36,8 @@ interface Patience extends Timeouts {
   readonly onSlowNode?: (remark: string) => void;
 }
 
-/** How long each address of a node on this machine may take to answer. */
+/** How long each address of a node on this machine may take to answer at first. */
 const firstTryMs = 2_000;
-const secondTryMs = 10_000;
 
 /** Throws `OperatorError` when there is no node to talk to, `CtlError` for wrong usage. */
 export function connect(
@@ -60,36 +59,33 @@ export function connect(
 }
 
 // i[impl local.busy]
-/** A node that has crashed is reported after the first try. One whose process exists gets a second, longer try. */
+/** The second try is at one address only, so that a monitoring check gets its exit code within ten seconds. */
 async function connectLocally(
   directory: string,
   env: Environment,
   timeouts: Timeouts,
   onSlowNode: Patience['onSlowNode'],
 ): Promise<ClosableOperatorClient> {
-  const tryFor = (ms: number) => tryAddresses(directory, env, { ...timeouts, connectTimeoutMs: ms });
-  const first = await tryFor(timeouts.connectTimeoutMs ?? firstTryMs);
-  if (!(first instanceof OperatorError)) return first;
-  const pid = inDataDirectory(directory, [pidFileName], () => runningPid(directory));
-  if (pid === null)
-    throw noAnswer(directory, isService(directory) ? startService : 'is seedlingd running?', first);
-  const restart = isService(directory) ? 'run `systemctl restart seedlingd`' : 'restart seedlingd';
-  const busy = `its process ${pid} may be busy or suspended; try again, or ${restart}`;
-  if (onSlowNode === undefined) throw noAnswer(directory, busy, first);
-  onSlowNode(`No answer yet: waiting for process ${pid}.`);
-  const second = await tryFor(secondTryMs);
-  if (second instanceof OperatorError) throw noAnswer(directory, busy, second);
-  return second;
+  const quickly = { connectTimeoutMs: firstTryMs, ...timeouts };
+  let outcome = await tryAddresses(directory, readNodeAddresses(directory), env, quickly);
+  if (outcome instanceof OperatorError && onSlowNode !== undefined && nodePid(directory) !== null) {
+    onSlowNode('No answer yet: the node may be busy. Trying once more.');
+    // A node that has just started may listen on another port.
+    outcome = await tryAddresses(directory, readNodeAddresses(directory).slice(0, 1), env, timeouts);
+  }
+  if (!(outcome instanceof OperatorError)) return outcome;
+  const message = `the node of ${directory} does not answer: ${adviceOnSilence(directory, outcome)}`;
+  throw new OperatorError('unreachable', message, { cause: outcome });
 }
 
 // i[impl local.access]
 /** Returns the error when no address answers, and throws any other. */
 async function tryAddresses(
   directory: string,
+  addresses: readonly string[],
   env: Environment,
   timeouts: Timeouts,
 ): Promise<ClosableOperatorClient | OperatorError> {
-  const addresses = readNodeAddresses(directory);
   const fingerprint = readNodeFingerprint(directory);
   const identity = readLocalOperatorKey(directory);
   const user = systemUser(env);
@@ -105,9 +101,16 @@ async function tryAddresses(
   throw failure;
 }
 
-function noAnswer(directory: string, advice: string, cause: OperatorError): OperatorError {
-  const message = `the node of ${directory} does not answer: ${advice} (${cause.message})`;
-  return new OperatorError('unreachable', message, { cause });
+function adviceOnSilence(directory: string, failure: OperatorError): string {
+  const pid = nodePid(directory);
+  if (pid === null)
+    return `${isService(directory) ? startService : 'is seedlingd running?'} (${failure.message})`;
+  const restart = isService(directory) ? 'run `systemctl restart seedlingd`' : 'restart seedlingd';
+  return `it may be busy or suspended (${pidFileName} names process ${pid}); try again, or ${restart}`;
+}
+
+function nodePid(directory: string): number | null {
+  return inDataDirectory(directory, [pidFileName], () => runningPid(directory));
 }
 
 async function connectToHost(

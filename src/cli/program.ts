@@ -23,8 +23,11 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
   const note = (text: string) => outputFor(io, argv.includes('--json')).note(text);
   const underWay = new ChangesUnderWay(note);
   /** The code of connections takes longer to load than everything else, and help needs none. */
-  const connectNow = async (options: GlobalOptions) =>
-    (await import('./connect.ts')).connect(io, options, { onSlowNode: note });
+  const connectNow = async (options: GlobalOptions) => {
+    // A command that connects again repeats its tries itself, and has a deadline to keep.
+    const patience = client === null ? { onSlowNode: note } : {};
+    return (await import('./connect.ts')).connect(io, options, patience);
+  };
   const run: Run =
     (action) =>
     async (...given) => {

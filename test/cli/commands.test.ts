@@ -478,8 +478,11 @@ describe('events', () => {
   it('ends with exit code 3 when the followed node stops and does not start again', async () => {
     const following = run(['events', '--follow', '--wait', '1']);
     await expect.poll(() => node.subscribers()).toBe(1);
+    // The node's process lives on, but a second try at each new connection would outlast --wait.
+    writeFileSync(join(node.directory, 'lock.pid'), `${process.pid}\n`);
     await node.endpoint.close();
     expect(await following).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('ended') });
+    expect((await following).stderr).not.toContain('Trying once more');
   });
 });
 

@@ -8,25 +8,28 @@ afterAll(() => place.clear());
 // i[verify local.busy]
 it('waits for a node whose process exists, and advises a start only when it is gone', async () => {
   const node = await place.start('a');
-  const waiting = `No answer yet: waiting for process ${node.process.pid}.`;
 
   node.process.kill('SIGSTOP');
   const command = startChild(ctlProgram, ['--data-dir', node.dataDir, 'ping']);
   await expect.poll(() => command.stderr).not.toEqual([]);
   node.process.kill('SIGCONT');
   expect(await within(command.exited, 'its end')).toEqual({ code: 0, signal: null });
-  expect(command.stderr).toEqual([waiting]);
+  expect(command.stderr).toEqual(['No answer yet: the node may be busy. Trying once more.']);
 
   node.process.kill('SIGSTOP');
   const suspended = await node.ctl('--json', 'ping');
   expect(suspended.exitCode).toBe(3);
   expect(JSON.parse(suspended.stderr).error).toMatchObject({
     code: 'unreachable',
-    message: expect.stringContaining(`its process ${node.process.pid} may be busy or suspended`),
+    message: expect.stringContaining(`may be busy or suspended (lock.pid names process ${node.process.pid})`),
   });
 
+  const late = startChild(ctlProgram, ['--data-dir', node.dataDir, 'ping']);
+  await expect.poll(() => late.stderr).not.toEqual([]);
   await node.stop('SIGKILL');
-  const killed = await node.ctl('ping');
-  expect(killed.exitCode).toBe(3);
-  expect(killed.stderr).toMatch(/^error: .* is seedlingd running\?/);
+  expect(await within(late.exited, 'its end')).toEqual({ code: 3, signal: null });
+  expect(late.stderr.at(-1)).toContain('is seedlingd running?');
+
+  // A node that is known to be gone gets no second try.
+  expect((await node.ctl('ping')).stderr).toMatch(/^error: .* is seedlingd running\?/);
 });

@@ -1,7 +1,7 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
 import { accessSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskOf, isCode, isLink } from '../../files/index.ts';
+import { diskOf, isCode, isLink, pidFileName } from '../../files/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */
@@ -21,7 +21,7 @@ const privateFiles = [
   'record.2',
 ];
 /** Files that the node writes, and that others may read. */
-const otherFiles = ['oi.fingerprint', 'oi.address', 'lock.db', 'lock.pid'];
+const otherFiles = ['oi.fingerprint', 'oi.address', 'lock.db', pidFileName];
 
 /** Empty without a directory that this user may read: the finding `node` then names the cause. */
 export function directoryFindings(directory: string): readonly Finding[] {
