@@ -1,4 +1,4 @@
-/** A day's work on the leader's page, with real nodes and a real browser. `npm test` plays the short form. */
+/** A day's work on the leader's page, with real nodes and a real browser. Only `npm run test:long` plays it. */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

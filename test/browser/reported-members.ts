@@ -2,6 +2,7 @@
  * A large grove without its machines: a real leader whose members exist as keys. One of them is linked over the real transport, and
  * hands on a signed report of each for every version, as a hub does.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { startNode } from '../../src/daemon/index.ts';
 import { packageVersion } from '../../src/operator/index.ts';
 import { formatTimestamp, signReport } from '../../src/protocol/index.ts';
@@ -84,6 +85,8 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
         .slice(first, first + reportsPerLine)
         .map((one) => signReport(facts, about, signerOf(one), details));
       link.send(JSON.stringify({ type: 'reports', rank: 1, entries }));
+      // Lines leave only between turns. On a busy machine, signing all reports in one turn outlasts the leader's wait for the hello.
+      await nextTurn();
     }
   }
   let reporting = reportAll();
