@@ -67,3 +67,34 @@ it('keeps a slow line that reports the losses of an overflowing queue one by one
   const recovery = times(20, { sends: [full], loses: 1.5 * full });
   expect(givesUp([burst, ...recovery, ...times(50, { sends: times(3, full), loses: full })])).toBe(false);
 });
+
+/** A tally whose peer never answers. `timeOut` sends so many bytes after a time-out, and says whether a probe was due. */
+function unanswered() {
+  const long = new LongDatagrams(
+    transportLimits.idleTimeoutMs / 3,
+    () => 0,
+    () => 0,
+  );
+  const timeOut = (bytes: number): boolean => {
+    long.timedOut();
+    const { isProbeDue } = long;
+    long.sent(bytes);
+    return isProbeDue;
+  };
+  return { long, timeOut };
+}
+
+// t[verify carrier.long-datagrams]
+it('probes from the third time-out of a long datagram on, however often short ones timed out before', () => {
+  const { long, timeOut } = unanswered();
+  expect(times(3, 80).map(timeOut)).toEqual([false, false, false]);
+  long.sent(full);
+  expect(times(4, full).map(timeOut)).toEqual([false, false, true, true]);
+  expect(long.isProbeDue).toBe(false);
+});
+
+it('does not count a timer that fires before there is anything to send again', () => {
+  const { long, timeOut } = unanswered();
+  long.sent(full);
+  expect([0, 0, full, full, full].map(timeOut)).toEqual([false, false, false, false, true]);
+});

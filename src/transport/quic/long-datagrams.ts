@@ -38,12 +38,15 @@ export class LongDatagrams {
   readonly #lostBytes: () => number;
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
-  /** Since the last news of a loss. A keep-alive of the peer is no answer to a retransmission. */
+  /** Within the period, since the last news of a loss. A keep-alive of the peer is no answer to a retransmission. */
   #timeouts = 0;
   /** Null while only short datagrams are sent, so that an idle link costs no counting. */
   #period: Period | null = null;
-  /** The next datagram has to be a short one. */
-  isProbeDue = false;
+  /**
+   * The timer fired, and the connection has not tried to send since. It counts as a time-out only if a datagram follows:
+   * quiche's wait is given in whole milliseconds, rounded down, so the timer can fire before quiche has anything to do.
+   */
+  #hasTimerFired = false;
   areDropped = false;
 
   /** `lostBytes` counts all that the connection has lost so far. */
@@ -53,9 +56,15 @@ export class LongDatagrams {
     this.#lostBytes = lostBytes;
   }
 
+  /** The next datagram has to be a short one. */
+  get isProbeDue(): boolean {
+    return this.#hasTimerFired && this.#timeouts + 1 >= timeoutsBeforeProbe;
+  }
+
   /** The connection sent a datagram, or with 0 had nothing to send. */
   sent(bytes: number): void {
-    this.isProbeDue = false;
+    if (this.#hasTimerFired && this.#period !== null && bytes > 0) this.#timeouts += 1;
+    this.#hasTimerFired = false;
     if (this.#period === null && bytes > shortBytesMax) {
       this.#countedLostBytes = this.#lostBytes();
       this.#period = { sinceMs: this.#nowMs(), badBefore: 0, sentBytes: 0, lostBytes: 0 };
@@ -64,8 +73,7 @@ export class LongDatagrams {
   }
 
   timedOut(): void {
-    this.#timeouts += 1;
-    this.isProbeDue = this.#period !== null && this.#timeouts >= timeoutsBeforeProbe;
+    this.#hasTimerFired = true;
   }
 
   /** A datagram of the peer was read. */
