@@ -26,8 +26,8 @@ function givesUp(rounds: readonly Round[]): boolean {
   );
   return rounds.some(({ sends, loses, timesOut = true }) => {
     nowMs += 1_000;
-    for (const bytes of sends) long.sent(bytes);
     if (timesOut) long.timedOut();
+    for (const bytes of sends) long.sent(bytes);
     lostBytes += loses;
     long.heard();
     return long.areDropped;
@@ -85,12 +85,16 @@ function unanswered() {
 }
 
 // t[verify carrier.long-datagrams]
-it('probes from the third time-out of a long datagram on, however often short ones timed out before', () => {
+it('does not count time-outs from before the first long datagram', () => {
   const { long, timeOut } = unanswered();
   expect(times(3, 80).map(timeOut)).toEqual([false, false, false]);
   long.sent(full);
   expect(times(4, full).map(timeOut)).toEqual([false, false, true, true]);
   expect(long.isProbeDue).toBe(false);
+});
+
+it('counts the time-out whose retransmission begins a period', () => {
+  expect(times(3, full).map(unanswered().timeOut)).toEqual([false, false, true]);
 });
 
 it('does not count a timer that fires before there is anything to send again', () => {

@@ -63,13 +63,15 @@ export class LongDatagrams {
 
   /** The connection sent a datagram, or with 0 had nothing to send. */
   sent(bytes: number): void {
-    if (this.#hasTimerFired && this.#period !== null && bytes > 0) this.#timeouts += 1;
-    this.#hasTimerFired = false;
     if (this.#period === null && bytes > shortBytesMax) {
       this.#countedLostBytes = this.#lostBytes();
       this.#period = { sinceMs: this.#nowMs(), badBefore: 0, sentBytes: 0, lostBytes: 0 };
     }
-    if (this.#period !== null) this.#period.sentBytes += bytes;
+    if (this.#period !== null) {
+      this.#period.sentBytes += bytes;
+      if (this.#hasTimerFired && bytes > 0) this.#timeouts += 1;
+    }
+    this.#hasTimerFired = false;
   }
 
   timedOut(): void {
