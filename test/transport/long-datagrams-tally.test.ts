@@ -85,7 +85,7 @@ function unanswered() {
 }
 
 // t[verify carrier.long-datagrams]
-it('does not count time-outs from before the first long datagram', () => {
+it('sends no early probe after QUIC time-outs of short datagrams', () => {
   const { long, timeOut } = unanswered();
   expect(times(3, 80).map(timeOut)).toEqual([false, false, false]);
   long.sent(full);
@@ -97,7 +97,7 @@ it('counts the time-out whose retransmission begins a period', () => {
   expect(times(3, full).map(unanswered().timeOut)).toEqual([false, false, true]);
 });
 
-it('does not count a timer that fires before there is anything to send again', () => {
+it('sends no early probe when the QUIC timer fires without a retransmission', () => {
   const { long, timeOut } = unanswered();
   long.sent(full);
   expect([0, 0, full, full, full].map(timeOut)).toEqual([false, false, false, false, true]);

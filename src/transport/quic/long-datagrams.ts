@@ -38,7 +38,7 @@ export class LongDatagrams {
   readonly #lostBytes: () => number;
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
-  /** Within the period, since the last news of a loss. A keep-alive of the peer is no answer to a retransmission. */
+  /** QUIC time-outs in this period since quiche last reported lost bytes. A keep-alive of the peer is no answer to a retransmission. */
   #timeouts = 0;
   /** Null while only short datagrams are sent, so that an idle link costs no counting. */
   #period: Period | null = null;
@@ -56,7 +56,7 @@ export class LongDatagrams {
     this.#lostBytes = lostBytes;
   }
 
-  /** The next datagram has to be a short one. */
+  /** Whether QUIC must limit its next datagram to `probeBytes`. */
   get isProbeDue(): boolean {
     return this.#hasTimerFired && this.#timeouts + 1 >= timeoutsBeforeProbe;
   }
