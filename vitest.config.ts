@@ -1,31 +1,22 @@
 /**
- * `fast` has the tests that need no other process; `fast-long` those of them that explore the machines and simulate groves, and
- * `fast-long-mocks` the one of these that replaces a module; `processes` starts real `seedlingd` processes from dist/, and looks
- * at their pages in a headless Chromium. Each project costs the start of four workers.
+ * A test's folder decides its project, and so its command. `npm test` runs `quick`: every folder that is not named below.
+ * `npm run test:system` runs the other projects. A folder named `long` is for `npm run test:long` alone.
  */
 import { defineConfig, type UserWorkspaceConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { youngFlag } from './src/simulation/program/heap.ts';
-import { isLongRun } from './test/long-run.ts';
 
-const longTests = ['test/models/**/*.test.ts', 'test/simulation/**/*.test.ts'];
+const testsIn = (...folders: readonly string[]) => folders.map((folder) => `test/${folder}/**/*.test.ts`);
+
+/** They run in the worker, and need root, other programs or long waits. */
+const hostTests = testsIn('backup', 'daemon', 'helper', 'host', 'interop', 'threats', 'transport');
+/** They explore the machines and simulate groves, for minutes. */
+const computingTests = testsIn('models', 'simulation');
+/** It replaces a module, which needs Vite's module runner. */
 const mockingTest = 'test/simulation/leaders.test.ts';
-const processTests = ['test/processes/**/*.test.ts', 'test/browser/**/*.test.ts'];
-/** The pictures of the manual repeat clicks that other tests judge. */
-const pictures =
-  isLongRun || process.env.GROVE_SCREENSHOTS !== undefined ? [] : ['test/browser/screenshots.test.ts'];
-
-/** These tests repeat with real processes what cheaper tests prove in parts, so only a long run includes them. */
-const repetitions = isLongRun
-  ? []
-  : [
-      // `simulation/apps.test.ts` kills an app's node at every step.
-      'test/processes/apps-kill.test.ts',
-      // `actors/gossip` has the reports over two hops and the states of members.
-      'test/browser/two-hops.test.ts',
-      // `members`, `params` and `overview` in `test/browser` have each step of this story, and the keyboard.
-      'test/browser/journey.test.ts',
-    ];
+/** They start `seedlingd` from dist/, and look at its page in a headless Chromium. */
+const processTests = testsIn('processes', 'browser');
+const leftOut = process.env.LONG_RUN === '1' ? [] : testsIn('**/long');
 
 /** For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no processor free for that. */
 const engineFlags = [
@@ -39,9 +30,9 @@ const engineFlags = [
 ];
 
 /** A worker lives only while files of its project follow each other. */
-const projectsInOrder = ['processes', 'fast-long-mocks', 'fast-long', 'fast'];
+const projectsInOrder = ['processes', 'computing-mocks', 'computing', 'host', 'quick'];
 /** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
-const slowFolders = /\/test\/(?:actors|backup|daemon|helper|threats|transport)\//;
+const slowFolders = /\/test\/(?:actors|daemon|main-way)\//;
 
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -52,9 +43,15 @@ class LongFilesFirst extends BaseSequencer {
 }
 
 /** The projects do not extend the root, because `--maxWorkers` would then have no effect on them. */
-function project({ execArgv = [], setupFiles = [], ...own }: ProjectOptions): UserWorkspaceConfig {
+function project({
+  execArgv = [],
+  setupFiles = [],
+  exclude = [],
+  ...own
+}: ProjectOptions): UserWorkspaceConfig {
   return {
     test: {
+      exclude: [...exclude, ...leftOut],
       pool: 'forks',
       // Node loads the modules itself. Vite would rewrite them for each project, and turn each use of an import into a call.
       experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -85,20 +82,26 @@ export default defineConfig({
     sequence: { sequencer: LongFilesFirst },
     projects: [
       project({
-        name: 'fast',
+        name: 'quick',
         include: ['test/**/*.test.ts'],
-        exclude: [...longTests, ...processTests],
+        exclude: [...hostTests, ...computingTests, ...processTests],
         execArgv: engineFlags,
         setupFiles: ['test/fixed-seed.ts'],
       }),
-      project({ name: 'fast-long', include: longTests, exclude: [mockingTest], execArgv: engineFlags }),
       project({
-        name: 'fast-long-mocks',
+        name: 'host',
+        include: hostTests,
+        execArgv: engineFlags,
+        setupFiles: ['test/fixed-seed.ts'],
+      }),
+      project({ name: 'computing', include: computingTests, exclude: [mockingTest], execArgv: engineFlags }),
+      project({
+        name: 'computing-mocks',
         include: [mockingTest],
         execArgv: engineFlags,
         experimental: { viteModuleRunner: true },
       }),
-      project({ name: 'processes', include: processTests, exclude: [...pictures, ...repetitions] }),
+      project({ name: 'processes', include: processTests }),
     ],
   },
 });

@@ -18,10 +18,10 @@ const build = spawnSync(process.execPath, [join(root, 'scripts/build.mjs'), '--i
 });
 if (build.status !== 0) process.exit(build.status ?? 1);
 const taken = mkdtempSync(join(tmpdir(), 'grove-pictures-'));
-const run = spawnSync(process.execPath, [vitest, 'run', 'test/browser/screenshots.test.ts'], {
+const run = spawnSync(process.execPath, [vitest, 'run', 'test/browser/long/screenshots.test.ts'], {
   cwd: root,
   stdio: 'inherit',
-  env: { ...process.env, GROVE_SCREENSHOTS: taken },
+  env: { ...process.env, LONG_RUN: '1', GROVE_SCREENSHOTS: taken },
 });
 console.log(`all pictures are in ${taken}`);
 if (run.status !== 0) process.exit(run.status ?? 1);

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm run test:long`: up to three hours of repeated tests, of which `npm test` runs a few rounds: hundreds of killed nodes,
+ * `npm run test:long`: up to three hours of repeated tests, of which the other suites run a few rounds: hundreds of killed nodes,
  * thousands of random walks through the machines, every simulated scenario with many seeds. Run it before a release,
  * and after changes to storing or spreading payloads. It continues after a failed step. `npm run test:long -- kills`
  * runs the steps with that word in their title.
@@ -43,7 +43,7 @@ const steps = [
   {
     title: 'kills of any node at any moment',
     script: vitest,
-    options: ['run', 'test/processes/kill.test.ts', 'test/processes/apps-kill'],
+    options: ['run', 'test/processes/kill.test.ts', 'test/processes/long/apps-kill'],
     env: { KILL_ROUNDS: '60', APPS_KILL_ROUNDS: '60', LONG_RUN: '1' },
   },
   {
@@ -53,7 +53,7 @@ const steps = [
       'run',
       'test/daemon/secrets-hidden',
       'test/daemon/reasons-hidden',
-      'test/apps/template-readers',
+      'test/host/template-readers',
     ],
     env: { SECRET_RUNS: '25', TEMPLATE_VALUES: '5000' },
   },

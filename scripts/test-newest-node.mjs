@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `npm run test:newest-node`: runs the fast tests on the newest Node release, which it installs from conda-forge with
+ * `npm run test:newest-node`: runs the projects `quick` and `host` on the newest Node release, which it installs from conda-forge with
  * micromamba (Linux on x64 only). It works on a copy in the temporary folder, because better-sqlite3 has to be
  * compiled for that release. The long tests of machines and simulations are omitted, because they do not depend on
  * the Node release.
@@ -40,7 +40,7 @@ function main() {
       { cwd: folder, command: [...install, '--prefix', node, newestNode] },
       { cwd: project, command: ['npm', 'rebuild', 'better-sqlite3'] },
       { cwd: project, command: ['node', '--version'] },
-      { cwd: project, command: ['node', 'scripts/test.mjs', '--fast'] },
+      { cwd: project, command: ['node', 'scripts/test.mjs', 'newest-node'] },
     ];
     return commands.every(({ cwd, command }) => run(command, cwd, environment)) ? 0 : 1;
   } finally {
@@ -50,7 +50,7 @@ function main() {
 
 /** @param {string} target */
 function copyProject(target) {
-  const left = new Set(['.git', 'dist', 'coverage', '.grove-demo']);
+  const left = new Set(['.git', 'coverage', '.grove-demo']);
   const cache = join(root, 'node_modules', '.cache');
   cpSync(root, target, {
     recursive: true,

@@ -95,7 +95,7 @@ await node.close();
 async function tryClone(url) {
   const readme = new PageBlocks('README.md');
   const [start = '', ...others] = readme.take('in a clone').trim().split('\n');
-  assert.deepEqual(others, ['npm test'], 'the only other command is the test suite');
+  assert.match(others.join('\n'), /^npm ci && npm test +#.*$/, 'the only other command is the test suite');
   const home = mkdtempSync(join(place, 'home-'));
   giveToUser(home);
   const user = {
@@ -109,8 +109,7 @@ async function tryClone(url) {
     const { status } = await fetch(address, { redirect: 'manual' });
     assert.ok(status < 400, `the page of npm start answers with ${status}`);
   });
-  const [daemon = '', inspector = '', simulation = ''] = readme.take('in a clone, after npm ci').split('\n');
-  assert.match(inspector, /^npm start /, 'the command of the inspector is the one that has just run');
+  const [daemon = '', simulation = ''] = readme.take('in a clone, after npm ci').split('\n');
   await interruptAfter(daemon, inClone, /^ready fingerprint=/);
   execFileSync('bash', ['-c', simulation], inClone);
   execFileSync(

@@ -7,11 +7,13 @@
 
 /**
  * A file that could not be loaded has no failed test, an error outside any test neither, and a run that found
- * no test at all proves nothing: each counts as a failure.
+ * no test at all proves nothing: each counts as a failure. So does a run with skipped tests, except on a system other than
+ * Linux, for which some tests are not meant.
  * @param {Report | null} report null when vitest wrote none
  * @param {boolean} exitedWell vitest's own verdict
+ * @param {NodeJS.Platform} platform
  */
-export function summarise(report, exitedWell) {
+export function summarise(report, exitedWell, platform = process.platform) {
   if (report === null) {
     return { passed: 0, failed: 1, skipped: 0 };
   }
@@ -21,6 +23,6 @@ export function summarise(report, exitedWell) {
   const passed = report.numPassedTests;
   const skipped = report.numPendingTests + report.numTodoTests;
   const failed = report.numFailedTests + brokenFiles.length;
-  const isHollow = failed === 0 && (passed === 0 || !exitedWell);
+  const isHollow = failed === 0 && (passed === 0 || !exitedWell || (skipped > 0 && platform === 'linux'));
   return { passed, failed: isHollow ? 1 : failed, skipped };
 }

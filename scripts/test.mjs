@@ -1,11 +1,9 @@
 #!/usr/bin/env node
 /**
- * `npm test`: the build, then everything else at once. Tests with real nodes wait much of their time. Lint, rules, types, models
- * and simulations only compute, so they run beside those tests and use the processor time that is left.
+ * Builds, and runs one suite of `suites` below: `npm test`, `npm run test:system` and `npm run check` each name theirs.
  *
  * A failing step hides no other, but for the build, without which tests would run old code. The last line printed is
- * `N passed, M failed` (`, K skipped`): vitest's own counts, and one failure for every other step that
- * failed. `--fast` runs only the fast tests, as `npm run test:newest-node` does.
+ * `N passed, M failed` (`, K skipped`): vitest's own counts, and one for every other step.
  */
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -13,6 +11,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { missingNeeds, whyUnfit } from './system-needs.mjs';
 import { summarise } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -21,23 +20,44 @@ const require = createRequire(import.meta.url);
 const stepMinutesMax = 45;
 const outputBytesMax = 2 ** 26;
 const slowestMax = 15;
-const computingProjects = 'fast-long*';
 const started = process.hrtime.bigint();
 
-process.exitCode = await main(process.argv.includes('--fast'));
+/** @type {{ readonly [name: string]: { needsSystem: boolean, run: () => Promise<Awaited<ReturnType<typeof runTests>>[]> } }} */
+const suites = {
+  quick: { needsSystem: false, run: async () => [await runTests('tests', ['--project=quick'], step)] },
+  system: {
+    needsSystem: true,
+    // Tests with real nodes wait much of their time. Models and simulations use the processor time that is left.
+    run: () =>
+      Promise.all([
+        runTests('tests', ['--project=processes', '--project=host'], step),
+        runTests('models and simulations', ['--project=computing*', '--maxWorkers=1'], stepBeside),
+      ]),
+  },
+  'newest-node': {
+    needsSystem: true,
+    run: async () => [await runTests('tests', ['--project=quick', '--project=host'], step)],
+  },
+  check: { needsSystem: false, run: runChecks },
+};
 
-/** @param {boolean} fastOnly */
-async function main(fastOnly) {
-  // Some programs of the tests take their types from dist/.
-  const isBuilt = fastOnly || (await step('build', join(root, 'scripts/build.mjs'), ['--if-stale']));
-  const [tests, simulations, checks] = await Promise.all([
-    isBuilt ? runTests('tests', [fastOnly ? '--project=fast' : `--project=!${computingProjects}`], step) : [],
-    fastOnly
-      ? []
-      : runTests('models and simulations', [`--project=${computingProjects}`, '--maxWorkers=1'], stepBeside),
-    fastOnly ? [] : runChecks(),
-  ]);
-  const outcomes = [isBuilt ? [] : outcomeOf('build', false), tests, simulations, checks].flat();
+process.exitCode = await main(process.argv.slice(2));
+
+/** @param {readonly string[]} argv */
+async function main([name = '', ...others]) {
+  const suite = suites[name];
+  if (suite === undefined || others.length > 0) {
+    console.error(`usage: test.mjs ${Object.keys(suites).join('|')}. For single tests: npx vitest run FILE`);
+    return 2;
+  }
+  const unfit = suite.needsSystem ? whyUnfit(missingNeeds(), process.getuid?.() === 0) : null;
+  if (unfit !== null) {
+    console.error(`test:${name} cannot run. ${unfit}`);
+    return 1;
+  }
+  // The checks need the build too: some programs of the tests take their types from dist/.
+  const isBuilt = await step('build', join(root, 'scripts/build.mjs'), ['--if-stale']);
+  const outcomes = isBuilt ? await suite.run() : [outcomeOf('build', false)];
   printSlowest(outcomes.flatMap(({ files }) => files));
   /** @param {'passed' | 'failed' | 'skipped'} count */
   const all = (count) => outcomes.reduce((sum, outcome) => sum + outcome[count], 0);
@@ -49,7 +69,6 @@ async function main(fastOnly) {
   return failedSteps.length === 0 ? 0 : 1;
 }
 
-/** One after the other, so that the tests that start beside them have a processor too. */
 async function runChecks() {
   const tsc = program('typescript', 'tsc');
   /** @type {readonly [title: string, script: string, options: string[]][]} */
@@ -63,7 +82,7 @@ async function runChecks() {
   ];
   const outcomes = [];
   for (const [title, script, options] of checks)
-    outcomes.push(outcomeOf(title, await stepBeside(title, script, options)));
+    outcomes.push(outcomeOf(title, await step(title, script, options)));
   return outcomes;
 }
 
@@ -72,7 +91,7 @@ async function runChecks() {
  * @param {boolean} hasPassed
  */
 function outcomeOf(title, hasPassed) {
-  return { title, passed: 0, failed: hasPassed ? 0 : 1, skipped: 0, files: [] };
+  return { title, passed: hasPassed ? 1 : 0, failed: hasPassed ? 0 : 1, skipped: 0, files: [] };
 }
 
 /**
@@ -93,10 +112,20 @@ async function runTests(title, options, run) {
       ...options,
     ]);
     const results = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null;
-    return { title, ...summarise(results, exitedWell), files: results?.testResults ?? [] };
+    const files = results?.testResults ?? [];
+    printSkipped(files);
+    return { title, ...summarise(results, exitedWell), files };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** @param {readonly { name: string, assertionResults: { status: string, fullName: string }[] }[]} files */
+function printSkipped(files) {
+  for (const { name, assertionResults } of files)
+    for (const { status, fullName } of assertionResults)
+      if (status !== 'passed' && status !== 'failed')
+        console.log(`Did not run on this machine: ${relative(root, name)}: ${fullName}`);
 }
 
 /**
@@ -104,6 +133,7 @@ async function runTests(title, options, run) {
  * @param {readonly { name: string, startTime: number, endTime: number }[]} files
  */
 function printSlowest(files) {
+  if (files.length === 0) return;
   const times = files.map(({ name, startTime, endTime }) => ({ name, ms: endTime - startTime }));
   console.log('\n── the slowest files');
   for (const { name, ms } of times.sort((left, right) => right.ms - left.ms).slice(0, slowestMax))

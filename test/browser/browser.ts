@@ -2,15 +2,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BrowserContext, type Browser as Chromium, chromium, type Page } from 'playwright-core';
+import { chromiumPrograms } from '../../scripts/system-needs.mjs';
 import { type Daemon, deadlineMs } from '../processes/support.ts';
 
 /** The first one is the same browser without the parts that a window needs: it starts in half the time. */
-const executables = [
-  '/usr/bin/chromium-headless-shell',
-  '/usr/bin/chromium',
-  '/usr/bin/chromium-browser',
-  '/usr/bin/google-chrome',
-];
 
 export interface PageOptions {
   readonly width?: number;
@@ -47,7 +42,7 @@ export async function launchBrowser(): Promise<Browser> {
 }
 
 export function findChromium(): string {
-  const executablePath = executables.find((path) => existsSync(path));
+  const executablePath = chromiumPrograms.find((path) => existsSync(path));
   if (executablePath === undefined)
     throw new Error('no Chromium: `apt-get install chromium-headless-shell`, or run .ci/run');
   return executablePath;

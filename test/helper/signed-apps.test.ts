@@ -10,7 +10,7 @@ import { type Answer, createHelperClient } from '../../src/helper/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { withDatabase } from '../support/migrated-database.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
@@ -398,7 +398,7 @@ describe('a signed app', () => {
     await soon(runs).toEqual(['one 0', 'two 0', 'one 0']);
   });
 
-  it.runIf(isLongRun)('ends although the undo of its wrong first definition can never succeed', async () => {
+  longRun.it('ends although the undo of its wrong first definition can never succeed', async () => {
     const { assign, row } = await start();
     await assign(signed('wrong', { on_change: shell('exit 3') }));
     await soon(() => row()?.failedStep).toBe('undo');

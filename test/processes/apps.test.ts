@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import {
   createApp,
   type Member,
@@ -80,8 +80,8 @@ describe('a mapped param on three nodes', () => {
   });
 
   // g[verify actuation.deferral] g[verify actuation.once-per-payload] g[verify actuation.restart]
-  // In `npm test`, `simulation/apps.test.ts` shows this.
-  it.runIf(isLongRun)(
+  // In a short run, `simulation/apps.test.ts` shows this.
+  longRun.it(
     'a slow app receives the last of five publishes, four of them combined into one run, and nothing more after a restart',
     async () => {
       const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];

@@ -63,35 +63,36 @@ describe('a leader whose disk damaged the newest payload', () => {
   });
 });
 
-describe('a leader whose disk damaged an earlier version', () => {
-  const place = createPlace();
-  afterEach(() => place.clear());
+if (isLongRun)
+  describe('a leader whose disk damaged an earlier version', () => {
+    const place = createPlace();
+    afterEach(() => place.clear());
 
-  // i[verify daemon.repaired] i[verify daemon.damage]
-  // In `npm test`, `store/repair-grove.test.ts` shows this.
-  it.runIf(isLongRun)('says that only the history lacks it, and publishes', async () => {
-    const first = await place.start('a');
-    await first.ask('grove', 'init', '--label', 'a');
-    await first.ask('grove', 'param', 'set', 'door', 'open');
-    await first.ask('grove', 'param', 'set', 'door', 'shut');
-    await first.stop();
-    const database = new SqliteDatabase(join(place.directory('a'), 'grove.db'));
-    database.exec(`UPDATE grove_versions SET payload = ${damaged('payload')}`);
-    database.close();
+    // i[verify daemon.repaired] i[verify daemon.damage]
+    // In a short run, `store/repair-grove.test.ts` shows this.
+    it('says that only the history lacks it, and publishes', async () => {
+      const first = await place.start('a');
+      await first.ask('grove', 'init', '--label', 'a');
+      await first.ask('grove', 'param', 'set', 'door', 'open');
+      await first.ask('grove', 'param', 'set', 'door', 'shut');
+      await first.stop();
+      const database = new SqliteDatabase(join(place.directory('a'), 'grove.db'));
+      database.exec(`UPDATE grove_versions SET payload = ${damaged('payload')}`);
+      database.close();
 
-    const a = await place.start('a');
-    const { problems } = (await a.ask('grove', 'status')) as {
-      problems: { code: string; message: string }[];
-    };
-    expect(problems.filter(({ code }) => code !== 'loopback-only')).toEqual([
-      expect.objectContaining({
-        code: 'damaged-rows',
-        message: expect.stringMatching(/^1 earlier version is damaged/),
-      }),
-    ]);
-    expect(await a.ask('grove', 'param', 'set', 'window', 'shut')).toMatchObject({ seq: 4 });
+      const a = await place.start('a');
+      const { problems } = (await a.ask('grove', 'status')) as {
+        problems: { code: string; message: string }[];
+      };
+      expect(problems.filter(({ code }) => code !== 'loopback-only')).toEqual([
+        expect.objectContaining({
+          code: 'damaged-rows',
+          message: expect.stringMatching(/^1 earlier version is damaged/),
+        }),
+      ]);
+      expect(await a.ask('grove', 'param', 'set', 'window', 'shut')).toMatchObject({ seq: 4 });
+    });
   });
-});
 
 /** Changes one letter in both copies of the newest payload. */
 function damageNewest(directory: string): void {

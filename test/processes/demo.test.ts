@@ -262,15 +262,15 @@ describe.concurrent('the demo, run by a person', () => {
     },
   );
 
-  it.runIf(isLongRun)(
-    'goes on with a trial in waves, a member that is off, and an undo',
-    { ...inTurn, timeout: 240_000 },
-    async ({ startDemo }) => {
+  if (isLongRun)
+    it('goes on with a trial in waves, a member that is off, and an undo', {
+      ...inTurn,
+      timeout: 240_000,
+    }, async ({ startDemo }) => {
       const told = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
       expect(told).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
       expect(told).not.toContain('skips this step');
-    },
-  );
+    });
 
   it(
     'leaves no process and no directory when it is interrupted',

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { encodeInvite } from '../../src/protocol/index.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { createPlace, ctlProgram, type Daemon, type Place, type Watch } from './support.ts';
 
 const execute = promisify(execFile);
@@ -13,8 +13,8 @@ describe('three nodes on one machine', () => {
   let place: Place;
   afterEach(() => place.clear());
 
-  // In `npm test`, the conversation `join-through-a-member` shows this.
-  it.runIf(isLongRun)(
+  // In a short run, the conversation `join-through-a-member` shows this.
+  longRun.it(
     'form a grove, one of them while the leader is away, and share what the leader sets',
     async () => {
       place = createPlace();
@@ -55,8 +55,8 @@ describe('three nodes on one machine', () => {
     },
   );
 
-  // In `npm test`, `fleet-page.test.ts` and `silence.test.ts` use the installed command line.
-  it.runIf(isLongRun)('are operated by the installed programs alike', async () => {
+  // In a short run, `fleet-page.test.ts` and `silence.test.ts` use the installed command line.
+  longRun.it('are operated by the installed programs alike', async () => {
     place = createPlace();
     const a = await place.start('a');
     const b = await place.start('b');

@@ -11,7 +11,7 @@ import { entries } from '../../src/operator/contract/methods.ts';
 import { operatorAlpn, operatorLimits, readLocalOperatorKey } from '../../src/operator/index.ts';
 import type { Json } from '../../src/protocol/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/transport/index.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { sendRaw } from '../operator/fixture.ts';
 import {
   expectService,
@@ -291,28 +291,24 @@ describe('a reader of events that does not read', () => {
   });
 
   // i[verify events.stream] i[verify events.gap]
-  // In `npm test`, `operator/events.test.ts` shows this.
-  it.runIf(isLongRun)(
-    'costs a bounded amount of memory and is told which events it missed',
-    flood,
-    async () => {
-      const reader = await lazyReader();
-      const grown = await growth(grove.leader, 3, () => makeEvents(4_000, 'one of many'));
-      expect(grown).toBeLessThan(growthBytesMax);
-      await expectService(grove);
-      const reading = reader.read('"display":"the last');
-      await makeEvents(1, 'the last');
-      const lines = await reading;
-      const gaps = lines.filter(({ type }) => type === 'gap');
-      expect(gaps).toHaveLength(1);
-      const ids = lines.flatMap(({ id }) => (id === undefined ? [] : [id]));
-      expect(ids).toEqual([...new Set(ids)].sort());
-      const [gap] = gaps;
-      const position = gap === undefined ? -1 : lines.indexOf(gap);
-      expect(lines[position - 1]?.id).toBe(gap?.from);
-      expect(lines[position + 1]?.id).toBe(gap?.to);
-    },
-  );
+  // In a short run, `operator/events.test.ts` shows this.
+  longRun.it('costs a bounded amount of memory and is told which events it missed', flood, async () => {
+    const reader = await lazyReader();
+    const grown = await growth(grove.leader, 3, () => makeEvents(4_000, 'one of many'));
+    expect(grown).toBeLessThan(growthBytesMax);
+    await expectService(grove);
+    const reading = reader.read('"display":"the last');
+    await makeEvents(1, 'the last');
+    const lines = await reading;
+    const gaps = lines.filter(({ type }) => type === 'gap');
+    expect(gaps).toHaveLength(1);
+    const ids = lines.flatMap(({ id }) => (id === undefined ? [] : [id]));
+    expect(ids).toEqual([...new Set(ids)].sort());
+    const [gap] = gaps;
+    const position = gap === undefined ? -1 : lines.indexOf(gap);
+    expect(lines[position - 1]?.id).toBe(gap?.from);
+    expect(lines[position + 1]?.id).toBe(gap?.to);
+  });
 
   // i[verify request.bounds]
   it('an unfinished request is closed after ten seconds even if other requests continue', async () => {

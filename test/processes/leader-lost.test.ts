@@ -2,7 +2,7 @@
 
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { allLinked } from './publishing.ts';
 import { createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
@@ -101,8 +101,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify terms.hand-over] g[verify terms.who-may-sign]
-  // In `npm test`, the scenario `away-for-three-terms` shows this.
-  it.runIf(isLongRun)('is followed by a member that was off for three changes of leaders', async () => {
+  // In a short run, the scenario `away-for-three-terms` shows this.
+  longRun.it('is followed by a member that was off for three changes of leaders', async () => {
     const [a, b, c, d] = await grove('a', 'b', 'c', 'd');
     if (a === undefined || b === undefined || c === undefined || d === undefined)
       throw new Error('four nodes');
@@ -127,8 +127,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify terms.recovery]
-  // In `npm test`, `leader-procedures.test.ts` shows this.
-  it.runIf(isLongRun)('has a new leader by the recovery key, on a member that is no standby', async () => {
+  // In a short run, `leader-procedures.test.ts` shows this.
+  longRun.it('has a new leader by the recovery key, on a member that is no standby', async () => {
     const [a, b, c] = await grove('a', 'b', 'c');
     if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');
     const file = `${place.path}/grove.key`;
@@ -148,7 +148,7 @@ describe('a grove whose leader is lost', () => {
 
   // g[verify membership.found-again] g[verify membership.instead]
   // `leader-procedures.test.ts` founds a grove again by the manual.
-  it.runIf(isLongRun)(
+  longRun.it(
     'any member can found the grove again, and the others join the new one in one step and keep their apps',
     async () => {
       const [a, b, c] = await grove('a', 'b', 'c');
@@ -196,8 +196,8 @@ describe('a grove whose leader is lost', () => {
   });
 
   // g[verify membership.instead]
-  // In `npm test`, `actors/change-groves.test.ts` shows this.
-  it.runIf(isLongRun)('is not lost to a node whose join of another grove fails', async () => {
+  // In a short run, `actors/change-groves.test.ts` shows this.
+  longRun.it('is not lost to a node whose join of another grove fails', async () => {
     const [a, b] = await grove('a', 'b');
     const other = await place.start('other');
     if (a === undefined || b === undefined) throw new Error('two nodes');

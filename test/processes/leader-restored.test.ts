@@ -3,7 +3,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { OperatorClient } from '../../src/operator/index.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 
 describe('a leader restored from an old backup', () => {
@@ -19,8 +19,8 @@ describe('a leader restored from an old backup', () => {
   afterAll(() => place.clear());
 
   // g[verify leader.hold]
-  // In `npm test`, `actors/recovery.test.ts` shows this.
-  it.runIf(isLongRun)('publishes without reports of members when it is forced', async () => {
+  // In a short run, `actors/recovery.test.ts` shows this.
+  longRun.it('publishes without reports of members when it is forced', async () => {
     const a = await place.start('a');
     expect(await a.ask('grove', 'param', 'set', 'greeting', 'forced', '--force')).toMatchObject({ seq: 3 });
     expect(await codes((await a.follow()).client)).not.toContain('holding');

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { formGrove } from './publishing.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
@@ -19,7 +19,7 @@ const released = (release: 'ea6f906' | '961862f5' | '57524ec9') => ({
 });
 
 // i[verify signing.older-refused] i[verify signing.older-judged]
-it.runIf(isLongRun)(
+longRun.it(
   'released members are up to date without an assigned app, and never with one',
   { timeout: 180_000 },
   async () => {
@@ -65,24 +65,20 @@ it.runIf(isLongRun)(
   },
 );
 
-it.runIf(isLongRun)(
-  'a grove without signed apps has the payload bytes of 0.2.0',
-  { timeout: 180_000 },
-  async () => {
-    const texts: string[] = [];
-    for (const options of [released('961862f5'), {}]) {
-      const leader = await place.start(`leader-${texts.length}`, options);
-      await leader.ask('grove', 'init', '--label', 'leader');
-      await leader.ask('grove', 'group', 'add', 'web', 'leader');
-      await leader.ask('set', 'app-name', 'shop');
-      await leader.ask('set', 'app-name', 'till', '--on', 'web');
-      const { payload } = (await leader.ask('grove', 'payload')) as { payload: object };
-      const text = JSON.stringify({ ...payload, grove_id: '', created_at: '' });
-      texts.push(text.replaceAll(leader.fingerprint, 'leader'));
-    }
-    expect(texts[1]).toBe(texts[0]);
-  },
-);
+longRun.it('a grove without signed apps has the payload bytes of 0.2.0', { timeout: 180_000 }, async () => {
+  const texts: string[] = [];
+  for (const options of [released('961862f5'), {}]) {
+    const leader = await place.start(`leader-${texts.length}`, options);
+    await leader.ask('grove', 'init', '--label', 'leader');
+    await leader.ask('grove', 'group', 'add', 'web', 'leader');
+    await leader.ask('set', 'app-name', 'shop');
+    await leader.ask('set', 'app-name', 'till', '--on', 'web');
+    const { payload } = (await leader.ask('grove', 'payload')) as { payload: object };
+    const text = JSON.stringify({ ...payload, grove_id: '', created_at: '' });
+    texts.push(text.replaceAll(leader.fingerprint, 'leader'));
+  }
+  expect(texts[1]).toBe(texts[0]);
+});
 
 // i[verify signing.newer-definition] i[verify fleet.defaults]
 it('a member of 0.3.0 gets no definition that it would refuse, and the fleet marks its default', {

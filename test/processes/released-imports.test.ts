@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { gone, movedExports, movedModules } from '../../scripts/moved-modules.mjs';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { declaredNames } from '../released/declared-names.ts';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
@@ -86,7 +86,7 @@ describe('the modules of the releases', () => {
   });
 
   // Each module needs a process of its own.
-  it.runIf(isLongRun)(
+  longRun.it(
     'load whichever comes first, where a forwarded export may close a circle of imports',
     async () => {
       const stayed = Object.entries(movedExports).filter(([path]) => existsSync(join(dist, `../${path}.ts`)));

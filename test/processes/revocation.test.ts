@@ -1,7 +1,7 @@
 /** A removed member: how it learns of the removal, what it keeps, and that every member refuses it. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { askUntil, createPlace, type Daemon, type Place, type Watch } from './support.ts';
 
 interface Status {
@@ -98,34 +98,31 @@ describe('a member that is revoked', () => {
   });
 
   // g[verify store.revoked] g[verify gossip.trust]
-  // In `npm test`, `actors/revoked.test.ts` shows this.
-  it.runIf(isLongRun)(
-    'is still removed after a restart, and returns only with a new invitation',
-    async () => {
-      const atC = await c.follow();
-      await a.ask('grove', 'revoke', c.fingerprint);
-      await atC.event(lostLinkTo(a), 'the end of the link');
-      await c.stop();
-      c = await place.start('c', { listen: c.listening });
-      expect(await c.ask('grove', 'status')).toMatchObject({ state: 'revoked', current_seq: 5 });
-      await c.stop();
-      expect(c.log()).toContainEqual(expect.objectContaining({ level: 40, code: 'revoked' }));
-      c = await place.start('c', { listen: c.listening });
+  // In a short run, `actors/revoked.test.ts` shows this.
+  longRun.it('is still removed after a restart, and returns only with a new invitation', async () => {
+    const atC = await c.follow();
+    await a.ask('grove', 'revoke', c.fingerprint);
+    await atC.event(lostLinkTo(a), 'the end of the link');
+    await c.stop();
+    c = await place.start('c', { listen: c.listening });
+    expect(await c.ask('grove', 'status')).toMatchObject({ state: 'revoked', current_seq: 5 });
+    await c.stop();
+    expect(c.log()).toContainEqual(expect.objectContaining({ level: 40, code: 'revoked' }));
+    c = await place.start('c', { listen: c.listening });
 
-      await c.ask('grove', 'leave');
-      const refused = await c.ctl('grove', 'join', b.listening[0], b.fingerprint, a.fingerprint);
-      expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
-      expect(refused.stderr).toContain('this node was revoked: the leader has to invite it again');
+    await c.ask('grove', 'leave');
+    const refused = await c.ctl('grove', 'join', b.listening[0], b.fingerprint, a.fingerprint);
+    expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
+    expect(refused.stderr).toContain('this node was revoked: the leader has to invite it again');
 
-      const { invite } = (await a.ask('grove', 'invite', c.fingerprint, 'c again')) as { invite: string };
-      expect(await c.ask('grove', 'join', invite)).toMatchObject({ seq: 6 });
-      expect(await c.ask('grove', 'status')).toMatchObject({ state: 'following' });
-    },
-  );
+    const { invite } = (await a.ask('grove', 'invite', c.fingerprint, 'c again')) as { invite: string };
+    expect(await c.ask('grove', 'join', invite)).toMatchObject({ seq: 6 });
+    expect(await c.ask('grove', 'status')).toMatchObject({ state: 'following' });
+  });
 
   // g[verify gossip.suspicion] g[verify gossip.trust]
-  // In `npm test`, `actors/gossip/gossip.test.ts` shows this.
-  it.runIf(isLongRun)(
+  // In a short run, `actors/gossip/gossip.test.ts` shows this.
+  longRun.it(
     'a member that was removed while it was stopped is refused by every member and told the reason by the leader',
     async () => {
       await c.stop();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ask, pageOf, signIn } from '../inspector/http.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { startGrove } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
@@ -127,7 +127,7 @@ describe('a secret of the grove', () => {
 
   // g[verify secret.carried] g[verify membership.found-again]
   // `daemon/secret-readers.test.ts` and `leader-procedures.test.ts` found groves with secrets again.
-  it.runIf(isLongRun)(
+  longRun.it(
     'stays in a grove that is founded again, and those that the new leader cannot read are named',
     async () => {
       const grove = await startGrove(place, 'leader', 'first', 'second');

@@ -105,20 +105,17 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   }, 400_000);
 
   // t[verify dial.carriers]
-  // In `npm test`, the test with a NAT forms its grove without UDP.
+  // In a short run, the test with a NAT forms its grove without UDP.
   for (const [where, ends] of variations<[string, ('left' | 'right')[]]>(
     ['towards the leader', ['left']],
     ['towards the member', ['right']],
     ['both ways', ['left', 'right']],
   ))
-    it.runIf(isLongRun)(
-      `form a grove though the network loses all UDP ${where}`,
-      async ({ place, cable, expect }) => {
+    if (isLongRun)
+      it(`form a grove though the network loses all UDP ${where}`, async ({ place, cable, expect }) => {
         for (const end of ends) await cable[end].lose('meta l4proto udp');
         await converge(await formGrove({ place, cable, expect }), 'a');
-      },
-      200_000,
-    );
+      }, 200_000);
 
   // t[verify dial.carriers]
   it('links continue over TCP when the network drops UDP packets in one direction and then in both', async ({

@@ -9,18 +9,25 @@ const file = (status: string, ...tests: readonly string[]) => ({
 const good = {
   numPassedTests: 2,
   numFailedTests: 0,
-  numPendingTests: 1,
-  numTodoTests: 1,
+  numPendingTests: 0,
+  numTodoTests: 0,
   testResults: [file('passed', 'passed', 'passed')],
 };
 
+const partial = { ...good, numPendingTests: 1, numTodoTests: 1 };
+
 describe('the summary of a test run', () => {
   it('counts what passed, and tests that were skipped or are still to be written', () => {
-    expect(summarise(good, true)).toEqual({ passed: 2, failed: 0, skipped: 2 });
+    expect(summarise(partial, true, 'darwin')).toEqual({ passed: 2, failed: 0, skipped: 2 });
+  });
+
+  it('passes on Linux only when no test was skipped', () => {
+    expect(summarise(good, true, 'linux').failed).toBe(0);
+    expect(summarise(partial, true, 'linux').failed).toBe(1);
   });
 
   it('counts failed tests once, not their files again', () => {
-    const report = { ...good, numFailedTests: 1, testResults: [file('failed', 'passed', 'failed')] };
+    const report = { ...partial, numFailedTests: 1, testResults: [file('failed', 'passed', 'failed')] };
     expect(summarise(report, false)).toEqual({ passed: 2, failed: 1, skipped: 2 });
   });
 

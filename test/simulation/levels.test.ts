@@ -10,7 +10,7 @@ import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
 import { at, followers, minute, second } from '../../src/simulation/scenarios/steps.ts';
 import { following, groupsAndTrials } from '../../src/simulation/scenarios/trials.ts';
 import type { Check, World } from '../../src/simulation/world/world.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 
 const greeting = (value: string) => ({ set: [{ name: 'greeting', value }] });
 const tryOn = (...nodes: number[]) => ({ try: { nodes, bakeSeconds: 7, promotes: true } });
@@ -234,7 +234,7 @@ it('a plan with groups and trials is read back from its text', () => {
 });
 
 // g[verify trial.silence] g[verify trial.waves]
-it.runIf(isLongRun)(
+longRun.it(
   'fifty members whose links break for 20 s every ten minutes finish a trial of three waves without a person',
   () => {
     const [members, everyMs, bakeSeconds] = [50, 10 * minute, 180];

@@ -10,7 +10,7 @@ import {
 } from '../../src/simulation/scenarios/machines.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { at } from '../../src/simulation/scenarios/steps.ts';
-import { isLongRun } from '../long-run.ts';
+import { longRun } from '../long-run.ts';
 import { type MachineMistake, machineMistakes } from './planted-machine.ts';
 
 const first = firstShop(false);
@@ -66,7 +66,7 @@ it.each<[MachineMistake, Plan, string]>([
 });
 
 // The test above shows the same with one plan for each mistake.
-it.runIf(isLongRun).each(Object.entries(machineMistakes))(
+longRun.it.each(Object.entries(machineMistakes))(
   'the seeds of the scenario find it when %s',
   (_mistake, plant) => {
     const seeds = Array.from({ length: 150 }, (_, index) => index + 1);

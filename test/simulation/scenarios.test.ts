@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Played } from '../../src/simulation/plan/index.ts';
 import { scenarioNamed, scenarios } from '../../src/simulation/scenarios/index.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
-import { isLongRun, variations } from '../long-run.ts';
+import { isLongRun, longRun, variations } from '../long-run.ts';
 
 /** Smaller groves than the defaults keep the whole library below a minute. */
 const sizes: { readonly [name: string]: number } = {
@@ -57,7 +57,7 @@ describe('a grove comes through', () => {
 
   // Seed 69 ends the run while a close message is still travelling.
   // The library above plays this scenario with fewer nodes.
-  it.runIf(isLongRun)('an unruly network, up to the last moment', () => {
+  longRun.it('an unruly network, up to the last moment', () => {
     expect(played('unruly-network', 69, 15).violations).toEqual([]);
   });
 });

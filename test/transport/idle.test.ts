@@ -124,16 +124,17 @@ onBothCarriers('a connection with the usual limits', (carrier) => {
   });
 
   // t[verify idle.slow-reader]
-  it.runIf(carrier === 'tcp')('gives a sign of life unasked when it has only received for 15 s', async () => {
-    const { far, relay, outbound, inbound } = await pairOnMovedClock();
-    const stream = openStream(outbound);
-    stream.write(text('the beginning'));
-    await nextStream(inbound);
-    for (let count = relay.passed.waitingValues.length; count > 0; count -= 1) await relay.passed.next();
-    far.skip(transportLimits.keepAliveMs);
-    stream.write(text('the rest'));
-    await expect.poll(() => relay.passed.waitingValues).toEqual(['to-server', 'to-client']);
-  });
+  if (carrier === 'tcp')
+    it('gives a sign of life unasked when it has only received for 15 s', async () => {
+      const { far, relay, outbound, inbound } = await pairOnMovedClock();
+      const stream = openStream(outbound);
+      stream.write(text('the beginning'));
+      await nextStream(inbound);
+      for (let count = relay.passed.waitingValues.length; count > 0; count -= 1) await relay.passed.next();
+      far.skip(transportLimits.keepAliveMs);
+      stream.write(text('the rest'));
+      await expect.poll(() => relay.passed.waitingValues).toEqual(['to-server', 'to-client']);
+    });
 });
 
 /** The system's timers on a clock that can skip time. */

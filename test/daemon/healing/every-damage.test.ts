@@ -3,7 +3,7 @@ import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isLongRun } from '../../long-run.ts';
+import { isLongRun, longRun } from '../../long-run.ts';
 import { leaderAndSite, overwrite, pageBytes, recorded, snapshotOf, zeroPageUnderNode } from './site.ts';
 
 const timeout = isLongRun ? 1_800_000 : 120_000;
@@ -57,30 +57,26 @@ it('a member comes back whichever page of its database is zeros', { timeout }, a
     );
 });
 
-// In `npm test`, `healing.test.ts` shows this for one page.
-it.runIf(isLongRun)(
-  'a running member takes the next version whichever page becomes zeros',
-  { timeout },
-  async () => {
-    const grove = await leaderAndSite();
-    await grove.site.close();
-    const putBack = snapshotOf(grove.dataDir, grove.machine);
-    const path = join(grove.dataDir, 'grove.db');
-    const pages = statSync(path).size / pageBytes;
-    let release = '2';
-    for (let page = 0; page < pages; page += 1) {
-      putBack();
-      const site = await grove.start();
-      await grove.expectBack(site, release);
-      await recorded(site, release);
-      zeroPageUnderNode(path, page);
-      release = `page-${page + 1}`;
-      await grove.leader.run('set', 'release', release);
-      await grove.expectBack(site, release);
-      await site.close();
-    }
-  },
-);
+// In a short run, `healing.test.ts` shows this for one page.
+longRun.it('a running member takes the next version whichever page becomes zeros', { timeout }, async () => {
+  const grove = await leaderAndSite();
+  await grove.site.close();
+  const putBack = snapshotOf(grove.dataDir, grove.machine);
+  const path = join(grove.dataDir, 'grove.db');
+  const pages = statSync(path).size / pageBytes;
+  let release = '2';
+  for (let page = 0; page < pages; page += 1) {
+    putBack();
+    const site = await grove.start();
+    await grove.expectBack(site, release);
+    await recorded(site, release);
+    zeroPageUnderNode(path, page);
+    release = `page-${page + 1}`;
+    await grove.leader.run('set', 'release', release);
+    await grove.expectBack(site, release);
+    await site.close();
+  }
+});
 
 const damages = {
   empty: (path: string) => truncateSync(path),

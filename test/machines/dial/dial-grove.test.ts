@@ -1,7 +1,7 @@
 /** Many dial loops together: the network of links that they form, and how it heals after a partition. */
 import { describe, expect, it } from 'vitest';
 import type { PeerEntry } from '../../../src/protocol/types.ts';
-import { isLongRun } from '../../long-run.ts';
+import { longRun } from '../../long-run.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { addressOf, fingerprintOf, inputFor, startLoop } from './dial-harness.ts';
 
@@ -152,7 +152,7 @@ describe('a grove of dial loops', () => {
 
   // g[verify dial.trade]
   // The scenario `partition-halves` heals a small grove, and the tests of one dial loop prove the trading of links.
-  it.runIf(isLongRun)(
+  longRun.it(
     'that was cut in two for an hour grows together again although hardly anybody lacks links',
     () => {
       const grove = new Grove(40);

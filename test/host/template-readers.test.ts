@@ -1,11 +1,12 @@
 /** Values that the helpers `url`, `xml` and `dotenv` write, read back by the real readers of these formats. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderTemplate } from '../../src/apps/index.ts';
-import { temporaryDirectory } from './fixture.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { longRun } from '../long-run.ts';
 
 const pieces = [...`ab1 '"\`\\$#={}%&<>:/@?+*!\n\té€😀`, `\${HOME}`, '$HOME', '\\n', '\r', ']]>', '\nB=2'];
 const values = [
@@ -19,10 +20,6 @@ const values = [
 function written(helper: string, value: string): string | null {
   const verdict = renderTemplate(`{{value | ${helper}}}`, { value });
   return verdict.ok ? verdict.value.text : null;
-}
-
-function runs(program: string, ...words: readonly string[]): boolean {
-  return spawnSync(program, words).status === 0;
 }
 
 function json(program: string, ...words: readonly string[]) {
@@ -56,12 +53,13 @@ describe('a value in a .env file', () => {
     );
   });
 
-  it.runIf(runs('python3', '-c', 'import dotenv'))('is read back by python-dotenv', () => {
+  it('is read back by python-dotenv', () => {
     const script = 'import dotenv, json, sys; print(json.dumps(dotenv.dotenv_values(sys.argv[1])))';
-    expect(readBy((file) => json('python3', '-c', script, file))).toEqual(taken);
+    expect(readBy((file) => json('/usr/bin/python3', '-c', script, file))).toEqual(taken);
   });
 
-  it.runIf(runs(compose, 'version'))('is read back by Compose', () => {
+  // It needs Compose 2, which Debian 12 does not have.
+  longRun.it('is read back by Compose', () => {
     const read = readBy((file) => {
       writeFileSync(`${file}.yaml`, 'name: shop\nservices: {shop: {image: shop, env_file: app.env}}\n');
       return json(compose, '-f', `${file}.yaml`, 'config', '--format', 'json').services.shop.environment;
@@ -93,7 +91,7 @@ describe('a value', () => {
     }
   });
 
-  it.runIf(runs('python3', '-c', 'import pyexpat'))('is the text of an XML element or attribute', () => {
+  it('is the text of an XML element or attribute', () => {
     const file = join(temporaryDirectory(), 'app.xml');
     const texts = values.map((value) => written('xml', value));
     writeFileSync(
@@ -102,7 +100,9 @@ describe('a value', () => {
     );
     const script = `import json, sys, xml.etree.ElementTree as tree
 print(json.dumps([[v.get('a'), v.get('b'), v.text or ''] for v in tree.parse(sys.argv[1]).getroot()]))`;
-    expect(json('python3', '-c', script, file)).toEqual(values.map((value) => [value, value, value]));
+    expect(json('/usr/bin/python3', '-c', script, file)).toEqual(
+      values.map((value) => [value, value, value]),
+    );
   });
 
   it('is refused when XML has no way to write it', () => {

@@ -3,15 +3,15 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
-import { openSlowLine } from '../../bench/inspector/slow-line.mjs';
-import { variations } from '../long-run.ts';
-import type { Daemon, Place } from '../processes/support.ts';
-import { seriousFindings } from './axe.ts';
-import { pageAddress } from './browser.ts';
-import { type Hands, keyboard, mouse } from './hands.ts';
-import { growGrove } from './nodes.ts';
-import { pageTest as it } from './page-test.ts';
-import { growLargeGrove } from './reported-members.ts';
+import { openSlowLine } from '../../../bench/inspector/slow-line.mjs';
+import { variations } from '../../long-run.ts';
+import type { Daemon, Place } from '../../processes/support.ts';
+import { seriousFindings } from '../axe.ts';
+import { pageAddress } from '../browser.ts';
+import { type Hands, keyboard, mouse } from '../hands.ts';
+import { growGrove } from '../nodes.ts';
+import { pageTest as it } from '../page-test.ts';
+import { growLargeGrove } from '../reported-members.ts';
 
 const ways = { 'the keyboard': keyboard, 'the mouse': mouse };
 const plain = { machines: 10, reported: 0, isSlow: false };

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { readSignableApp } from '../../src/apps/index.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
-import { ctl, temporaryDirectory } from './ctl.ts';
 
 const definition = `app: shop
 user: root

@@ -6,13 +6,12 @@ import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { isLongRun } from '../long-run.ts';
-import { canSeparate, layInternet, type Machine } from './namespaces.ts';
-import { createPlace, ctlProgram, type Daemon } from './support.ts';
+import { canSeparate, layInternet, type Machine } from '../namespaces.ts';
+import { createPlace, ctlProgram, type Daemon } from '../support.ts';
 
 type Name = 'office' | 'hub' | 'new' | 'on' | 'off';
 
-const manual = readFileSync(new URL('../../docs/operating/hubs.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/operating/hubs.md', import.meta.url), 'utf8');
 const hubName = 'hub.example.org';
 const listen = ['--listen', '[::]:7891'];
 const asHub = [...listen, '--advertise', `${hubName}:7891`];
@@ -101,7 +100,7 @@ async function starWithOneSiteOff() {
   return { place, backup, running, start, stop, ctl, pointNameTo, follow, expectSitesBack };
 }
 
-describe.runIf(isLongRun && canSeparate())('all sites come back to a hub', { timeout: 400_000 }, () => {
+describe.runIf(canSeparate())('all sites come back to a hub', { timeout: 400_000 }, () => {
   it('that is rebuilt, and runs empty before its backup is restored', async () => {
     const star = await starWithOneSiteOff();
     await star.ctl('hub', 'backup', star.backup);

@@ -12,7 +12,7 @@ import type {
   RenderRequest,
   RenderResult,
 } from '../../src/ports/index.ts';
-import { temporaryDirectory } from './fixture.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
 
 const mayMount = process.platform === 'linux' && process.getuid?.() === 0;
 

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { guardsOf } from '../../src/protocol/index.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
-import { startNode } from './fixture.ts';
+import { startNode } from '../operator/fixture.ts';
 
 // i[verify guards.listed]
 it('names the members without signed apps and those that refuse the definition, because one --accept lifts both', async () => {

@@ -7,11 +7,10 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
-import { loadUserKey, type Role } from '../../src/operator/index.ts';
-import { isLongRun } from '../long-run.ts';
-import { canSeparate, layInternet } from '../processes/namespaces.ts';
-import { createPlace, ctlProgram, startChild } from '../processes/support.ts';
-import { browserOf, findChromium, goTo, startChromium } from './browser.ts';
+import { loadUserKey, type Role } from '../../../src/operator/index.ts';
+import { canSeparate, layInternet } from '../../processes/namespaces.ts';
+import { createPlace, ctlProgram, startChild } from '../../processes/support.ts';
+import { browserOf, findChromium, goTo, startChromium } from '../browser.ts';
 
 const sites = ['typo', 'died', 'undid'] as const;
 type Site = (typeof sites)[number];
@@ -20,7 +19,7 @@ const listen = ['[::]:7891'];
 const waitMsMax = 120_000;
 
 // w[verify ctl.page] w[verify view.roles]
-it.runIf(isLongRun && canSeparate())(
+it.runIf(canSeparate())(
   'finds a refused definition, a dead service and the reason of an undo, retries, and shows all green',
   { timeout: 600_000 },
   async () => {

@@ -1,10 +1,10 @@
 /** The commands and the page of a leader show the state of each of its 15 members, six of which are linked only with other members. */
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { canMount } from '../processes/small-disk.ts';
-import { createPlace, type Place } from '../processes/support.ts';
-import { growTwoHops, type TwoHops } from '../processes/two-hops.ts';
-import { type Browser, launchBrowser } from './browser.ts';
+import { canMount } from '../../processes/small-disk.ts';
+import { createPlace, type Place } from '../../processes/support.ts';
+import { growTwoHops, type TwoHops } from '../../processes/two-hops.ts';
+import { type Browser, launchBrowser } from '../browser.ts';
 
 /** 15 processes start on a machine that may be busy. */
 const growMs = 240_000;

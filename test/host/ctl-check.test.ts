@@ -6,8 +6,8 @@ import { checkApps } from '../../src/apps/index.ts';
 import { findingsOf } from '../../src/operator/settings/findings.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
-import { ctl, temporaryDirectory } from './ctl.ts';
 
 let laptop: ReturnType<typeof temporaryDirectory>;
 const at = (path: string) => join(laptop.path, path);

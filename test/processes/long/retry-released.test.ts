@@ -1,9 +1,8 @@
 /** A retry in a grove with real released programs. `test/actors/apps/retry.test.ts` has the behaviour of today's members. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { isLongRun } from '../long-run.ts';
-import { type Release, unpackReleased } from '../released/program.ts';
-import { formGrove } from './publishing.ts';
-import { createPlace, deadlineMs, type Place } from './support.ts';
+import { type Release, unpackReleased } from '../../released/program.ts';
+import { formGrove } from '../publishing.ts';
+import { createPlace, deadlineMs, type Place } from '../support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -12,7 +11,7 @@ beforeEach(() => {
 afterEach(() => place.clear());
 
 // g[verify retry.field] i[verify settings.retry] i[verify fleet.apps]
-it.runIf(isLongRun).each<Release>(['961862f5', 'ea6f906'])(
+it.each<Release>(['961862f5', 'ea6f906'])(
   'a member of %s is named as unable, needs no upgrade, and hands the request to a member that was off',
   async (release) => {
     const [office, old, site] = await Promise.all([
@@ -41,7 +40,7 @@ it.runIf(isLongRun).each<Release>(['961862f5', 'ea6f906'])(
 );
 
 // g[verify retry.kept]
-it.runIf(isLongRun)('a revert keeps a request, and a standby of 0.2.0 takes over after it', async () => {
+it('a revert keeps a request, and a standby of 0.2.0 takes over after it', async () => {
   const [office, old] = await Promise.all([
     place.start('office'),
     place.start('old', { program: unpackReleased(place.directory('released'), '961862f5') }),

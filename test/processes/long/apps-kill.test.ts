@@ -5,9 +5,9 @@
  */
 import { createHash, randomInt } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
-import { createApp, Notes, request, settled, show } from './apps-support.ts';
-import { chance, type Killable } from './kill-support.ts';
-import { createPlace, type Daemon, type Place } from './support.ts';
+import { createApp, Notes, request, settled, show } from '../apps-support.ts';
+import { chance, type Killable } from '../kill-support.ts';
+import { createPlace, type Daemon, type Place } from '../support.ts';
 
 const rounds = Number(process.env.APPS_KILL_ROUNDS ?? '') || 3;
 const timeoutMs = 60_000 + rounds * 15_000;

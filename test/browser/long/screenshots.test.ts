@@ -6,7 +6,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { loadUserKey } from '../../src/operator/index.ts';
+import { loadUserKey } from '../../../src/operator/index.ts';
 import {
   createPlace,
   ctlProgram,
@@ -14,9 +14,9 @@ import {
   deadlineMs,
   type Place,
   startChild,
-} from '../processes/support.ts';
-import { type Browser, launchBrowser, type PageOptions } from './browser.ts';
-import { growGrove } from './nodes.ts';
+} from '../../processes/support.ts';
+import { type Browser, launchBrowser, type PageOptions } from '../browser.ts';
+import { growGrove } from '../nodes.ts';
 
 const folder = process.env.GROVE_SCREENSHOTS;
 const bytesMax = 256 * 1_024;

@@ -21,7 +21,7 @@ import { compareFile, draftFile } from '../../src/apps/render-file.ts';
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/ports/index.ts';
-import { temporaryDirectory } from './fixture.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
 
 const isRoot = process.getuid?.() === 0;
 const nobody = 65_534;

@@ -4,8 +4,8 @@ import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
+import { ctl } from '../cli/ctl.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
-import { ctl } from './ctl.ts';
 
 let node: OperatorNode;
 let nelson: TestNode;

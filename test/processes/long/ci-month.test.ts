@@ -7,10 +7,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeF
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { isLongRun } from '../long-run.ts';
-import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs, type Place } from './support.ts';
+import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs, type Place } from '../support.ts';
 
-const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/operating/fleet.md', import.meta.url), 'utf8');
 const blocks = [...page.matchAll(/^```\w+\n([\s\S]*?)^```$/gm)].map(([, block = '']) => block);
 const blockWith = (text: string) =>
   blocks.find((block) => block.includes(text)) ?? expect.fail(`no block has ${text}`);
@@ -49,7 +48,7 @@ function checkOut(): string {
 /** Runs the job on a checkout of its own, and expects this exit code. Only its bake time differs from the manual's. */
 async function job(exitCode: number, { step = 'publish', bake = '1s' } = {}): Promise<string> {
   const checkout = checkOut();
-  copyFileSync(new URL('../../docs/example-repository/ci.sh', import.meta.url), join(checkout, 'job.sh'));
+  copyFileSync(new URL('../../../docs/example-repository/ci.sh', import.meta.url), join(checkout, 'job.sh'));
   const git =
     'git init -q . && git -c user.name=Ana -c user.email=ana@example.org commit -q --allow-empty -m Change';
   const run = await shell(`${git} && sh job.sh ${step}`, checkout, {
@@ -97,7 +96,7 @@ async function addClinic(how: 'invited' | 'enrolled'): Promise<void> {
   );
 }
 
-describe.runIf(isLongRun)("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
+describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
   beforeAll(async () => {
     place = createPlace();
     work = place.directory('work');

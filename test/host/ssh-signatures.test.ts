@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readAppSigners, signAppText, verifySignedApp } from '../../src/apps/index.ts';
 import { parseAppSigners } from '../../src/protocol/index.ts';
-import { makeSigningKey } from './signing-key.ts';
+import { makeSigningKey } from '../apps/signing-key.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'signatures-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,0 +1,66 @@
+/** The programs that `npm run test:system` needs beyond those of the README, and the Debian packages that have them. */
+import { spawnSync } from 'node:child_process';
+
+export const chromiumPrograms = [
+  '/usr/bin/chromium-headless-shell',
+  '/usr/bin/chromium',
+  '/usr/bin/chromium-browser',
+  '/usr/bin/google-chrome',
+];
+
+/**
+ * `probe` is a shell command that succeeds where the need is met. Without one, `name` is looked up on the PATH.
+ *
+ * @typedef {{ name: string, packages: string, probe?: string }} Need
+ * @type {readonly Need[]}
+ */
+const needs = [
+  {
+    name: 'Chromium',
+    packages: 'chromium-headless-shell fonts-liberation',
+    probe: chromiumPrograms.map((path) => `test -x ${path}`).join(' || '),
+  },
+  { name: 'nginx', packages: 'nginx-light', probe: 'test -x /usr/sbin/nginx' },
+  { name: 'prometheus', packages: 'prometheus' },
+  { name: 'promtool', packages: 'prometheus' },
+  { name: 'ssh-keygen', packages: 'openssh-client' },
+  { name: 'openssl', packages: 'openssl' },
+  { name: 'git', packages: 'git' },
+  { name: 'curl', packages: 'curl' },
+  { name: 'ip', packages: 'iproute2' },
+  { name: 'nft', packages: 'nftables' },
+  { name: 'systemd-analyze', packages: 'systemd' },
+  ...['cryptography', 'dotenv'].map((module) => ({
+    name: `Python's ${module}`,
+    packages: `python3-${module}`,
+    probe: `/usr/bin/python3 -c 'from ${module} import __file__ as file; assert file'`,
+  })),
+];
+
+/** @param {NodeJS.ProcessEnv} env */
+export function missingNeeds(env = process.env) {
+  return needs.filter(
+    ({ name, probe = `test -x "$(command -v ${name})"` }) =>
+      spawnSync('/bin/sh', ['-c', probe], { env }).status !== 0,
+  );
+}
+
+/** @param {readonly Need[]} missing */
+export function packagesOf(missing) {
+  return [...new Set(missing.map(({ packages }) => packages))].join(' ');
+}
+
+/**
+ * One line that says why the system tests cannot run, or null when they can.
+ *
+ * @param {readonly Need[]} missing
+ * @param {boolean} isRoot
+ */
+export function whyUnfit(missing, isRoot) {
+  const names = missing.map(({ name }) => name).join(', ');
+  const sentences = [
+    isRoot ? [] : 'Run it as root: its tests mount disks and change users.',
+    names === '' ? [] : `Missing: ${names}. To install them: sudo apt-get install ${packagesOf(missing)}`,
+  ].flat();
+  return sentences.length === 0 ? null : sentences.join(' ');
+}
