@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { loadUserKey } from '../../src/operator/index.ts';
 import { servePage } from '../cli/served-page.ts';
-import { longRun } from '../long-run.ts';
+import { isLongRun } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { goTo } from './browser.ts';
 import { pageTest as it } from './page-test.ts';
@@ -40,9 +40,10 @@ it('has the buttons of the key’s present role, and opens the statecharts on th
 });
 
 // w[verify ctl.page-older]
-longRun.it('tells the operator of a 0.2.0 node to upgrade it or to use --inspect', async ({ place }) => {
-  const node = await place.start('old', {
-    program: unpackReleased(place.directory('released'), '961862f5'),
+if (isLongRun)
+  it('tells the operator of a 0.2.0 node to upgrade it or to use --inspect', async ({ place }) => {
+    const node = await place.start('old', {
+      program: unpackReleased(place.directory('released'), '961862f5'),
+    });
+    await expect(servePage(['--data-dir', node.dataDir])).rejects.toThrow(/exit code 1.*0\.2\.0.*--inspect/s);
   });
-  await expect(servePage(['--data-dir', node.dataDir])).rejects.toThrow(/exit code 1.*0\.2\.0.*--inspect/s);
-});
