@@ -7,6 +7,7 @@ import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest, ToHealth } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
 import {
+  bookkeeperName,
   healthOfApp,
   replacedName,
   reportsName,
@@ -46,6 +47,7 @@ import type { RefusedFile } from './apps/live-apps.ts';
 import { reasonSeals } from './apps/reason-seals.ts';
 import { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, GrovePorts } from './grove-ports.ts';
+import { type Inbox, lastingInbox } from './inbox.ts';
 import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import { createLinkTable } from './links/link-table.ts';
 import type { NodeResources, SecretInput } from './node-resources.ts';
@@ -171,7 +173,8 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   const notices = (): Readonly<Notices> => noticesOf(supervisor.system);
   const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(() => notices().supervisor.standing);
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
-  const events = createEventLog({ store: ports.store, clock: ports.clock, log });
+  const inbox: Inbox = lastingInbox(() => supervisor.system.get(bookkeeperName));
+  const events = createEventLog({ store: ports.store, clock: ports.clock, log, inbox });
   const desk = createRequestDesk();
   const apps = createAppResources(ports, log, links);
   const { asks } = apps;

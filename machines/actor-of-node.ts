@@ -5,6 +5,8 @@ type System = AnyActorRef['system'];
 
 export const supervisorName = 'supervisor';
 export const linksName = 'links';
+export const endpointName = 'endpoint';
+export const bookkeeperName = 'bookkeeper';
 export const dialLoopName = 'dialLoop';
 export const treeName = 'tree';
 export const applierName = 'applier';

@@ -5,6 +5,8 @@
  * A probe must not blame a change for what other machines do. So a connection to any member passes: the leader may be a
  * laptop that was just closed. And connections to this node are required only if one could be made before the change: an
  * inbound link alone may have come through an old NAT mapping, which no new connection finds.
+ *
+ * Each `done` runs in a step of the actor that asked.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -14,6 +16,7 @@ import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { type Inbox, inboxOf, unsupervisedInbox } from '../inbox.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { noticesOf } from '../notice-board.ts';
 
@@ -62,7 +65,7 @@ export class LinkProbes {
       );
     const near = noticesOf(asker.system).reports;
     let cancel: Cancel = () => {};
-    const cancelReach = this.#reach(this.#places(near), (place) => {
+    const cancelReach = this.#reach(inboxOf(asker), this.#places(near), (place) => {
       if (place === null)
         return done({ ok: false, reason: failure('outbound', 'no new connection to a member can be made') });
       const found = (needsInbound: boolean) => {
@@ -107,7 +110,7 @@ export class LinkProbes {
     const others = this.#places(noticesOf(asker.system).reports).filter(
       ({ address }) => address !== target.address,
     );
-    return this.#reach([target, ...others], (place) => done(place !== null));
+    return this.#reach(inboxOf(asker), [target, ...others], (place) => done(place !== null));
   }
 
   /**
@@ -134,8 +137,8 @@ export class LinkProbes {
   }
 
   /** One new connection, for a peer that asked for it. */
-  dial(place: Place, done: (isReached: boolean) => void): void {
-    this.#reach([place], (reached) => done(reached !== null));
+  dial(place: Place, done: (isReached: boolean) => void, inbox: Inbox = unsupervisedInbox()): void {
+    this.#reach(inbox, [place], (reached) => done(reached !== null));
   }
 
   /** Addresses of members, the likeliest to answer first: in a large grove most members are behind NAT, and only a few are probed. */
@@ -171,32 +174,36 @@ export class LinkProbes {
   }
 
   /** Probes the first place, and all others when that one fails or is slow. Answers with the quickest that was reached. */
-  #reach(places: readonly Place[], done: (place: Place | null) => void): Cancel {
+  #reach(inbox: Inbox, places: readonly Place[], done: (place: Place | null) => void): Cancel {
     const { transport, clock } = this.#ports;
+    const timer = inbox.timer(clock, 'dials.due');
     const waiting = [...places];
     let unanswered = waiting.length;
     let isOver = false;
     const cancel = () => {
       isOver = true;
-      clock.clearTimeout(timer);
+      timer.clear();
     };
     const end = (place: Place | null) => {
       cancel();
       done(place);
     };
     const start = ({ address, fingerprint }: Place) =>
-      transport.probe({ address, fingerprint }, (isReached) => {
-        if (isOver) return;
-        unanswered -= 1;
-        if (isReached) end({ address, fingerprint });
-        else startOthers();
-      });
+      transport.probe(
+        { address, fingerprint },
+        inbox.callback('dial.ended', (isReached) => {
+          if (isOver) return;
+          unanswered -= 1;
+          if (isReached) end({ address, fingerprint });
+          else startOthers();
+        }),
+      );
     const startOthers = (): void => {
       if (unanswered === 0) end(null);
       else for (const place of waiting.splice(0)) start(place);
     };
     const first = waiting.shift();
-    const timer = clock.setTimeout(startOthers, first === undefined ? 0 : headStartMs);
+    timer.set(first === undefined ? 0 : headStartMs, startOthers);
     if (first !== undefined) start(first);
     return cancel;
   }
@@ -204,7 +211,8 @@ export class LinkProbes {
   /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
   #ask(asker: AnyActorRef, done: (answer: DialBack) => void): Cancel {
     const near = noticesOf(asker.system).reports;
-    const { clock } = this.#ports;
+    const inbox = inboxOf(asker);
+    const timer = inbox.timer(this.#ports.clock, 'dial-back.due');
     const weightOf = ({ fingerprint, direction }: Link) =>
       fingerprint === near?.standing?.leaderFingerprint ? 2 : Number(direction === 'inbound');
     const peers = this.#open(near)
@@ -214,7 +222,7 @@ export class LinkProbes {
     this.#requests += 1;
     const id = this.#requests;
     const cancel = () => {
-      clock.clearTimeout(timer);
+      timer.clear();
       this.#asked.delete(id);
     };
     const end = (isReached: boolean) => {
@@ -222,10 +230,14 @@ export class LinkProbes {
       if (isReached) done('reached');
       else done(waiting.size < peers.length ? 'unreached' : 'unanswered');
     };
-    const timer = clock.setTimeout(() => end(false), peers.length === 0 ? 0 : answerTimeoutMs);
-    this.#asked.set(id, (linkId, isReached) => {
-      if (waiting.delete(linkId) && (isReached || waiting.size === 0)) end(isReached);
-    });
+    timer.set(peers.length === 0 ? 0 : answerTimeoutMs, () => end(false));
+    this.#asked.set(
+      id,
+      inbox.callback('dial-back.answered', (linkId, isReached) => {
+        if (this.#asked.has(id) && waiting.delete(linkId) && (isReached || waiting.size === 0))
+          end(isReached);
+      }),
+    );
     for (const link of peers)
       sendFrom<ProbeMessage>(asker, wireOfLink(asker.system, link.id), { type: 'probe', id });
     return cancel;

@@ -3,7 +3,6 @@
  * app is created here. An app that exists takes its new definition in its own time (`assigned-change.ts`).
  * The verified definitions are judged together at the end of the round, because a file may move between them.
  */
-import { fromCallback } from 'xstate';
 import type { OffersToActuator } from '../../machines/apps/app-events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import {
@@ -17,6 +16,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, AssignedText, AssignmentStore, Offer, OfferAnswer } from '../../src/ports/index.ts';
 import { formatTimestamp } from '../../src/protocol/index.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { sealValues, storedApp } from './app-values.ts';
@@ -36,7 +36,7 @@ export function offerDefinitionsActor({
   log,
   reporter,
 }: OffersNeeds & Needs<'reporter', never>) {
-  return fromCallback<{ type: string }, Record<never, never>>(({ sendBack, self, system }) => {
+  return callbackActor<{ type: string }, Record<never, never>>(({ sendBack, self, system, inbox }) => {
     const { assignments } = ports.store.apps;
     const round = { ports, files, log, assignments };
     const tell = (event: OffersToActuator) => sendBack(event);
@@ -84,7 +84,10 @@ export function offerDefinitionsActor({
       if (local !== null && !canFollowGrove(local)) answered(localAppWins);
       else
         cancels.push(
-          ports.verifier.offer({ app, value, local: local?.definition ?? null, keepsLocal }, answered),
+          ports.verifier.offer(
+            { app, value, local: local?.definition ?? null, keepsLocal },
+            inbox.callback('offer.answered', answered),
+          ),
         );
     };
     guarded(offerNext);

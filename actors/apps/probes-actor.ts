@@ -1,9 +1,9 @@
 /** Takes the `probe` messages of all links: it makes the connections that peers ask for, and hands answers to the app that waits. */
-import { fromCallback } from 'xstate';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { ProbeHeard } from '../../machines/peer/peer-events.ts';
 import type { Link } from '../../src/ports/index.ts';
 import type { ProbeMessage } from '../../src/protocol/index.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { peersAskedMax } from './link-probes.ts';
 import { Slots } from './slots.ts';
@@ -13,20 +13,19 @@ const favoursAtOnceMax = 16;
 
 // g[impl message.probe]
 export function probesActor({ probes, links }: Needs<'probes' | 'links', never>) {
-  return fromCallback<ProbeHeard, Record<never, never>>(({ receive, self, system }) => {
+  return callbackActor<ProbeHeard, Record<never, never>>(({ receive, self, system, inbox }) => {
     const favours = new Slots(favoursAtOnceMax);
     /** By link id: the requests that wait for the result of the running probe. */
     const unanswered = new Map<string, number[]>();
     /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
     const dialBack = (link: Link) => {
-      const release = favours.take(() =>
-        probes.dial(link, (reached) => {
-          for (const id of unanswered.get(link.id) ?? [])
-            sendFrom<ProbeMessage>(self, wireOfLink(system, link.id), { type: 'probe', id, reached });
-          unanswered.delete(link.id);
-          release();
-        }),
-      );
+      const answer = (reached: boolean): void => {
+        for (const id of unanswered.get(link.id) ?? [])
+          sendFrom<ProbeMessage>(self, wireOfLink(system, link.id), { type: 'probe', id, reached });
+        unanswered.delete(link.id);
+        release();
+      };
+      const release = favours.take(() => probes.dial(link, answer, inbox));
     };
     receive(({ linkId, message: { id, reached } }) => {
       if (reached !== undefined) return probes.answered(linkId, id, reached);

@@ -3,9 +3,9 @@
  * states to draw, so they are no statecharts.
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
-import { sendFrom } from '../../machines/index.ts';
 import type { Clock } from '../../src/ports/index.ts';
 import { oncePerNode } from '../per-node.ts';
+import { raiseLater } from '../timers.ts';
 
 const clockOf = oncePerNode(({ ports }) => ports.clock);
 
@@ -65,6 +65,7 @@ export function reducerActor<State, Event extends EventObject, Input, Output>(
     transition: (snapshot, event, { self, system, defer }) => {
       if (event.type === 'xstate.stop')
         return { ...snapshot, status: 'stopped', output: undefined, error: undefined };
+      if (snapshot.timers.postpones(event)) return snapshot;
       const scope = { self, system, timers: snapshot.timers };
       return after(reducer.step(snapshot.context, event, scope), scope, defer);
     },
@@ -72,12 +73,17 @@ export function reducerActor<State, Event extends EventObject, Input, Output>(
   };
 }
 
+interface ArmedTimer {
+  readonly type: string;
+  readonly firesAt: number;
+  readonly longerMs: (() => number) | undefined;
+  readonly cancel: () => void;
+}
+
 /** The delayed events of one actor, by name. */
 export class Timers {
-  readonly #armed = new Map<
-    string,
-    { readonly type: string; readonly firesAt: number; readonly handle: unknown }
-  >();
+  readonly #armed = new Map<string, ArmedTimer>();
+  readonly #names = new WeakMap<EventObject, string>();
   readonly #self: AnyActorRef;
 
   constructor(self: AnyActorRef) {
@@ -96,20 +102,25 @@ export class Timers {
   /** Replaces the timer of this name. `longerMs` is asked when it is due, and postpones it unless it answers 0. */
   set<Event extends EventObject>(name: string, event: Event, delayMs: number, longerMs?: () => number): void {
     this.clear(name);
-    const handle = this.#clock.setTimeout(() => {
-      this.#armed.delete(name);
-      const moreMs = longerMs?.() ?? 0;
-      if (moreMs > 0) this.set(name, event, moreMs, longerMs);
-      else sendFrom(this.#self, this.#self, event);
-    }, delayMs);
-    this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, handle });
+    const cancel = raiseLater(this.#clock, this.#self, event, delayMs);
+    this.#names.set(event, name);
+    this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, longerMs, cancel });
+  }
+
+  /** Sees each event before its step. The timer that sent it is forgotten, or is set again if its `longerMs` says so. */
+  postpones(event: EventObject): boolean {
+    const name = this.#names.get(event);
+    if (name === undefined) return false;
+    const longerMs = this.#armed.get(name)?.longerMs;
+    this.clear(name);
+    const moreMs = longerMs?.() ?? 0;
+    if (moreMs > 0) this.set(name, event, moreMs, longerMs);
+    return moreMs > 0;
   }
 
   clear(name: string): void {
-    const timer = this.#armed.get(name);
-    if (timer === undefined) return;
+    this.#armed.get(name)?.cancel();
     this.#armed.delete(name);
-    this.#clock.clearTimeout(timer.handle);
   }
 
   clearAll(): void {

@@ -1,5 +1,4 @@
 /** Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only while one of the two waits for a payload. */
-import { fromCallback } from 'xstate';
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/ports/index.ts';
 import {
@@ -10,24 +9,25 @@ import {
   type ByteCount,
   keepsLeastRate,
 } from '../../src/protocol/index.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
 /** Tells the join once that the payload makes progress. The join then starts its time-outs and this actor again. */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
-  return fromCallback<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack }) => {
+  return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
     const link = linkId === null ? null : links.get(linkId);
     if (link === null) return;
     const first = countOf(link, clock);
+    const timer = inbox.timer(clock, 'count.due');
     const look = () => {
       const count = countOf(link, clock);
       if (count.bytes > arrivalBytesMax) return;
       const isProgress = part === 'start' ? count.bytes >= arrivalStartBytes : keepsLeastRate(first, count);
       if (isProgress) sendBack({ type: 'link.receiving' } satisfies LinkReceiving);
-      else timer = clock.setTimeout(look, arrivalLookMs);
+      else timer.set(arrivalLookMs, look);
     };
-    let timer = clock.setTimeout(look, arrivalLookMs);
-    return () => clock.clearTimeout(timer);
+    timer.set(arrivalLookMs, look);
   });
 }
 

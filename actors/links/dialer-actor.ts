@@ -1,22 +1,22 @@
 /** One dial, or one probe, of one address as an actor. */
-import { fromCallback } from 'xstate';
 import type { AddressProbed, AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
 import { type DialTarget, parseNamedAddress } from '../../src/protocol/index.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 
 /** Stopping the actor cancels the dial. */
 export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
-  return fromCallback<{ type: string }, DialAddressInput>(({ input, sendBack }) => {
+  return callbackActor<{ type: string }, DialAddressInput>(({ input, sendBack, inbox }) => {
     const { address, fingerprint } = input;
     const tell = (event: AddressToAttempt) => sendBack(event);
     return ports.transport.dial(
       { address, fingerprint },
       {
-        connected: (link) => {
+        connected: inbox.callback('dial.connected', (link) => {
           links.put(link);
           const reached = parseNamedAddress(address) === null ? {} : { reached: link.address };
           tell({ type: 'address.connected', linkId: link.id, address, ...reached });
-        },
+        }),
         failed: ({ kind, code, detail }) => tell({ type: 'address.failed', address, kind, code, detail }),
       },
     );
@@ -25,7 +25,7 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
 
 /** Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself within seconds. */
 export function proberActor({ ports: { transport } }: Needs<never, 'transport'>) {
-  return fromCallback<{ type: string }, DialTarget>(({ input, sendBack }) => {
+  return callbackActor<{ type: string }, DialTarget>(({ input, sendBack }) => {
     const tell = (isReached: boolean) =>
       sendBack({ type: 'address.probed', ...input, isReached } satisfies AddressProbed);
     transport.probe(input, tell);

@@ -1,10 +1,10 @@
 /** Hands the `enrolment` messages of the wires to the enrolment desk, which lives outside the actor system. */
-import { fromCallback } from 'xstate';
 import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
 import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src/ports/enrolment-lines.ts';
 import type { Link } from '../../src/ports/index.ts';
 import type { EnrolmentMessage } from '../../src/protocol/index.ts';
+import { callbackActor } from '../inbox.ts';
 import type { LinkTable } from './link-table.ts';
 
 /** Stands for the desk among the actors, so that its messages have a sender and a receiver like all others. */
@@ -15,7 +15,7 @@ export function enrolmentsActor({
   readonly enrolments: WiredEnrolmentLines;
   readonly links?: LinkTable;
 }) {
-  return fromCallback<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
+  return callbackActor<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
     ({ receive, self, system }) =>
       receive((event) => {
         const { linkId } = event;

@@ -1,9 +1,9 @@
 /** Both ends of an introduction, in which a member shows its version to a node that does not know its key. */
-import { fromCallback } from 'xstate';
 import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
 import { applierName, sendFrom } from '../../machines/index.ts';
 import type { Candidate } from '../../machines/peer/peer-events.ts';
 import { isListed, listsBoth, memberFingerprints } from '../../src/protocol/index.ts';
+import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
@@ -16,8 +16,8 @@ export function introductionActor({
   ports: { transport, signer },
   work,
 }: Needs<'work', 'transport' | 'signer'>) {
-  return fromCallback<{ type: string }, { readonly address: string }>(
-    ({ input: { address }, sendBack, self, system }) => {
+  return callbackActor<{ type: string }, { readonly address: string }>(
+    ({ input: { address }, sendBack, self, system, inbox }) => {
       const end = (fingerprint: string | null, bytes: number) =>
         sendBack({ type: 'introduction.ended', address, fingerprint, bytes } satisfies IntroductionEnded);
       const submit = (fingerprint: string, line: Uint8Array) => {
@@ -29,33 +29,37 @@ export function introductionActor({
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
-      return transport.askIntroduction(address, ({ fingerprint, line, bytes }) => {
-        if (fingerprint !== null && line !== null) submit(fingerprint, line);
-        end(fingerprint, bytes);
-      });
+      return transport.askIntroduction(
+        address,
+        inbox.callback('introduction.answered', ({ fingerprint, line, bytes }) => {
+          if (fingerprint !== null && line !== null) submit(fingerprint, line);
+          end(fingerprint, bytes);
+        }),
+      );
     },
   );
 }
 
 // g[impl dial.introduction]
 /** Shows the version in force to the members that it lists. The trust gate alone would let former members in. Returns how to stop. */
-export function offerIntroductions({
-  ports: { transport, store },
-  shelf,
-  log,
-}: Needs<'shelf' | 'log', 'transport' | 'store'>): () => void {
+export function offerIntroductions(
+  { ports: { transport, store }, shelf, log }: Needs<'shelf' | 'log', 'transport' | 'store'>,
+  inbox: Inbox,
+): () => void {
   const lineFor = (fingerprint: string) => {
     const membership = store.membership();
     const held = membership?.revokedAtSeq === null ? shelf.get(membership.current) : null;
     return held !== null && isListed(memberFingerprints(held.payload), fingerprint) ? held.line : null;
   };
   return transport.offerIntroductions((fingerprint) =>
-    whenStoreFails(
-      () => lineFor(fingerprint),
-      (detail) => {
-        log.warn('a member gets no introduction: the version could not be read', { detail });
-        return null;
-      },
+    inbox.readNow(() =>
+      whenStoreFails(
+        () => lineFor(fingerprint),
+        (detail) => {
+          log.warn('a member gets no introduction: the version could not be read', { detail });
+          return null;
+        },
+      ),
     ),
   );
 }

@@ -2,12 +2,12 @@
  * The endpoint as an actor: it accepts inbound links, sets the trust gate of gossip, and reports sleep, clock and
  * network changes.
  */
-import { fromCallback } from 'xstate';
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { Clock, Host, TrustVerdict } from '../../src/ports/index.ts';
+import type { Clock, Host, Link, TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
+import { callbackActor, type Inbox, unsupervisedInbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -19,73 +19,82 @@ export function listenerActor({
   log,
   shelf,
 }: Needs<'links' | 'log' | 'shelf', 'transport' | 'store' | 'clock' | 'host'>) {
-  return fromCallback<TrustSet | LinkReject, Record<never, never>>(({ receive, sendBack, self, system }) => {
-    const { transport, store } = ports;
-    const tell = (event: WorldChanged) => sendBack(event);
+  return callbackActor<TrustSet | LinkReject, Record<never, never>>(
+    ({ receive, sendBack, self, system, inbox }) => {
+      const { transport, store } = ports;
+      const tell = (event: WorldChanged) => sendBack(event);
 
-    /** Former members, with the number of the first payload here that did not list them. */
-    let removedAt: ReadonlyMap<string, number> = new Map();
+      /** Former members, with the number of the first payload here that did not list them. */
+      let removedAt: ReadonlyMap<string, number> = new Map();
 
-    const stopListening = transport.listen((link) => {
-      links.put(link);
-      const { id: linkId, fingerprint, address } = link;
-      const removal = removalOf(ports, log, fingerprint, removedAt.get(fingerprint));
-      sendFrom<LinkAccepted>(self, system.get(linksName), {
-        type: 'link.accepted',
-        linkId,
-        fingerprint,
-        address,
-        ...(removal === null ? {} : { removal }),
+      /** A link that this actor fails to hand on is closed, so that its peer dials again. */
+      let unclaimed: Link | null = null;
+
+      const accept = (link: Link) => {
+        unclaimed = link;
+        const { id: linkId, fingerprint, address } = link;
+        const removal = removalOf(ports, log, fingerprint, removedAt.get(fingerprint));
+        links.put(link);
+        unclaimed = null;
+        sendFrom<LinkAccepted>(self, system.get(linksName), {
+          type: 'link.accepted',
+          linkId,
+          fingerprint,
+          address,
+          ...(removal === null ? {} : { removal }),
+        });
+      };
+      const stopListening = transport.listen(inbox.callback('link.arrived', accept));
+      const stopOffering = offerIntroductions({ ports, shelf, log }, inbox);
+      const tellChange = (what: WorldChanged['what']) => {
+        tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
+        // A forward step of the clock looks like sleep, so both count as a moved clock.
+        if (what !== 'network')
+          sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
+      };
+      watchWorld(ports, tellChange, inbox);
+
+      receive((event) => {
+        if (event.type === 'link.reject') {
+          links.get(event.linkId)?.close(event.code, event.reason);
+          links.drop(event.linkId);
+          return;
+        }
+        const { members, farewell, admitsFormer = false } = event;
+        if (farewell !== undefined) {
+          transport.setTrust((fingerprint) => (isListed(members, fingerprint) ? null : farewell));
+          return;
+        }
+        // g[impl gossip.trust]
+        const former = whenStoreFails<ReturnType<typeof store.formerMembers>>(
+          () => store.formerMembers(),
+          (detail) => {
+            log.warn('former members are refused as strangers: they could not be read', { detail });
+            return [];
+          },
+        );
+        removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
+        transport.setTrust((fingerprint) => {
+          if (isListed(members, fingerprint)) return null;
+          // Without members this node has left its grove: the close code must not blame the peer.
+          if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
+          const seq = removedAt.get(fingerprint);
+          // g[impl terms.removed]
+          if (seq !== undefined && admitsFormer) return null;
+          return seq === undefined
+            ? nobody()
+            : { code: closeCodes.revoked, reason: revokedReason(Math.max(seq, 1)) };
+        });
       });
-    });
-    const stopOffering = offerIntroductions({ ports, shelf, log });
-    const stopWatching = watchWorld(ports, (what) => {
-      tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
-      // A forward step of the clock looks like sleep, so both count as a moved clock.
-      if (what !== 'network')
-        sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
-    });
 
-    receive((event) => {
-      if (event.type === 'link.reject') {
-        links.get(event.linkId)?.close(event.code, event.reason);
-        links.drop(event.linkId);
-        return;
-      }
-      const { members, farewell, admitsFormer = false } = event;
-      if (farewell !== undefined) {
-        transport.setTrust((fingerprint) => (isListed(members, fingerprint) ? null : farewell));
-        return;
-      }
-      // g[impl gossip.trust]
-      const former = whenStoreFails<ReturnType<typeof store.formerMembers>>(
-        () => store.formerMembers(),
-        (detail) => {
-          log.warn('former members are refused as strangers: they could not be read', { detail });
-          return [];
-        },
-      );
-      removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
-      transport.setTrust((fingerprint) => {
-        if (isListed(members, fingerprint)) return null;
-        // Without members this node has left its grove: the close code must not blame the peer.
-        if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
-        const seq = removedAt.get(fingerprint);
-        // g[impl terms.removed]
-        if (seq !== undefined && admitsFormer) return null;
-        return seq === undefined
-          ? nobody()
-          : { code: closeCodes.revoked, reason: revokedReason(Math.max(seq, 1)) };
-      });
-    });
-
-    // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has already closed the gate.
-    return () => {
-      stopListening();
-      stopOffering();
-      stopWatching();
-    };
-  });
+      // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has already closed the gate.
+      return () => {
+        stopListening();
+        stopOffering();
+        unclaimed?.close(closeCodes.protocolError, 'internal mistake on this link');
+      };
+    },
+  );
 }
 
 function nobody(): TrustVerdict {
@@ -100,14 +109,16 @@ const jumpMs = 5_000;
 export function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
   changed: (what: 'slept' | 'network' | 'clock') => void,
+  inbox: Inbox = unsupervisedInbox(),
 ): () => void {
   let wall = clock.now();
   let monotonic = clock.monotonicMs();
   let network = host.networkState();
-  let timer = clock.setTimeout(look, lookEveryMs);
+  const timer = inbox.timer(clock, 'world.due');
+  timer.set(lookEveryMs, look);
 
   function look(): void {
-    timer = clock.setTimeout(look, lookEveryMs);
+    timer.set(lookEveryMs, look);
     const wallPassed = clock.now() - wall;
     const monotonicPassed = clock.monotonicMs() - monotonic;
     wall += wallPassed;
@@ -120,5 +131,5 @@ export function watchWorld(
     network = state;
   }
 
-  return () => clock.clearTimeout(timer);
+  return () => timer.clear();
 }

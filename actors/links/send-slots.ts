@@ -4,6 +4,8 @@
  */
 import type { Clock, Link } from '../../src/ports/index.ts';
 import { assert, closeCodes, keepsLeastRate, versionLineBytesMax } from '../../src/protocol/index.ts';
+import { type Inbox, unsupervisedInbox } from '../inbox.ts';
+import type { Timer } from '../timers.ts';
 
 export const waitingPayloadsMax = 32;
 export const waitingBytesMax = 64 * 1_048_576;
@@ -22,24 +24,23 @@ type Holder = Pick<Link, 'id' | 'waitingBytes' | 'close'>;
 
 // g[impl gossip.send-slots]
 export class SendSlots {
-  readonly #clock: Clock;
+  readonly #timer: Timer;
   /** Links whose carrier has not taken their payload yet. */
   readonly #taken = new Map<string, { readonly link: Holder; readonly size: LineSize }>();
   /** The links that wait for a slot, by link id, oldest request first. */
   readonly #queue = new Map<string, { readonly size: LineSize; readonly retry: () => void }>();
   #wholeCount = 0;
   #bytes = 0;
-  #timer: unknown = null;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(clock: Clock, inbox: Inbox = unsupervisedInbox()) {
+    this.#timer = inbox.timer(clock, 'slots.due');
   }
 
   /** Whether the link may send the line now. If not, `retry` is called when a slot is free for this link. */
   ask(linkId: string, size: LineSize, retry: () => void): boolean {
     if (this.#fits(size)) return true;
     this.#queue.set(linkId, { size, retry });
-    if (this.#timer === null) this.#watchHolders();
+    if (!this.#timer.isSet) this.#watchHolders();
     return false;
   }
 
@@ -58,9 +59,7 @@ export class SendSlots {
       this.#count(taken.size, -1);
       this.#serve();
     }
-    if (this.#queue.size > 0 || this.#timer === null) return;
-    this.#clock.clearTimeout(this.#timer);
-    this.#timer = null;
+    if (this.#queue.size === 0) this.#timer.clear();
   }
 
   #serve(): void {
@@ -80,7 +79,7 @@ export class SendSlots {
   /** Closes links that hold a slot and read too slowly. Otherwise peers that only answer keep-alives could block all slots for ever. */
   #watchHolders(): void {
     const holders = [...this.#taken.values()].map((taken) => ({ taken, before: taken.link.waitingBytes }));
-    this.#timer = this.#clock.setTimeout(() => {
+    this.#timer.set(slotLookMs, () => {
       this.#watchHolders();
       for (const { taken, before } of holders) {
         const { link } = taken;
@@ -88,6 +87,6 @@ export class SendSlots {
         if (this.#taken.get(link.id) === taken && !keepsLeastRate({ bytes: 0, atMs: 0 }, read))
           link.close(closeCodes.busy, 'the peer does not read');
       }
-    }, slotLookMs);
+    });
   }
 }

@@ -3,9 +3,16 @@
  * stopped, the link is closed.
  */
 
-import { type AnyActorRef, fromCallback } from 'xstate';
+import type { AnyActorRef } from 'xstate';
 import type { ReportsHeard } from '../../machines/gossip-events.ts';
-import { enrolmentsName, probesName, replacedName, reportsName, sendFrom } from '../../machines/index.ts';
+import {
+  endpointName,
+  enrolmentsName,
+  probesName,
+  replacedName,
+  reportsName,
+  sendFrom,
+} from '../../machines/index.ts';
 import type {
   EnrolmentHeard,
   PeerToWire,
@@ -14,7 +21,7 @@ import type {
   VersionEvent,
   WireToPeer,
 } from '../../machines/peer/peer-events.ts';
-import type { Link } from '../../src/ports/index.ts';
+import type { Clock, Link } from '../../src/ports/index.ts';
 import {
   announceFirstBytesMax,
   closeCodes,
@@ -32,6 +39,7 @@ import type {
   ReportsMessage,
   SetAsideMessage,
 } from '../../src/protocol/types.ts';
+import { callbackActor, lastingInbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { patchBaseOf } from '../payloads/payload-shelf.ts';
@@ -46,139 +54,146 @@ type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMes
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
   const lineOfHello = helloLines(work, needs.metered);
-  const slots = new SendSlots(ports.clock);
-  return fromCallback<PeerToWire, { linkId: string }>(({ input, receive, sendBack, self, system }) => {
-    const link = links.get(input.linkId);
-    const tell = (event: WireToPeer) => sendBack(event);
-    const now = () => formatTimestamp(ports.clock.now());
-    if (link === null) {
-      tell({ type: 'wire.closed', by: 'transport', code: null, reason: 'the link is gone', at: now() });
-      return;
-    }
-    let over = false;
-    let hasGreeted = false;
-    let isClosing = false;
-    let hasThrown = false;
-    /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
-    const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
-    const end = () => {
-      over = true;
-      links.drop(link.id);
-      slots.release(link.id);
-    };
-    /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
-    let held: SendVersion | null = null;
-    const sendPayload = (wanted: SendVersion, { mayWait = true } = {}) => {
-      const payload = shelf.get(wanted);
-      // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
-      if (payload === null) return;
-      const { base, baseSeq = 0 } = wanted;
-      const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
-      const line = patch ?? payload.line;
-      // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
-      const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
-      const size = { bytes: line.length, isWhole: patch === null || isLongCatchUp };
-      if (mayWait && !slots.ask(link.id, size, sendHeld)) {
-        held = wanted;
+  let slotsOfNode: SendSlots | undefined;
+  return callbackActor<PeerToWire, { linkId: string }>(
+    ({ input, receive, sendBack, self, system, inbox }) => {
+      slotsOfNode ??= sendSlotsOf(system, ports.clock);
+      const slots = slotsOfNode;
+      const link = links.get(input.linkId);
+      const tell = (event: WireToPeer) => sendBack(event);
+      const now = () => formatTimestamp(ports.clock.now());
+      if (link === null) {
+        tell({ type: 'wire.closed', by: 'transport', code: null, reason: 'the link is gone', at: now() });
         return;
       }
-      link.send(line);
-      if (!over && link.waitingBytes > 0) slots.take(link, size);
-    };
-    const sendHeld = () => {
-      const next = held;
-      held = null;
-      if (next !== null) sendOrHold(next);
-    };
-    // g[impl gossip.one-queued]
-    const sendOrHold = (wanted: SendVersion) => {
-      // The peer never gets a payload that is replaced here, so the next one is a patch of the same base.
-      if (held !== null && wanted.base === held.hash) held = { ...held, seq: wanted.seq, hash: wanted.hash };
-      else if (held !== null || link.waitingBytes > 0) held = wanted;
-      else sendPayload(wanted);
-    };
-    const pass = (event: WireToPeer) => {
-      tell(event);
-      if (event.type === 'hello') hasGreeted = true;
-    };
-
-    link.open({
-      line: (bytes) => {
-        const event = eventOf(bytes, needs, now);
-        if (event === null) return;
-        if (event.type === 'version') tell(withLeaderKey(event, link));
-        else if (event.type === 'probe')
-          sendFrom<ProbeHeard>(self, system.get(probesName), {
-            type: 'probe.heard',
-            linkId: link.id,
-            message: event,
-          });
-        else if (event.type === 'enrolment')
-          sendFrom<EnrolmentHeard>(self, system.get(enrolmentsName), {
-            type: 'enrolment.heard',
-            linkId: link.id,
-            message: event,
-          });
-        else if (event.type === 'replaced' || event.type === 'set-aside') {
-          const heard = { type: 'replaced.heard', linkId: link.id, message: event };
-          if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
-        } else if (event.type !== 'reports') pass(event);
-        else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
-      },
-      malformed: (detail) => {
-        counters.malformedLines += 1;
-        tell({ type: 'wire.malformed', detail });
-      },
-      drained: () => {
+      let over = false;
+      let hasGreeted = false;
+      let isClosing = false;
+      /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
+      const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
+      const end = () => {
+        over = true;
+        links.drop(link.id);
         slots.release(link.id);
-        sendHeld();
-      },
-      closed: (how) => {
-        end();
-        // A wire that threw has ended its peer actor too, and the links actor closes the link.
-        if (self.getSnapshot().status === 'active') tell({ type: 'wire.closed', ...how, at: now() });
-      },
-    });
-
-    const write = (event: PeerToWire) => {
-      // The tree and the reports hear of a close only when the link has ended.
-      if (isClosing) return;
-      // g[impl removal.sent-nothing-else]
-      // Send no addresses to a removed peer. Its hello may have let a waiting leader publish the removal after this message was queued.
-      if (event.type === 'peers' && isRemoved(system, link)) return;
-      if (event.type === 'wire.close') {
-        isClosing = true;
-        // The held payload is sent before the close, because it may be the one that removes the peer.
-        if (held !== null) sendPayload(held, { mayWait: event.code !== closeCodes.revoked });
+      };
+      /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
+      let held: SendVersion | null = null;
+      const sendPayload = (wanted: SendVersion, { mayWait = true } = {}) => {
+        const payload = shelf.get(wanted);
+        // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
+        if (payload === null) return;
+        const { base, baseSeq = 0 } = wanted;
+        const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
+        const line = patch ?? payload.line;
+        // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
+        const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
+        const size = { bytes: line.length, isWhole: patch === null || isLongCatchUp };
+        if (mayWait && !slots.ask(link.id, size, inbox.callback('slot.freed', sendHeld))) {
+          held = wanted;
+          return;
+        }
+        link.send(line);
+        if (!over && link.waitingBytes > 0) slots.take(link, size);
+      };
+      const sendHeld = () => {
+        const next = held;
         held = null;
-        link.close(event.code, event.reason);
-      } else if (event.type === 'version' && 'hash' in event) {
-        sendOrHold(event);
-      } else if (event.type === 'enrolment') {
-        link.send(utf8Bytes(JSON.stringify(event)));
-      } else if (event.type === 'probe') {
-        link.send(encodeProbe(event));
-      } else {
-        link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
-      }
-    };
-    receive((event) => {
-      try {
-        write(event);
-      } catch (error) {
-        hasThrown = true;
-        throw error;
-      }
-    });
+        if (next !== null) sendOrHold(next);
+      };
+      // g[impl gossip.one-queued]
+      const sendOrHold = (wanted: SendVersion) => {
+        // The peer never gets a payload that is replaced here, so the next one is a patch of the same base.
+        if (held !== null && wanted.base === held.hash)
+          held = { ...held, seq: wanted.seq, hash: wanted.hash };
+        else if (held !== null || link.waitingBytes > 0) held = wanted;
+        else sendPayload(wanted);
+      };
+      const pass = (event: WireToPeer) => {
+        tell(event);
+        if (event.type === 'hello') hasGreeted = true;
+      };
 
-    // g[impl gossip.close]
-    return () => {
-      // The links actor closes the link of a wire that has thrown, with a code that tells the peer of the mistake.
-      if (over || hasThrown) return;
-      end();
-      link.close(closeCodes.ok, 'nobody uses this link any more');
-    };
-  });
+      link.open({
+        line: (bytes) => {
+          if (inbox.hasFailed) return;
+          // Not in a step of the wire: the replies to this line would wait behind it, and the trust gate may close the link before they leave.
+          const event = inbox.readNow(() => eventOf(bytes, needs, now));
+          if (event === null) return;
+          if (event.type === 'version') tell(withLeaderKey(event, link));
+          else if (event.type === 'probe')
+            sendFrom<ProbeHeard>(self, system.get(probesName), {
+              type: 'probe.heard',
+              linkId: link.id,
+              message: event,
+            });
+          else if (event.type === 'enrolment')
+            sendFrom<EnrolmentHeard>(self, system.get(enrolmentsName), {
+              type: 'enrolment.heard',
+              linkId: link.id,
+              message: event,
+            });
+          else if (event.type === 'replaced' || event.type === 'set-aside') {
+            const heard = { type: 'replaced.heard', linkId: link.id, message: event };
+            if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
+          } else if (event.type !== 'reports') pass(event);
+          else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
+        },
+        malformed: (detail) => {
+          counters.malformedLines += 1;
+          tell({ type: 'wire.malformed', detail });
+        },
+        drained: inbox.callback('link.drained', () => {
+          slots.release(link.id);
+          sendHeld();
+        }),
+        closed: (how) => {
+          end();
+          // A wire that threw has ended its peer actor too, and the links actor closes the link.
+          if (self.getSnapshot().status === 'active') tell({ type: 'wire.closed', ...how, at: now() });
+        },
+      });
+
+      const write = (event: PeerToWire) => {
+        // The tree and the reports hear of a close only when the link has ended.
+        if (isClosing) return;
+        // g[impl removal.sent-nothing-else]
+        // Send no addresses to a removed peer. Its hello may have let a waiting leader publish the removal after this message was queued.
+        if (event.type === 'peers' && isRemoved(system, link)) return;
+        if (event.type === 'wire.close') {
+          isClosing = true;
+          // The held payload is sent before the close, because it may be the one that removes the peer.
+          if (held !== null) sendPayload(held, { mayWait: event.code !== closeCodes.revoked });
+          held = null;
+          link.close(event.code, event.reason);
+        } else if (event.type === 'version' && 'hash' in event) {
+          sendOrHold(event);
+        } else if (event.type === 'enrolment') {
+          link.send(utf8Bytes(JSON.stringify(event)));
+        } else if (event.type === 'probe') {
+          link.send(encodeProbe(event));
+        } else {
+          link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
+        }
+      };
+      receive(write);
+
+      // g[impl gossip.close]
+      return () => {
+        // The links actor closes the link of a wire that has thrown, with a code that tells the peer of the mistake.
+        if (over || inbox.hasFailed) return;
+        end();
+        link.close(closeCodes.ok, 'nobody uses this link any more');
+      };
+    },
+  );
+}
+
+/** All wires share the slots, so their timer belongs to the endpoint. */
+function sendSlotsOf(system: AnyActorRef['system'], clock: Clock): SendSlots {
+  return new SendSlots(
+    clock,
+    lastingInbox(() => system.get(endpointName)),
+  );
 }
 
 function isRemoved(system: AnyActorRef['system'], { fingerprint }: Link): boolean {

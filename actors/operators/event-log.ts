@@ -8,7 +8,9 @@ import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/po
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
+import { type Inbox, unsupervisedInbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { throwUncaught } from '../timers.ts';
 import { EventReader, type EventSource } from './event-reader.ts';
 
 /** Events wait this long at most, so that several are written in one batch. A killed process loses that batch. */
@@ -42,19 +44,20 @@ export function createEventLog(parts: {
   readonly store: GroveStore;
   readonly clock: Clock;
   readonly log: GroveLog;
+  /** Of the actor that writes the batches. */
+  readonly inbox?: Inbox;
 }): EventLog {
-  const { store, clock, log } = parts;
+  const { store, clock, log, inbox = unsupervisedInbox() } = parts;
   const readers = new Set<EventReader>();
   const kept = new KeptEvents(store, (detail) => log.warn('events could not be read', { detail }));
   const nextId = idSequence(kept.newest === '' ? null : kept.newest, () => clock.now());
   let failing = false;
-  let timer: unknown = null;
+  const timer = inbox.timer(clock, 'events.due');
   /** When the flush timer fires, by the monotonic clock. */
-  let dueAt = Number.POSITIVE_INFINITY;
+  let dueAt = 0;
 
   function flush(): void {
-    clock.clearTimeout(timer);
-    dueAt = Number.POSITIVE_INFINITY;
+    timer.clear();
     const { failure, waiting } = kept.write();
     if (failure !== null) {
       if (!failing) log.warn('events could not be written', { detail: failure, waiting });
@@ -66,10 +69,9 @@ export function createEventLog(parts: {
   function schedule(delayMs: number): void {
     const at = clock.monotonicMs() + delayMs;
     // While the disk refuses, new events do not shorten the wait.
-    if (at >= dueAt || (failing && dueAt !== Number.POSITIVE_INFINITY)) return;
-    clock.clearTimeout(timer);
+    if (timer.isSet && (failing || at >= dueAt)) return;
     dueAt = at;
-    timer = clock.setTimeout(flush, delayMs);
+    timer.set(delayMs, flush);
   }
 
   /** A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the event. */
@@ -77,9 +79,7 @@ export function createEventLog(parts: {
     try {
       return deliver(delivery);
     } catch (error) {
-      clock.setTimeout(() => {
-        throw error;
-      }, 0);
+      throwUncaught(clock, error);
       return true;
     }
   }
@@ -122,7 +122,7 @@ export function createEventLog(parts: {
     close: () => {
       flush();
       readers.clear();
-      clock.clearTimeout(timer);
+      timer.clear();
     },
   };
 }

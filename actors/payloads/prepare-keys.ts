@@ -5,6 +5,7 @@
 import { type PreparedKeys, planKeys } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { nextTurn } from '../timers.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** One step takes some 20 ms. */
@@ -24,7 +25,7 @@ export function prepareKeys(
   return (async () => {
     for (const step of steps) {
       step();
-      await new Promise<void>((resolve) => ports.clock.setTimeout(() => resolve(), 0));
+      await nextTurn(ports.clock);
     }
     return prepared;
   })();

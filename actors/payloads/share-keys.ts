@@ -2,9 +2,12 @@
  * Publishes the keys of secrets for members that joined, or were first heard, since the last publish. Keys of members
  * heard within one interval share one publish. The check runs on the leader, while its payload lacks the key of a member.
  */
+
+import { bookkeeperName } from '../../machines/index.ts';
 import type { Clock, GroveStore } from '../../src/ports/index.ts';
 import { awaitedReaders, fingerprintOfKey, groveKeyOf } from '../../src/protocol/index.ts';
 import type { Payload, RequestActor } from '../../src/protocol/types.ts';
+import { lastingInbox } from '../inbox.ts';
 import type { GroveSystem } from '../system.ts';
 
 interface SharingParts {
@@ -15,34 +18,43 @@ interface SharingParts {
 }
 
 const lookMs = 5_000;
+/** Long enough that a lasting failure does not use up the supervisor's restarts. */
+const retryMs = 30_000;
 const nobody: ReadonlySet<string> = new Set();
 
 // g[impl secret.shared-later]
 export function shareKeys(parts: SharingParts): { close(): void } {
   const { system, clock, ownFingerprint: id } = parts;
   const actor: RequestActor = { kind: 'node', id, display: 'this node' };
-  let timer: unknown = null;
+  const timer = lastingInbox(() => system.supervisor.system.get(bookkeeperName)).timer(clock, 'keys.due');
+  let isPublishing = false;
   let requests = 0;
   let isOver = false;
 
   function lookLater(): void {
-    if (isOver || timer !== null || system.standing?.role !== 'leader' || lackingKeys().size === 0) return;
-    timer = clock.setTimeout(look, lookMs);
+    if (isOver || isPublishing || timer.isSet) return;
+    if (system.standing?.role === 'leader' && lackingKeys().size > 0) timer.set(lookMs, look);
   }
 
   function look(): void {
+    // Set first, so that a look that throws is repeated.
+    timer.set(retryMs, look);
     const lacking = lackingKeys();
-    if (!parts.store.reports().some(({ report }) => lacking.has(fingerprintOfKey(report.key)))) {
-      lookAgain();
-      return;
-    }
+    const isAnyHeard = parts.store.reports().some(({ report }) => lacking.has(fingerprintOfKey(report.key)));
+    timer.clear();
+    if (isAnyHeard) publish();
+    else lookLater();
+  }
+
+  function publish(): void {
+    isPublishing = true;
     requests += 1;
     const wanted = { change: { kind: 'share-keys' }, expectSeq: null, force: false, actor } as const;
     system.ask({ type: 'publish', requestId: `share-keys.${requests}`, ...wanted }, lookAgain);
   }
 
   function lookAgain(): void {
-    timer = null;
+    isPublishing = false;
     lookLater();
   }
 
@@ -65,7 +77,7 @@ export function shareKeys(parts: SharingParts): { close(): void } {
     close: () => {
       isOver = true;
       events.close();
-      clock.clearTimeout(timer);
+      timer.clear();
     },
   };
 }

@@ -1,6 +1,5 @@
 /** Actors that write to the store. Each does one write in one step and reports the result. */
 
-import { fromCallback } from 'xstate';
 import type {
   KeepDone,
   KeepInput,
@@ -14,6 +13,7 @@ import type { DepartDone, ReopenDue, VoicesSave, WayBackEnded } from '../../mach
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import { mendFollowedValues } from '../apps/followed-values.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
@@ -38,7 +38,7 @@ export function storePayload(needs: CommitNeeds) {
 
 /** Stores parked payloads, refused hashes and evidence of forks. */
 export function keepAsideActor(needs: KeepNeeds) {
-  return fromCallback<NoEvent, KeepInput>(({ input, sendBack }) => {
+  return callbackActor<NoEvent, KeepInput>(({ input, sendBack }) => {
     const done = whenStoreFails<KeepDone>(
       () => {
         keepAside(needs, input);
@@ -96,7 +96,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
 
 /** Reads the parked payloads from the store, so that the applier judges them again. */
 export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
-  return fromCallback<NoEvent, Nothing>(({ sendBack }) => {
+  return callbackActor<NoEvent, Nothing>(({ sendBack }) => {
     const parked = whenStoreFails<ReturnType<typeof ports.store.parked>>(
       () => ports.store.parked(),
       (detail) => {
@@ -119,7 +119,7 @@ export function readParkedActor({ ports, log }: Needs<'log', 'store'>) {
 // g[impl membership.floor]
 /** Ends the membership and stores the highest number seen, the floor. */
 export function departGroveActor({ ports }: Needs<never, 'store'>) {
-  return fromCallback<NoEvent, { readonly keepsRows?: true }>(({ input, sendBack }) => {
+  return callbackActor<NoEvent, { readonly keepsRows?: true }>(({ input, sendBack }) => {
     const { store } = ports;
     const done = whenStoreFails<DepartDone>(
       () => {
@@ -142,8 +142,8 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   const mendValues = () => {
     for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
   };
-  return fromCallback<BookSave | VoicesSave | WayBackEnded, Nothing>(
-    ({ receive, sendBack, self, system }) => {
+  return callbackActor<BookSave | VoicesSave | WayBackEnded, Nothing>(
+    ({ receive, sendBack, self, system, inbox }) => {
       const stopUndoing = whenStoreFails<(() => void) | undefined>(
         () => undoUnconfirmed({ ports, log }),
         (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
@@ -158,12 +158,12 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
         ),
       );
+      const checked = inbox.callback('store.checked', () =>
+        whenStoreFails(mendValues, (detail) => log.warn('followed values could not be checked', { detail })),
+      );
       const stopWatching = store.care.watch((news) => {
         if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
-        else if (news === 'checked')
-          whenStoreFails(mendValues, (detail) =>
-            log.warn('followed values could not be checked', { detail }),
-          );
+        else if (news === 'checked') checked();
         else sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
       });
       return () => {

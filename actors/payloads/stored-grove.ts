@@ -1,8 +1,9 @@
 /** Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed change of groves. */
-import { type EventObject, fromCallback } from 'xstate';
+import type { EventObject } from 'xstate';
 import type { GroveResume, StoreReopened } from '../../machines/events.ts';
 import type { PeerRow } from '../../src/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { standingOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
@@ -34,14 +35,14 @@ export function storedGrove({ ports, shelf, work, reporter }: StoredNeeds): Omit
 }
 
 export function readKeptGroveActor(needs: StoredNeeds) {
-  return fromCallback<EventObject, Pick<GroveResume, 'actor'>>(({ input: { actor }, sendBack }) =>
+  return callbackActor<EventObject, Pick<GroveResume, 'actor'>>(({ input: { actor }, sendBack }) =>
     sendBack({ type: 'grove.resume', actor, ...storedGrove(needs) } satisfies GroveResume),
   );
 }
 
 export function reopenStoreActor(needs: StoredNeeds) {
   const { ports, shelf, reporter } = needs;
-  return fromCallback<EventObject, Record<never, never>>(({ sendBack }) => {
+  return callbackActor<EventObject, Record<never, never>>(({ sendBack }) => {
     ports.store.care.reopen();
     const grove = storedGrove(needs);
     const held = grove.standing && shelf.get(grove.standing.version);

@@ -3,7 +3,7 @@
  * it up; a wanted payload follows the path on which the claim came first.
  */
 
-import { type AnyActorRef, fromCallback } from 'xstate';
+import type { AnyActorRef } from 'xstate';
 import type { Standing } from '../../machines/events.ts';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { ToReplaced } from '../../machines/replaced-events.ts';
@@ -17,6 +17,7 @@ import type {
   ReplacedVerdict,
   SetAsideMessage,
 } from '../../src/protocol/types.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { storedWithHash } from '../payloads/last-listing.ts';
@@ -60,18 +61,27 @@ interface Claim extends ReplacedClaim {
 }
 
 export function replacedActor(needs: ReplacedNeeds) {
-  return fromCallback<ToReplaced, Record<never, never>>(({ receive, self }) => {
-    const relay = new ClaimRelay(needs, self);
+  return callbackActor<ToReplaced, Record<never, never>>(({ receive, self, inbox }) => {
+    const { clock } = needs.ports;
+    const timer = inbox.timer(clock, 'claims.due');
+    let dueMs = 0;
+    const wakeIn = (delayMs: number): void => {
+      const atMs = clock.monotonicMs() + delayMs;
+      if (timer.isSet && dueMs <= atMs) return;
+      dueMs = atMs;
+      timer.set(delayMs, () => handle({ type: 'claims.due' }));
+    };
+    const relay = new ClaimRelay(needs, self, wakeIn);
+    const handle = (event: ToReplaced) => guarded(() => relay.handle(event));
     const guarded = (work: () => void) =>
       whenStoreFails<void>(work, (detail) => {
         needs.log.warn('a replaced version could not be read or stored: it is tried again', { detail });
-        relay.wakeIn(retryMsMin);
+        wakeIn(retryMsMin);
       });
     guarded(() => {
-      if (needs.ports.store.replacedPayloads().length > 0) relay.wakeIn(0);
+      if (needs.ports.store.replacedPayloads().length > 0) wakeIn(0);
     });
-    receive((event) => guarded(() => relay.handle(event)));
-    return () => relay.stop();
+    receive(handle);
   });
 }
 
@@ -79,15 +89,17 @@ class ClaimRelay {
   readonly #needs: ReplacedNeeds;
   readonly #self: AnyActorRef;
   readonly #claims = new Map<string, Claim>();
-  #timer: { readonly handle: unknown; readonly atMs: number } | null = null;
+  /** Has `claims.due` arrive after this time at the latest. */
+  readonly #wakeIn: (delayMs: number) => void;
   #leader: string | null = null;
   /** The peer that sent the last payload. */
   #sender: string | null = null;
   #published: OwnRun | null = null;
 
-  constructor(needs: ReplacedNeeds, self: AnyActorRef) {
+  constructor(needs: ReplacedNeeds, self: AnyActorRef, wakeIn: (delayMs: number) => void) {
     this.#needs = needs;
     this.#self = self;
+    this.#wakeIn = wakeIn;
   }
 
   handle(event: ToReplaced): void {
@@ -113,22 +125,6 @@ class ClaimRelay {
     this.#published = event.actor === undefined ? null : { fromSeq: this.#published?.fromSeq ?? seq, hash };
   }
 
-  wakeIn(delayMs: number): void {
-    const atMs = this.#nowMs + delayMs;
-    if (this.#timer !== null && this.#timer.atMs <= atMs) return;
-    this.stop();
-    const handle = this.#needs.ports.clock.setTimeout(() => {
-      this.#timer = null;
-      sendFrom(this.#self, this.#self, { type: 'claims.due' } satisfies ToReplaced);
-    }, delayMs);
-    this.#timer = { handle, atMs };
-  }
-
-  stop(): void {
-    if (this.#timer !== null) this.#needs.ports.clock.clearTimeout(this.#timer.handle);
-    this.#timer = null;
-  }
-
   /** A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends changed verdicts to its peers. */
   #readRows(standing: Standing): void {
     const { store } = this.#needs.ports;
@@ -148,7 +144,7 @@ class ClaimRelay {
       // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false `held`.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
-      this.wakeIn(firstWaitMs);
+      this.#wakeIn(firstWaitMs);
     }
   }
 
@@ -166,7 +162,7 @@ class ClaimRelay {
         this.#tell(standing, claim);
         claim.retryMs = Math.min(2 * claim.retryMs, retryMsMax);
       }
-      this.wakeIn(claim.dueMs - nowMs);
+      this.#wakeIn(claim.dueMs - nowMs);
     }
   }
 

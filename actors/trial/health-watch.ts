@@ -7,7 +7,9 @@ import { definitionParam } from '../../src/apps/rules/index.ts';
 import { completed } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import { type Inbox, unsupervisedInbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import type { Timer } from '../timers.ts';
 import { type OwnTrial, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
@@ -40,7 +42,7 @@ export class HealthWatch {
   readonly #parts: HealthParts;
   /** Null while the registry of apps does not run. */
   #listener: CompleteListener | null = null;
-  #timer: unknown = null;
+  #timer: Timer | null = null;
   /** The trial that the apps know of. */
   #known: OwnTrial | null = null;
   /** The failed checks that each app had when that trial arrived. */
@@ -51,14 +53,17 @@ export class HealthWatch {
     this.records = parts.healthRecords ?? new HealthRecords();
   }
 
-  begin(listener: HealthListener): void {
+  /** `inbox`: of the actor that listens. */
+  begin(listener: HealthListener, inbox: Inbox = unsupervisedInbox()): void {
+    this.#timer?.clear();
+    this.#timer = inbox.timer(this.#parts.ports.clock, 'trial.due');
     this.#listener = completed(listener, { wakeApp: nothing, wakeHealth: nothing, trialEnded: nothing });
     this.wake();
   }
 
   end(): void {
     this.#listener = null;
-    this.#parts.ports.clock.clearTimeout(this.#timer);
+    this.#timer?.clear();
   }
 
   /** Another payload is in force. */
@@ -79,7 +84,7 @@ export class HealthWatch {
   }
 
   #lookAfter(listener: CompleteListener, ms: number): void {
-    const { ports, log } = this.#parts;
+    const { log } = this.#parts;
     const look = () =>
       whenStoreFails(
         () => this.#look(listener),
@@ -88,8 +93,7 @@ export class HealthWatch {
           this.#lookAfter(listener, lookAgainMs);
         },
       );
-    ports.clock.clearTimeout(this.#timer);
-    this.#timer = ports.clock.setTimeout(look, ms);
+    this.#timer?.set(ms, look);
   }
 
   #look(listener: CompleteListener): void {

@@ -1,6 +1,5 @@
 /** On the leader: judges the members of the running trial, and tells the trial's machine when the judgement changes. */
 
-import { fromCallback } from 'xstate';
 import { supervisorName, watchOfTrial } from '../../machines/index.ts';
 import type { ReportsChanged, TrialJudged } from '../../machines/trial/trial-events.ts';
 import type { Clock } from '../../src/ports/index.ts';
@@ -12,6 +11,7 @@ import {
   type TrialJudgement,
 } from '../../src/protocol/index.ts';
 import { type JudgingNode, postedVerdicts } from '../gossip/member-verdicts.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 
@@ -25,23 +25,21 @@ export function watchTrialActor({
   shelf,
   reporter,
 }: Needs<'shelf' | 'reporter', 'clock' | 'store' | 'verifier'>) {
-  return fromCallback<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system }) => {
+  return callbackActor<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system, inbox }) => {
     const node = { supervisor: system.get(supervisorName), shelf, reporter };
     let lastSent = '';
     let bake: Bake | null = null;
-    let timer: unknown = null;
+    const timer = inbox.timer(clock, 'judgement.due');
     let isSoon = false;
 
     function lookIn(delayMs: number): void {
-      clock.clearTimeout(timer);
       isSoon = delayMs <= settleMs;
-      timer = clock.setTimeout(look, delayMs);
+      timer.set(delayMs, look);
     }
 
     function look(): void {
       // XState leaves the children of a failed machine running, and the replacement has a watch of its own.
       if (watchOfTrial(system) !== self) return;
-      // The timer first: the judgement may end the trial, and stopping this actor has to clear the timer.
       lookIn(lookMs);
       const running = runningTrialOf(node, clock);
       if (running === null) return;
@@ -68,7 +66,6 @@ export function watchTrialActor({
       if (!isSoon) lookIn(settleMs);
     });
     lookIn(settleMs);
-    return () => clock.clearTimeout(timer);
   });
 }
 

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyActorRef } from 'xstate';
 import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
+import { plainWork } from '../../actors/index.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
@@ -24,7 +25,7 @@ function mistakenCommit(store: GroveStore): GroveStore {
   return lookAtCommits(store, mistake);
 }
 
-function mistaken(method: 'savePeers' | 'formerMembers' | 'parked') {
+function mistaken(method: 'savePeers' | 'formerMembers' | 'parked' | 'appendEvents') {
   return (store: GroveStore): GroveStore => ({
     ...store,
     [method]: (...parameters: never[]) => {
@@ -274,6 +275,41 @@ describe('an actor that fails is replaced', () => {
       grove.advance(30_000);
     }
     expect([member.failures, member.state]).toEqual([[], { member: { following: 'trusted' } }]);
+  });
+});
+
+// g[verify membership.callbacks]
+describe('a throw after a timer or the callback of a port fails one actor', () => {
+  it('in the write of events, which the next batch makes up for', async () => {
+    const nodes = await grove.formed(1, () => ({ wrapStore: mistaken('appendEvents') }));
+    const [leader] = nodes as [TestNode];
+    mistakes = 1;
+    await leader.set('greeting', 'one');
+    await expectGoesOn(nodes, { restarts: 1 });
+    expect(leader.store.eventsSince(null, 100)).toEqual(leader.events);
+  });
+
+  it('in the look at a clock that was set', async () => {
+    const nodes = await grove.formed(2);
+    const [leader] = nodes as [TestNode];
+    mistakes = 1;
+    vi.spyOn(leader.transport, 'addresses').mockImplementationOnce(mistake as () => never);
+    leader.clock.wallOffsetMs += 10_000;
+    await expectGoesOn(nodes, { restarts: 1 });
+  });
+
+  it('in the reading of a line, whose link is dialled again', async () => {
+    const nodes = await grove.formed(2);
+    const [leader, member] = nodes as [TestNode, TestNode];
+    const parse = vi.spyOn(plainWork, 'parseMessage').mockImplementationOnce(mistake as () => never);
+    onTestFinished(() => parse.mockRestore());
+    mistakes = 1;
+    await leader.set('greeting', 'one');
+    await expectGoesOn(nodes, { restarts: 0 });
+    expect(member.told('grove.peer-disconnected')).toContainEqual({
+      fp: leader.fingerprint,
+      reason: expect.stringContaining('internal mistake on this link'),
+    });
   });
 });
 

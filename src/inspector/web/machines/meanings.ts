@@ -32,7 +32,7 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
   if (
-    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|phase\.reached|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
+    /^(hello|peers|link\.(heard|drained)|slot\.|(standing|node|links)\.changed|app\.happened|phase\.reached|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
       label,
     )
   ) {

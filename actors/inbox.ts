@@ -1,0 +1,130 @@
+/**
+ * Turns timers and the callbacks of ports into events of a callback actor.
+ *
+ * XState supervises only the code that runs in an actor's step. A throw in a timer or in a port's callback would pass every parent
+ * and end the process. So both only send an event to their actor, and their handler runs in the step for that event: never in the
+ * middle of another step of the actor, never after the actor's end, and a throw fails the actor.
+ *
+ * The event has only a type. The handler and its arguments travel beside it, because the inspector shows events, and a port's
+ * answer may hold a secret or a socket.
+ */
+import {
+  type AnyActorRef,
+  type AnyEventObject,
+  type CallbackActorLogic,
+  type CallbackLogicFunction,
+  type EventObject,
+  fromCallback,
+  type NonReducibleUnknown,
+} from 'xstate';
+import { sendFrom } from '../machines/index.ts';
+import type { Clock } from '../src/ports/index.ts';
+import { Timer } from './timers.ts';
+
+type Scope<Event extends EventObject, Input> = Parameters<
+  CallbackLogicFunction<Event, AnyEventObject, Input>
+>[0] & { readonly inbox: Inbox };
+
+type Send = (type: string, handle: () => void) => void;
+
+const handlers = new WeakMap<EventObject, () => void>();
+const inboxes = new WeakMap<AnyActorRef, Inbox>();
+
+// g[impl membership.callbacks]
+/** XState's `fromCallback` with an inbox. `receive` gets only the events of other actors. Timers end with the actor. */
+export function callbackActor<Event extends EventObject, Input = NonReducibleUnknown>(
+  start: (scope: Scope<Event, Input>) => ReturnType<CallbackLogicFunction>,
+): CallbackActorLogic<Event, Input> {
+  return fromCallback<Event, Input>((scope) => {
+    const inbox = new Inbox((type, handle) => sendHandled(scope.self, type, handle));
+    inboxes.set(scope.self, inbox);
+    const receivers: ((event: Event) => void)[] = [];
+    const step = <Result>(work: () => Result): Result => {
+      try {
+        return work();
+      } catch (error) {
+        inbox.hasFailed = true;
+        inbox.clearTimers();
+        throw error;
+      }
+    };
+    scope.receive((event) =>
+      step(() => {
+        const handle = handlers.get(event);
+        handlers.delete(event);
+        if (handle !== undefined) handle();
+        else for (const receiver of receivers) receiver(event);
+      }),
+    );
+    const cleanUp = step(() => start({ ...scope, inbox, receive: (receiver) => receivers.push(receiver) }));
+    return () => {
+      inbox.clearTimers();
+      cleanUp?.();
+    };
+  });
+}
+
+export class Inbox {
+  /** A step of the actor has thrown. */
+  hasFailed = false;
+  readonly #send: Send;
+  readonly #armed = new Set<Timer>();
+
+  constructor(send: Send) {
+    this.#send = send;
+  }
+
+  /** A callback for a port. If the port calls it during a step of the actor, `handle` runs after that step. */
+  callback<Values extends readonly unknown[]>(
+    type: string,
+    handle: (...values: Values) => void,
+  ): (...values: Values) => void {
+    return (...values) => this.#send(type, () => handle(...values));
+  }
+
+  /** The timer is not set yet. */
+  timer(clock: Clock, type: `${string}.due`): Timer {
+    return new Timer(clock, (handle) => this.#send(type, handle), this.#armed);
+  }
+
+  /**
+   * For a callback that cannot wait for a step, because the port needs its answer, or because it makes the event that is sent.
+   * A throw of `read` becomes an event that fails the actor, and the result is then null.
+   */
+  readNow<Result>(read: () => Result): Result | null {
+    try {
+      return read();
+    } catch (error) {
+      this.#send('callback.failed', () => {
+        throw error;
+      });
+      return null;
+    }
+  }
+
+  clearTimers(): void {
+    for (const timer of this.#armed) timer.clear();
+  }
+}
+
+/** For code that works on behalf of a `callbackActor`. */
+export function inboxOf(actor: AnyActorRef): Inbox {
+  return inboxes.get(actor) ?? unsupervisedInbox();
+}
+
+/** For a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns then, so a timer survives a replacement. */
+export function lastingInbox(find: () => AnyActorRef | undefined): Inbox {
+  return new Inbox((type, handle) => sendHandled(find(), type, handle));
+}
+
+/** For programs that use a released class outside a node. Handlers are called directly. */
+export function unsupervisedInbox(): Inbox {
+  return new Inbox((_type, handle) => handle());
+}
+
+function sendHandled(actor: AnyActorRef | undefined, type: string, handle: () => void): void {
+  if (actor === undefined) return;
+  const event = { type };
+  handlers.set(event, handle);
+  sendFrom(actor, actor, event);
+}

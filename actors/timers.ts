@@ -1,0 +1,55 @@
+/** The only file in `actors/` that sets the clock's timers. No actor's code runs in them: `inbox.ts` says why. */
+import type { AnyActorRef, EventObject } from 'xstate';
+import { sendFrom } from '../machines/index.ts';
+import type { Clock } from '../src/ports/index.ts';
+
+/** A timer that can be set again and again. `Inbox.timer` makes it. */
+export class Timer {
+  readonly #clock: Clock;
+  readonly #send: (handle: () => void) => void;
+  /** The timers of the inbox that are set. */
+  readonly #armed: Set<Timer>;
+  #timeout: unknown = null;
+
+  constructor(clock: Clock, send: (handle: () => void) => void, armed: Set<Timer>) {
+    this.#clock = clock;
+    this.#send = send;
+    this.#armed = armed;
+  }
+
+  get isSet(): boolean {
+    return this.#armed.has(this);
+  }
+
+  /** Replaces the earlier setting. `handle` runs in the actor's step for the timer's event. */
+  set(delayMs: number, handle: () => void): void {
+    this.clear();
+    this.#armed.add(this);
+    this.#timeout = this.#clock.setTimeout(() => {
+      this.#armed.delete(this);
+      this.#send(handle);
+    }, delayMs);
+  }
+
+  clear(): void {
+    if (this.#armed.delete(this)) this.#clock.clearTimeout(this.#timeout);
+  }
+}
+
+/** An actor's delayed event to itself. Returns how to cancel it. */
+export function raiseLater(clock: Clock, self: AnyActorRef, event: EventObject, delayMs: number): () => void {
+  const timeout = clock.setTimeout(() => sendFrom(self, self, event), delayMs);
+  return () => clock.clearTimeout(timeout);
+}
+
+/** Yields to the event loop, within a request that has not reached an actor yet. */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.setTimeout(() => resolve(), 0));
+}
+
+/** Hands the error of an embedding program back to it, as an uncaught one. */
+export function throwUncaught(clock: Clock, error: unknown): void {
+  clock.setTimeout(() => {
+    throw error;
+  }, 0);
+}
