@@ -122,9 +122,13 @@ export function unsupervisedInbox(): Inbox {
   return new Inbox((_type, handle) => handle());
 }
 
-function sendHandled(actor: AnyActorRef | undefined, type: string, handle: () => void): void {
-  if (actor === undefined) return;
+/** An event for a `callbackActor`, in whose step `handle` runs. */
+export function handledEvent(type: string, handle: () => void): EventObject {
   const event = { type };
   handlers.set(event, handle);
-  sendFrom(actor, actor, event);
+  return event;
+}
+
+function sendHandled(actor: AnyActorRef | undefined, type: string, handle: () => void): void {
+  if (actor !== undefined) sendFrom(actor, actor, handledEvent(type, handle));
 }

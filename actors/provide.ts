@@ -6,6 +6,7 @@ import {
   applierMachine,
   dialAttemptMachine,
   dialMachine,
+  healthMachine,
   joinMachine,
   linksMachine,
   peerMachine,
@@ -16,13 +17,15 @@ import {
   workerMachine,
 } from '../machines/index.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
-import { healthActor } from './apps/health-actor.ts';
+import { checkerActor } from './apps/checker-actor.ts';
 import { offerDefinitionsActor } from './apps/offers-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
+import { phaseActions } from './apps/phase-writer.ts';
 import { awaitLinkActor, recordVerdictActor } from './apps/probation-actor.ts';
 import { probesActor } from './apps/probes-actor.ts';
 import { recordOperationActor } from './apps/record-actor.ts';
 import { registryActor } from './apps/registry-actor.ts';
+import { recordStartActor } from './apps/start-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
 import { arrivalActor } from './links/arrival-watch.ts';
@@ -83,6 +86,7 @@ function provideSupervisor() {
   const publisher = publisherMachine.provide({ actions: { publishChange: answeringAction(publishChange) } });
   const worker = workerMachine.provide({
     actors: {
+      recordStart: actorOfEachNode(recordStartActor),
       stopLeftovers: actorOfEachNode(stopLeftoversActor),
       changeApp: actorOfEachNode(changeAppActor),
       prepareOperation: actorOfEachNode(prepareOperationActor),
@@ -92,12 +96,14 @@ function provideSupervisor() {
       removeApp: actorOfEachNode(removeAppActor),
     },
   });
+  const health = healthMachine.provide({ actors: { checker: actorOfEachNode(checkerActor) } });
   const paramActuator = actuatorMachine.provide({
     actors: {
       registry: actorOfEachNode(registryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
       app: phaseMachine.provide({
-        actors: { worker, health: actorOfEachNode(healthActor), awaitRetry: actorOfEachNode(awaitLinkActor) },
+        actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
+        actors: { worker, health, awaitRetry: actorOfEachNode(awaitLinkActor) },
       }),
     },
   });

@@ -25,6 +25,7 @@ const machines = [
   { title: 'Param actuator', file: 'apps/actuator-machine', exported: 'actuatorMachine' },
   { title: 'App', file: 'apps/phase-machine', exported: 'phaseMachine' },
   { title: 'Worker of an app', file: 'apps/worker-machine', exported: 'workerMachine' },
+  { title: 'Health of an app', file: 'apps/health-machine', exported: 'healthMachine' },
 ];
 
 const opening = `# The machines

@@ -7,7 +7,7 @@ import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { Bystanders } from '../trial/bystanders.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
-import { AppPace } from './app-pace.ts';
+import { ChangePace } from './change-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
@@ -48,12 +48,12 @@ export interface AppResources {
   readonly files: FileWatch;
   readonly health: HealthWatch;
   readonly healthRecords: HealthRecords;
-  readonly pace: AppPace;
+  readonly pace: ChangePace;
   readonly probes: LinkProbes;
 }
 
 export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkTable): AppResources {
-  const pace = new AppPace(ports);
+  const pace = new ChangePace(ports);
   const healthRecords = new HealthRecords();
   return {
     healthRecords,

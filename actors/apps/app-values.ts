@@ -1,6 +1,6 @@
 /** An app as the rules see it: its row and its values, those of secret params opened. */
 
-import type { AppCourse } from '../../machines/apps/app-events.ts';
+import type { AppStanding } from '../../machines/apps/app-events.ts';
 import type { AppDefinition, HookReason } from '../../src/apps/rules/app-types.ts';
 import {
   effectiveValues,
@@ -14,7 +14,7 @@ import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts'
 import { assert } from '../../src/protocol/index.ts';
 import type { Verdict } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
-import type { AppPace } from './app-pace.ts';
+import type { ChangePace } from './change-pace.ts';
 
 type WithPorts<Port extends keyof NodePorts> = { readonly ports: Pick<NodePorts, Port> };
 
@@ -24,13 +24,13 @@ export function storedApp({ store }: Pick<NodePorts, 'store'>, app: string): App
   return row;
 }
 
-/** What the app does next, by its stored state. Call it only while no operation runs. */
-export function courseOf(
-  { ports, pace }: WithPorts<'store'> & { readonly pace: AppPace },
+/** The app's stored phase with its clocks. Call it only while no operation runs. */
+export function standingOf(
+  { ports, pace }: WithPorts<'store'> & { readonly pace: ChangePace },
   app: string,
-): AppCourse | null {
+): AppStanding {
   const row = storedApp(ports, app);
-  return pace.follow(row, targetDefinition(row));
+  return pace.standingOf(row, targetDefinition(row));
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]

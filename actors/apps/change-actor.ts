@@ -1,9 +1,9 @@
 /**
  * Gathers what waits for an app (a request of an operator, new values of the grove, an interrupted operation), has `decide`
- * say what follows, and stores that in one step.
+ * say what follows, and proposes that to the app as one step.
  */
 
-import { type AnyActorRef, fromCallback } from 'xstate';
+import type { AnyActorRef } from 'xstate';
 import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
 import type { AppOperation, OffersDue } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
@@ -25,6 +25,7 @@ import {
   missingValues,
   needsPrepare,
   type PhaseChange,
+  type PhaseEvent,
   planChange,
   untoldChanges,
   withValues,
@@ -32,11 +33,12 @@ import {
 import type { AppRow, Assignment, NewOperation } from '../../src/ports/index.ts';
 import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import type { KeptAsk } from './app-resources.ts';
-import { courseOf, isSecret, lostSecret, readApp, sealValues, storedApp } from './app-values.ts';
+import { isSecret, lostSecret, readApp, sealValues, standingOf, storedApp } from './app-values.ts';
 import {
   assignedRefusal,
   assignmentOf,
@@ -50,11 +52,14 @@ import { mendFollowedValues } from './followed-values.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
+import { type AppWrite, proposeStep } from './phase-writer.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
 import { areFirstValues, takesChangeBack, takesDefinitionBack } from './urgent-values.ts';
 
 type NoEvent = { type: string };
 type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
+/** A step that has yet to be stored. `stored` gets the id of its operation. */
+type Proposal = { readonly write: AppWrite; readonly stored: (id: number | null) => ChangeDone };
 
 type ChangeNeeds = Needs<
   'asks' | 'files' | 'pace' | 'log',
@@ -63,7 +68,7 @@ type ChangeNeeds = Needs<
   Pick<NodeResources, 'reporter' | 'healthRecords' | 'bystanders'>;
 
 export function changeAppActor(parts: ChangeNeeds) {
-  return fromCallback<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
+  return callbackActor<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
     const { apps } = parts.ports.store;
     const failed = (detail: string): ChangeDone => {
       parts.log.warn('an app could not be changed', { app: input.app, detail });
@@ -74,23 +79,29 @@ export function changeAppActor(parts: ChangeNeeds) {
         ) ?? 0) + 1;
       return { type: 'change.failed', attempts, refusal: { code: 'internal', message: detail }, events: [] };
     };
-    const done = whenStoreFails<ChangeDone | Removed>(() => {
+    const finish = (done: ChangeDone | Removed) => {
+      if (done.type === 'app.removed') return sendBack(done);
+      if (input.request?.what === 'apply') offerAgain(parts, self);
+      const runs = done.type === 'change.made' && done.operation !== null;
+      // g[impl report.apps]
+      // A value that changes nothing, such as a secret that is sealed anew, ends the app's wait without any event.
+      if (done.type === 'change.made' && !runs)
+        sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
+      sendBack(
+        whenStoreFails<ChangeDone>(
+          () => (runs ? done : { ...done, standing: standingOf(parts, input.app) }),
+          () => done,
+        ),
+      );
+    };
+    const decided = whenStoreFails<ChangeDone | Removed | Proposal>(() => {
       mendFollowedValues(parts, input.app);
       if (refuseOutdated(parts, input.app)) offerAgain(parts, self);
       return change(parts, input, failed);
     }, failed);
-    if (done.type === 'app.removed') return sendBack(done);
-    if (input.request?.what === 'apply') offerAgain(parts, self);
-    const runs = done.type === 'change.made' && done.operation !== null;
-    // g[impl report.apps]
-    // A value that changes nothing, such as a secret that is sealed anew, ends the app's wait without any event.
-    if (done.type === 'change.made' && !runs)
-      sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
-    sendBack(
-      whenStoreFails<ChangeDone>(
-        () => (runs ? done : { ...done, course: courseOf(parts, input.app) }),
-        () => done,
-      ),
+    if ('type' in decided) return finish(decided);
+    proposeStep(self, apps, decided.write, (answer) =>
+      finish(answer.ok ? decided.stored(answer.value) : failed(answer.reason)),
     );
   });
 }
@@ -115,7 +126,7 @@ function change(
   parts: ChangeNeeds,
   input: ChangeInput,
   failed: (detail: string) => ChangeDone,
-): ChangeDone | Removed {
+): ChangeDone | Removed | Proposal {
   const { app, installAgain } = input;
   const request = input.request === null ? undefined : parts.asks.get(input.request.requestId);
   const decided = consider(parts, storedApp(parts.ports, app), request, installAgain);
@@ -133,7 +144,7 @@ function change(
   const refusal = run === 'install' ? installProblem(row, wanted, plan) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
   const lost = run === 'install' ? lostSecret(wanted) : null;
-  return lost === null ? store(parts, decided.value, failed) : unusable(parts, app, lost, failed);
+  return lost === null ? proposalOf(parts, decided.value, failed) : unusable(parts, app, lost, failed);
 }
 
 interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
@@ -143,11 +154,12 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   readonly wanted: HeldApp;
   readonly request: KeptAsk | undefined;
   readonly decision: Decision;
+  /** Those of the brake, and then those of the decision. */
+  readonly events: readonly PhaseEvent[];
   /** Empty when the decision takes no values. */
   readonly plan: AppPlan;
   readonly actor: RequestActor;
   readonly assignment: Assignment | null;
-  readonly isRepair: boolean;
   /** An operator wants every step to run, whether a value has changed or not. */
   readonly isRunAsked: boolean;
   readonly leavesInstall: boolean;
@@ -188,8 +200,7 @@ function consider(
   const { values, generation } = planned.value;
   const hasSpread = definition.spread_ms !== undefined;
   const isGood =
-    (hasSpread || definition.confirm !== undefined || isGoingBack(row.phase)) &&
-    isLastGood(parts, row, withValues(held, values, generation));
+    (hasSpread || isGoingBack(row.phase)) && isLastGood(parts, row, withValues(held, values, generation));
   const decision =
     undo ??
     decide(
@@ -232,7 +243,7 @@ function consider(
       ? nodeActor(parts)
       : causeOf(parts, app, plan, installAgain, assignedSeq));
   const marks = {
-    isRepair: isGood && definition.confirm !== undefined,
+    events: [...(brake.value.events ?? []), ...(decision.events ?? [])],
     isRunAsked: asked?.value?.kind === 'run',
     leavesInstall:
       decision.run === 'prepare' && isInstallDue(braked, { ask: ask?.what ?? null, installAgain }),
@@ -345,9 +356,13 @@ function asItIs(parts: ChangeNeeds, row: AppRow, isWithheld: boolean): BegunChan
   return { held: { ...held, mappings }, waiting, redefinition: null };
 }
 
-function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) => ChangeDone): ChangeDone {
+function proposalOf(
+  parts: ChangeNeeds,
+  decided: Decided,
+  failed: (detail: string) => ChangeDone,
+): ChangeDone | Proposal {
   const { ports } = parts;
-  const { row, wanted, plan, actor, request, redefinition, decision, hold } = decided;
+  const { row, wanted, plan, request, redefinition, decision } = decided;
   const { definition } = wanted;
   const app = definition.name;
   const values = sealValues(parts, definition, plan.values);
@@ -358,7 +373,7 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
   const isRunDue = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
   const owed = redefinition?.owed ?? (isRunDue ? 'run' : null);
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
-  const id = ports.store.apps.changeApp({
+  const change = {
     app,
     at: formatTimestamp(ports.clock.now()),
     map: plan.map,
@@ -370,14 +385,24 @@ function store(parts: ChangeNeeds, decided: Decided, failed: (detail: string) =>
     operation,
     ...(owed === null ? {} : { owed }),
     ...(redefinition === null ? {} : { redefined: redefinition.redefined }),
-    ...(step === null ? {} : { safety: step }),
     // After a power cut, only a stored operation shows that files may have to be put back.
     durable:
       request !== undefined ||
       step !== null ||
       decision.run === 'undo' ||
       (operation !== null && isJournalled(definition)),
-  });
+  };
+  return { write: { row, next: step, change }, stored: (id) => changeMade(parts, decided, operation, id) };
+}
+
+function changeMade(
+  parts: ChangeNeeds,
+  decided: Decided,
+  operation: NewOperation | null,
+  id: number | null,
+): ChangeDone {
+  const { row, plan, actor, request, redefinition, decision, hold } = decided;
+  const app = row.definition.name;
   const ofHold = holdEvents(row, { hold }, request);
   if (decision.plan !== null) parts.pace.taken(app);
   if (ofHold.length > 0) parts.files.look(app);
@@ -404,11 +429,12 @@ function leavesWork({ row, decision, assignment, redefinition }: Decided): boole
 /** Null when the decision leaves the app's state as it is, so that a plain change of the grove needs no flush. */
 function stepOf(
   parts: ChangeNeeds,
-  { row, wanted, redefinition, plan, decision, hold }: Decided,
+  { row, wanted, redefinition, plan, decision, hold, events }: Decided,
 ): PhaseChange | null {
   const {
     plan: _plan,
     run: _run,
+    events: _events,
     waitsFor: _waitsFor,
     phase,
     triedParams = row.triedParams,
@@ -417,7 +443,7 @@ function stepOf(
   const isSame =
     JSON.stringify([phase, hold, triedParams]) === JSON.stringify([row.phase, row.hold, row.triedParams]);
   if (isSame && Object.keys(more).length === 0 && redefinition === null) return null;
-  const step = { phase, hold, triedParams, ...more };
+  const step = { events, phase, hold, triedParams, ...more };
   // g[impl change.last-good]
   if (redefinition !== null || triedParams.length > 0)
     return { ...step, lastGood: copyLastGood(parts, row, wanted.definition) };
@@ -425,12 +451,9 @@ function stepOf(
   return isCopyNeedless ? { ...step, lastGood: null } : step;
 }
 
-function marksOf({ decision: { run, phase }, wanted, isRepair }: Decided): Omit<AppOperation, 'id' | 'kind'> {
-  const isUndoing = run === 'undo' || (run === 'prepare' && isGoingBack(phase));
-  const place = isUndoing ? ({ phase: 'undoing' } as const) : isRepair && ({ phase: 'repairing' } as const);
-  if (run === 'prepare') return { ...place, isPrepare: true };
+function marksOf({ decision: { run }, wanted }: Decided): Omit<AppOperation, 'id' | 'kind'> {
+  if (run === 'prepare') return { isPrepare: true };
   return {
-    ...place,
     ...(run === 'undo' && { isUndo: true }),
     ...(isGuarded(wanted.definition) && { isGuarded: true }),
   };
@@ -680,7 +703,7 @@ type RemoveNeeds = Needs<'asks' | 'pace' | 'healthRecords' | 'log', 'store' | 'c
 // g[impl apps.remove]
 /** Takes an app away, with its values, operations and mappings. */
 export function removeAppActor(parts: RemoveNeeds) {
-  return fromCallback<NoEvent, RemoveInput>(({ input: { app, request }, sendBack, self }) => {
+  return callbackActor<NoEvent, RemoveInput>(({ input: { app, request }, sendBack, self }) => {
     const done = whenStoreFails<RemoveDone>(
       () => {
         const refusal = assignedRefusal(parts.ports.store.apps, app);

@@ -4,10 +4,10 @@
  * the node's processor to other work.
  */
 
+import type { AppFinding } from '../../machines/apps/app-events.ts';
 import { appDelays } from '../../machines/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
 import {
-  afterGoodFilesDrifted,
   afterTemplatesSeen,
   effectiveValues,
   type HeldApp,
@@ -20,17 +20,28 @@ import {
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
 import type { LeftFile } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import { type Inbox, unsupervisedInbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import type { AppPace } from './app-pace.ts';
+import type { Timer } from '../timers.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
+import type { ChangePace } from './change-pace.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
+import { storeApp, writeFor } from './phase-writer.ts';
 
 interface FileWatchParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
   /** @deprecated Not used. */
-  readonly pace?: AppPace;
+  readonly pace?: ChangePace;
   readonly log: GroveLog;
+}
+
+/** The actor in whose steps the watch runs. */
+interface WatchOwner {
+  readonly inbox: Inbox;
+  readonly tell: (row: AppRow, finding: AppFinding) => void;
+  /** Called when files begin or cease to differ and no operation follows that would update the node's report. */
+  readonly stateChanged: () => void;
 }
 
 /** How the files of one app compare with its definition and values. */
@@ -47,15 +58,11 @@ interface Findings {
 // g[impl apps.compared]
 export class FileWatch {
   readonly #parts: FileWatchParts;
-  /** Called with the name of an app whose files are to be repaired. Null while the registry does not run. */
-  #differs: ((app: string) => void) | null = null;
-  /** Called when files begin or cease to differ and no operation follows that would update the node's report. */
-  #stateChanged: (() => void) | null = null;
+  /** Null while the registry does not run. */
+  #owner: (WatchOwner & { readonly sweep: Timer; readonly soon: Timer }) | null = null;
   #waiting: string[] = [];
   #isLooking = false;
   #comparing: RunningTask | null = null;
-  #sweep: unknown = null;
-  #soon: unknown = null;
   readonly #heard = new Set<string>();
   /** Paths that several apps write; null when the definitions have changed and must be read again. */
   #shared: ReadonlySet<string> | null = null;
@@ -71,21 +78,37 @@ export class FileWatch {
     this.#parts = parts;
   }
 
-  begin(differs: (app: string) => void, stateChanged: (() => void) | null = null): void {
-    this.#stateChanged = stateChanged;
-    this.#differs = differs;
+  start(owner: WatchOwner): void {
+    const { clock } = this.#parts.ports;
+    this.end();
+    this.#owner = {
+      ...owner,
+      sweep: owner.inbox.timer(clock, 'sweep.due'),
+      soon: owner.inbox.timer(clock, 'files.due'),
+    };
     this.#lookAtAll();
   }
 
+  /** `start` outside a node, where apps have no actors. `differs` gets the name of an app whose files are to be repaired. */
+  begin(differs: (app: string) => void, stateChanged: (() => void) | null = null): void {
+    const tell: WatchOwner['tell'] = (row, finding) => {
+      const write = writeFor(row, finding);
+      if (write !== null) storeApp(this.#parts.ports.store.apps, write);
+      if (write?.bringsWork) differs(row.definition.name);
+    };
+    this.start({ inbox: unsupervisedInbox(), tell, stateChanged: () => stateChanged?.() });
+  }
+
   end(): void {
-    const { clock } = this.#parts.ports;
-    this.#differs = null;
+    this.#owner?.sweep.clear();
+    this.#owner?.soon.clear();
+    this.#owner = null;
     this.#waiting = [];
+    this.#heard.clear();
     this.#isLooking = false;
-    clock.clearTimeout(this.#sweep);
-    clock.clearTimeout(this.#soon);
     this.#comparing?.cancel();
     this.#unwatch();
+    this.#unwatch = () => {};
   }
 
   /** A new app: starts watching its files. They are written with its first values or at the next comparison. */
@@ -101,7 +124,7 @@ export class FileWatch {
   }
 
   look(app: string): void {
-    if (this.#differs === null) return;
+    if (this.#owner === null) return;
     if (!this.#waiting.includes(app)) this.#waiting.push(app);
     if (!this.#isLooking) this.#next();
   }
@@ -120,7 +143,7 @@ export class FileWatch {
     if (paths === undefined || paths.join('\0') === (this.#left.get(app) ?? []).join('\0')) return;
     if (paths.length === 0) this.#left.delete(app);
     else this.#left.set(app, paths);
-    this.#stateChanged?.();
+    this.#owner?.stateChanged();
   }
 
   /** A file that one app has left may have moved to `app`, whose operation has just deleted it. */
@@ -140,10 +163,10 @@ export class FileWatch {
    * no timer.
    */
   #arm(apps: readonly AppRow[] = this.#appsWithFiles()): void {
-    const { clock, actions } = this.#parts.ports;
+    const { actions } = this.#parts.ports;
     this.#unwatch();
-    clock.clearTimeout(this.#sweep);
-    if (this.#differs === null || apps.length === 0) return;
+    this.#owner?.sweep.clear();
+    if (this.#owner === null || apps.length === 0) return;
     const watched = new Map<string, string[]>();
     for (const { definition } of apps) {
       for (const { target, template_file } of definition.render) {
@@ -151,16 +174,18 @@ export class FileWatch {
           watched.set(path, [...(watched.get(path) ?? []), definition.name]);
       }
     }
-    this.#unwatch = actions.watchFiles([...watched.keys()], (path) => this.#hear(watched.get(path) ?? []));
-    this.#sweep = clock.setTimeout(() => this.#lookAtAll(), appDelays.filesLook);
+    this.#unwatch = actions.watchFiles(
+      [...watched.keys()],
+      this.#owner.inbox.callback('file.written', (path) => this.#hear(watched.get(path) ?? [])),
+    );
+    this.#owner.sweep.set(appDelays.filesLook, () => this.#lookAtAll());
   }
 
   /** Debounces events of the file system, because programs write a file in several steps. */
   #hear(apps: readonly string[]): void {
-    const { clock } = this.#parts.ports;
-    if (this.#differs === null) return;
+    if (this.#owner === null) return;
     if (this.#heard.size === 0) {
-      this.#soon = clock.setTimeout(() => {
+      this.#owner.soon.set(appDelays.filesSettle, () => {
         const heard = [...this.#heard];
         this.#heard.clear();
         for (const app of heard) {
@@ -168,7 +193,7 @@ export class FileWatch {
           else this.#noted.delete(app);
           this.look(app);
         }
-      }, appDelays.filesSettle);
+      });
     }
     for (const app of apps) this.#heard.add(app);
   }
@@ -241,8 +266,10 @@ export class FileWatch {
     const wanted = { definition, values: effectiveValues(definition, held.values), stamp: stampOf(row) };
     const compare = (request: Omit<CompareRequest, 'id'>, done: (found: Findings) => void) => {
       const { changes } = this.#parts.ports;
-      this.#comparing = changes.compare({ id: 'look', ...others, ...request }, (comparison) =>
-        done(findingsOf(comparison)),
+      if (this.#owner === null) return;
+      this.#comparing = changes.compare(
+        { id: 'look', ...others, ...request },
+        this.#owner.inbox.callback('files.compared', (comparison) => done(findingsOf(comparison))),
       );
     };
     const conclude = (found: Findings) => {
@@ -280,7 +307,7 @@ export class FileWatch {
     if (differs.length === 0 && reasons.length === 0) {
       if (failed.length > 0) return;
       store.apps.noteFiles(app, 'same', null);
-      if (now.filesState === 'differs') this.#stateChanged?.();
+      if (now.filesState === 'differs') this.#owner?.stateChanged();
       return;
     }
     store.apps.noteFiles(app, 'differs', [...differs.map(({ text }) => text), ...reasons].join('; '));
@@ -296,25 +323,19 @@ export class FileWatch {
       failed.includes('') ||
       isOnlyNoted
     ) {
-      if (now.filesState !== 'differs') this.#stateChanged?.();
+      if (now.filesState !== 'differs') this.#owner?.stateChanged();
       return;
     }
-    if (keepsGood) store.apps.changeSafety(app, afterGoodFilesDrifted(now));
-    else if (now.owed === null || now.owed === 'drift') store.apps.owe(app, byOthers ? 'drift' : 'template');
     this.#repairedMs.set(app, clock.monotonicMs());
-    this.#differs?.(app);
+    this.#owner?.tell(now, { type: 'files.differ', reason: byOthers ? 'drift' : 'template' });
   }
 
   /** Whether a changed template file gives an undone change another try. */
-  #retriesUndone(row: AppRow, { templates }: Findings): boolean {
-    const { apps } = this.#parts.ports.store;
-    const app = row.definition.name;
-    const step = templates.includes(null) ? null : afterTemplatesSeen(row, templates.join('\n'));
-    if (step !== null) apps.changeSafety(app, step);
-    if (step?.phase.is !== 'settled') return false;
-    apps.owe(app, 'template');
-    this.#differs?.(app);
-    return true;
+  #retriesUndone(row: AppRow, found: Findings): boolean {
+    const templates = found.templates.join('\n');
+    const step = found.templates.includes(null) ? null : afterTemplatesSeen(row, templates);
+    if (step !== null) this.#owner?.tell(row, { type: 'templates.seen', templates });
+    return step?.phase.is === 'settled';
   }
 
   // g[impl apps.upgrade]

@@ -1,6 +1,5 @@
 /** Runs an operation of an app through the port for changes: a change, an undo, `prepare` or `install`. */
 
-import { fromCallback } from 'xstate';
 import type {
   LeftoversGone,
   LeftoversInput,
@@ -10,7 +9,6 @@ import type {
   PrepareDone,
   RunDone,
   RunInput,
-  StoreRecorded,
 } from '../../machines/apps/app-context.ts';
 import {
   type AppFailure,
@@ -33,6 +31,7 @@ import type {
 } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
@@ -40,6 +39,7 @@ import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, stored
 import { assignmentOf } from './assigned-change.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { isLastGood, undoTargetOf } from './last-good.ts';
+import { proposeStep } from './phase-writer.ts';
 import { Slots } from './slots.ts';
 
 type NoEvent = { type: string };
@@ -67,7 +67,7 @@ export function taskId(operation: number): string {
   return `op-${operation}`;
 }
 
-/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and stores that the change begins. */
+/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and tells the app that the change begins. */
 export function prepareOperationActor({
   ports,
   outcomes,
@@ -78,51 +78,51 @@ export function prepareOperationActor({
 }) {
   // A program that was written for 0.2.0 passes no `secrets`, and each of its runs is judged as a change.
   const reader = ports.secrets && { ports: { store: ports.store, secrets: ports.secrets } };
-  return fromCallback<OperationCancel, RunInput>(({ input: { app, operation }, sendBack, receive, self }) => {
-    const row = storedApp(ports, app);
-    const { definition, phase } = row;
-    const isRepair = reader !== undefined && isLastGood(reader, row, readApp(reader, row));
-    let isOver = false;
-    let cancelProbe = () => {};
-    const end = (outcome: OperationOutcome | null) => {
-      if (isOver) return;
-      isOver = true;
-      if (outcome !== null) outcomes.set(operation.id, outcome);
-      const done: PrepareDone =
-        outcome === null ? { type: 'operation.prepared' } : { type: 'operation.ended', succeeded: false };
-      sendBack(done);
-    };
-    const begin = (link: LinkTarget | null) =>
-      whenStoreFails(
-        () => {
-          ports.store.apps.changeSafety(app, beforeChange(row, link, isRepair));
-          end(null);
-        },
-        (message) => end(notRun({ step: 'render', message, exitCode: null })),
-      );
-    pace.takeTurn(definition, () => {
-      const inherited = 'change' in phase && phase.is !== 'undone' ? phase.change.link : null;
-      if (isOver) return;
-      if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
-      else if (!definition.confirm.link) begin(null);
-      // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
-      else if (phase.is === 'changing' && inherited !== null && isAbout(phase.change, row)) begin(inherited);
-      else {
-        // g[impl change.link-before]
-        cancelProbe = probes.findTarget(self, inherited, (found) => {
-          if (found.ok) begin(found.value);
-          // A repair needs no working link: the edited file may be the reason why the node is cut off.
-          else if (isRepair) begin(null);
-          else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
-        });
-      }
-    });
-    receive(() => end(cancelled(operation)));
-    return () => {
-      isOver = true;
-      cancelProbe();
-    };
-  });
+  return callbackActor<OperationCancel, RunInput>(
+    ({ input: { app, operation }, sendBack, receive, self, inbox }) => {
+      const row = storedApp(ports, app);
+      const { definition, phase } = row;
+      const isRepair = reader !== undefined && isLastGood(reader, row, readApp(reader, row));
+      let isOver = false;
+      let cancelProbe = () => {};
+      const end = (outcome: OperationOutcome | null) => {
+        if (isOver) return;
+        isOver = true;
+        if (outcome !== null) outcomes.set(operation.id, outcome);
+        const done: PrepareDone =
+          outcome === null ? { type: 'operation.prepared' } : { type: 'operation.ended', succeeded: false };
+        sendBack(done);
+      };
+      const begin = (link: LinkTarget | null) =>
+        proposeStep(self, ports.store.apps, { row, next: beforeChange(row, link, isRepair) }, (answer) =>
+          end(answer.ok ? null : notRun({ step: 'render', message: answer.reason, exitCode: null })),
+        );
+      const granted = inbox.callback('turn.granted', () => {
+        const inherited = 'change' in phase && phase.is !== 'undone' ? phase.change.link : null;
+        if (isOver) return;
+        if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
+        else if (!definition.confirm.link) begin(null);
+        // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
+        else if (phase.is === 'changing' && inherited !== null && isAbout(phase.change, row))
+          begin(inherited);
+        else {
+          // g[impl change.link-before]
+          cancelProbe = probes.findTarget(self, inherited, (found) => {
+            if (found.ok) begin(found.value);
+            // A repair needs no working link: the edited file may be the reason why the node is cut off.
+            else if (isRepair) begin(null);
+            else end(notRun({ ...found.reason, message: `the change waits: ${found.reason.message}` }));
+          });
+        }
+      });
+      pace.takeTurn(definition, granted);
+      receive(() => end(cancelled(operation)));
+      return () => {
+        isOver = true;
+        cancelProbe();
+      };
+    },
+  );
 }
 
 // g[impl actuation.bounded]
@@ -131,9 +131,8 @@ export function runOperationActor(needs: RunNeeds) {
   // g[impl apps.prepare]
   // Package managers refuse to run twice at once.
   const prepareSlot = new Slots(1);
-  return fromCallback<OperationCancel | OperationReview | StoreRecorded, RunInput>(
-    ({ input, sendBack, receive, self }) => {
-      let isOver = false;
+  return callbackActor<OperationCancel | OperationReview, RunInput>(
+    ({ input, sendBack, receive, self, inbox }) => {
       let task: RunningTask | null = null;
       let isSuperseded = false;
       let release = () => {};
@@ -154,17 +153,18 @@ export function runOperationActor(needs: RunNeeds) {
         );
       };
       const begin = () => {
-        release = (input.operation.isPrepare ? prepareSlot : slots).take(() => {
-          task = beginOperation(needs, input, ran);
-        });
+        release = (input.operation.isPrepare ? prepareSlot : slots).take(
+          inbox.callback('slot.granted', () => {
+            task = beginOperation(needs, input, inbox, ran);
+          }),
+        );
       };
       // g[impl healing.before-files]
       const recording = needs.ports.store.care.record();
       if (recording === null) begin();
-      else void recording.then(() => isOver || self.send({ type: 'store.recorded' }));
+      else void recording.then(inbox.callback('store.recorded', begin));
       // g[impl apps.cancel]
       receive((event) => {
-        if (event.type === 'store.recorded') return begin();
         if (event.type === 'operation.review' && !supersedes(needs, input.app, event)) {
           if (event.requestId !== null) sendBack({ type: 'operation.kept' } satisfies OperationKept);
           return;
@@ -174,7 +174,6 @@ export function runOperationActor(needs: RunNeeds) {
         else task.stop();
       });
       return () => {
-        isOver = true;
         task?.cancel();
         cancelProbe();
         release();
@@ -210,7 +209,7 @@ function superseded(outcome: OperationOutcome): OperationOutcome {
 
 /** Cleans up the running commands and half-written files that a previous process of this node left. */
 export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'changes'>) {
-  return fromCallback<NoEvent, LeftoversInput>(({ input: { app, leftovers }, sendBack }) => {
+  return callbackActor<NoEvent, LeftoversInput>(({ input: { app, leftovers }, sendBack, inbox }) => {
     const { definition } = storedApp(ports, app);
     let left = leftovers.length;
     const done = ({ failure, remarks }: ChangeOutcome) => {
@@ -219,7 +218,9 @@ export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'chang
       left -= 1;
       if (left === 0) sendBack({ type: 'leftovers.gone' } satisfies LeftoversGone);
     };
-    const tasks = leftovers.map((id) => ports.changes.recover({ id, definition }, { done }));
+    const tasks = leftovers.map((id) =>
+      ports.changes.recover({ id, definition }, { done: inbox.callback('leftover.ended', done) }),
+    );
     return () => {
       for (const task of tasks) task.cancel();
     };
@@ -246,6 +247,7 @@ function cancelled({ kind, isPrepare }: RunInput['operation']): OperationOutcome
 function beginOperation(
   needs: RunNeeds,
   { app, operation }: RunInput,
+  inbox: Inbox,
   ended: (outcome: OperationOutcome, row: AppRow) => void,
 ): RunningTask | null {
   const { store, clock, actions } = needs.ports;
@@ -263,7 +265,6 @@ function beginOperation(
   let step: 'command' | 'restart' | null = null;
   let stepBegunMs = startedMs;
   let isCancelled = false;
-  let awaitedStop: unknown = null;
   const isRestartingNode = () =>
     step === 'command' && actions.restartsNode(commandOf(needs, row, operation)?.command ?? []);
   const isEndedEarly = () =>
@@ -288,16 +289,16 @@ function beginOperation(
     begins: (next) => {
       step = next;
       stepBegunMs = clock.monotonicMs();
-      return next === 'restart' ? noteRestart() : null;
+      return next === 'restart' ? inbox.readNow(noteRestart) : null;
     },
-    done: (outcome) => {
+    done: inbox.callback('task.ended', (outcome) => {
       // g[impl actuation.held]
       // A shutdown ends the node and its commands at once, and the node may see the command end first.
       const isTerminated = outcome.signal === 'SIGTERM' || outcome.exitCode === terminatedExitCode;
       if (isTerminated && !isCancelled && (isRestartingNode() || isEndedEarly()))
-        awaitedStop = clock.setTimeout(() => finish(outcome), ownStopWithinMs);
+        inbox.timer(clock, 'own-stop.due').set(ownStopWithinMs, () => finish(outcome));
       else finish(outcome);
-    },
+    }),
   });
   if (typeof task === 'string') {
     ended(notRun({ step: 'render', message: task, exitCode: null }), row);
@@ -311,7 +312,6 @@ function beginOperation(
     // g[impl actuation.own-restart]
     // The node stops during a command that asked for its restart, so the command counts as done.
     cancel: () => {
-      if (awaitedStop !== null) clock.clearTimeout(awaitedStop);
       const detail = isRestartingNode() ? noteRestart() : null;
       if (detail !== null) needs.log.warn('a restart by an app could not be noted', { detail });
       task.cancel();

@@ -1,15 +1,11 @@
 /** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
 // g[impl apps.events]
+
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import {
-  type AppAsk,
-  type AppPhase,
-  type AppSafety,
-  isUnderWay,
-  phaseOfSafety,
-} from '../../src/apps/rules/index.ts';
+import { type AppAsk, type AppPhase, isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, NewOperation, OperationRow } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
+import { type AppSafety, phaseOfSafety } from '../released.ts';
 
 // g[impl actuation.actor]
 /** The actor that is recorded for a change by the grove. */

@@ -1,6 +1,5 @@
-/** Stores the verdict on a probation or on tried values, and waits for the next try of an undone change. */
+/** Records the verdict on a probation or on tried values, and waits for the next try of an undone change. */
 
-import { fromCallback } from 'xstate';
 import type { LinkBack, ProbeInput, VerdictDone, VerdictInput } from '../../machines/apps/app-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays, retryDelay } from '../../machines/index.ts';
@@ -9,7 +8,6 @@ import {
   type AppPhase,
   afterFailing,
   afterPassing,
-  afterWaitForRetry,
   cancelledDetail,
   effectiveValues,
   isOnProbation,
@@ -18,11 +16,13 @@ import {
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { GroveLog } from '../grove-ports.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { courseOf, readApp, storedApp } from './app-values.ts';
+import { readApp, standingOf, storedApp } from './app-values.ts';
 import { lateFailure } from './health-check.ts';
 import { paramsApplied, rolledBack } from './operator-events.ts';
+import { proposeStep } from './phase-writer.ts';
 
 export type NoEvent = { type: string };
 type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 'changes' | 'secrets'>;
@@ -37,7 +37,7 @@ const linkLookMs = 5_000;
 export function recordVerdictActor(needs: VerdictNeeds) {
   const { ports, files, log } = needs;
   const { apps } = ports.store;
-  return fromCallback<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack }) => {
+  return callbackActor<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack, self, inbox }) => {
     const row = storedApp(ports, app);
     const { definition, phase } = row;
     assert(
@@ -53,20 +53,24 @@ export function recordVerdictActor(needs: VerdictNeeds) {
     const step = isGood
       ? afterPassing(row)
       : afterFailing(row, isCancelled ? cancelledCause : causeOf(needs, row), isCancelled);
-    const store = (): VerdictDone => {
-      apps.changeSafety(app, step);
+    const stored = (): VerdictDone => {
       if (isGood) files.look(app);
       const events = isGood ? passedEvents(needs, row, step.phase) : [];
-      return { type: 'verdict.recorded', isGood, course: courseOf(needs, app), events };
+      return { type: 'verdict.recorded', isGood, standing: standingOf(needs, app), events };
     };
-    if (step.isLastGood !== true) return sendBack(whenStoreFails(store, fail));
+    const propose = () =>
+      proposeStep(self, apps, { row, next: step }, (answer) =>
+        sendBack(answer.ok ? whenStoreFails(stored, fail) : fail(answer.reason)),
+      );
+    if (step.isLastGood !== true) return propose();
     // The journal first: after a crash in between, the probation begins again, and an undo renders the last good values.
     const values = effectiveValues(definition, readApp({ ports }, row).values);
     return ports.changes.confirm(
       { id: 'accept', definition, values, step: 'accept' },
       {
-        done: ({ failure }) =>
-          sendBack(failure === null ? whenStoreFails(store, fail) : fail(failure.message)),
+        done: inbox.callback('journal.written', ({ failure }) =>
+          failure === null ? propose() : sendBack(fail(failure.message)),
+        ),
       },
     ).cancel;
   });
@@ -106,35 +110,40 @@ export function awaitLinkActor({
   probes,
   log = noLog,
 }: OptionalLog & Needs<'pace' | 'probes', 'store' | 'clock'>) {
-  const { store, clock } = ports;
-  return fromCallback<NoEvent, ProbeInput>(({ input: { app }, sendBack, self }) => {
-    const { phase, attempts } = storedApp(ports, app);
-    if (phase.is !== 'undone' || phase.retry === 'never') return;
+  return callbackActor<NoEvent, ProbeInput>(({ input: { app }, sendBack, self, inbox }) => {
+    const row = storedApp(ports, app);
+    const { phase, attempts } = row;
+    if (phase.is !== 'undone' || !awaitsRetry(row)) return;
     const link = phase.retry === 'when-linked' ? phase.change.link : null;
+    const timer = inbox.timer(ports.clock, 'retry.due');
     let cancel = () => {};
-    const tryAgain = () =>
+    const isAwaited = () =>
       whenStoreFails(
-        () => {
-          store.apps.changeSafety(app, afterWaitForRetry(storedApp(ports, app)));
-          sendBack({ type: 'link.back' } satisfies LinkBack);
-        },
+        () => awaitsRetry(storedApp(ports, app)),
         (detail) => {
           log.warn('an undone change cannot be tried again yet', { app, detail });
-          timer = clock.setTimeout(look, appDelays.storeRetry);
+          return true;
         },
       );
-    const look = () => {
-      if (link === null) return tryAgain();
-      cancel = probes.canProbeAgain(self, link, phase.cause.direction ?? 'outbound', (passes) => {
-        if (passes) tryAgain();
-        else timer = clock.setTimeout(look, linkLookMs);
-      });
+    const tell = () => {
+      // A full disk may keep the app from storing the news.
+      timer.set(appDelays.storeRetry, look);
+      sendBack({ type: 'link.back' } satisfies LinkBack);
+    };
+    const look = (): void => {
+      if (!isAwaited()) return;
+      if (link === null) tell();
+      else
+        cancel = probes.canProbeAgain(self, link, phase.cause.direction ?? 'outbound', (passes) =>
+          passes ? tell() : timer.set(linkLookMs, look),
+        );
     };
     // Each try is two operations, a change and its undo. The pause lets the leader hear that the change was undone.
-    let timer = clock.setTimeout(look, link === null ? retryDelay(2 + Math.ceil(attempts / 2)) : linkLookMs);
-    return () => {
-      clock.clearTimeout(timer);
-      cancel();
-    };
+    timer.set(link === null ? retryDelay(2 + Math.ceil(attempts / 2)) : linkLookMs, look);
+    return () => cancel();
   });
+}
+
+function awaitsRetry({ phase, hold }: AppRow): boolean {
+  return hold === null && phase.is === 'undone' && phase.retry !== 'never' && phase.retry !== 'now';
 }

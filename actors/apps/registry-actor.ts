@@ -3,7 +3,6 @@
  * handles requests that need no app machine: creating an app, removing a mapping, and finding waiting mappings.
  */
 
-import { fromCallback } from 'xstate';
 import type {
   ActuatorToRegistry,
   AppRequest,
@@ -13,22 +12,23 @@ import type {
   WaitingParam,
 } from '../../machines/apps/app-events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { appDelays, healthOfApp, reportsName, sendFrom } from '../../machines/index.ts';
+import { actorOfApp, appDelays, healthOfApp, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
-import { afterNodeStart, appsMax, needsPrepare } from '../../src/apps/rules/index.ts';
-import type { AppRow, AppStore, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
+import { appsMax } from '../../src/apps/rules/index.ts';
+import type { AppRow, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
 import { formatTimestamp, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { recoverUntried } from '../trial/upgraded-in-trial.ts';
 import { storedApp } from './app-values.ts';
-import { assignedRefusal, assignmentOf, isAwaited } from './assigned-change.ts';
+import { assignedRefusal, isAwaited } from './assigned-change.ts';
 import type { VerifiedDefinitions } from './file-owners.ts';
 import { mendFollowedValues } from './followed-values.ts';
-import { runKindOf, taskId } from './operation-actor.ts';
-import { operationFinished, rolledBack } from './operator-events.ts';
+import { taskId } from './operation-actor.ts';
+import { operationFinished } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
+import { isUnfinished, needsDecision, workAtStart } from './start-actor.ts';
 
 type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
 type Handled = {
@@ -49,21 +49,20 @@ const wokenAtOnceMax = 4;
 
 export function registryActor(parts: RegistryNeeds) {
   let newest: unknown = null;
-  return fromCallback<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self }) => {
+  return callbackActor<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self, inbox }) => {
     newest = self;
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;
-    let timer: unknown = null;
 
     const unwoken = new Map<string, readonly WaitingParam[]>();
-    let wakeTimer: unknown = null;
+    const wakeTimer = inbox.timer(clock, 'wake.due');
 
     // g[impl actuation.same-turn]
     function wake(): void {
       const apps = [...unwoken].slice(0, wokenAtOnceMax).map(([app, params]) => ({ app, params }));
       for (const { app } of apps) unwoken.delete(app);
-      clock.clearTimeout(wakeTimer);
-      if (unwoken.size > 0) wakeTimer = clock.setTimeout(wake, 0);
+      wakeTimer.clear();
+      if (unwoken.size > 0) wakeTimer.set(0, wake);
       tell({ type: 'pending.found', apps });
     }
 
@@ -73,10 +72,12 @@ export function registryActor(parts: RegistryNeeds) {
     const offerAgain = () => {
       if (assignments.hasAssigned()) tell({ type: 'offers.due' });
     };
-    const unwatchSigners = parts.ports.verifier.watchSigners(() => {
-      offerAgain();
-      report();
-    });
+    const unwatchSigners = parts.ports.verifier.watchSigners(
+      inbox.callback('signers.changed', () => {
+        offerAgain();
+        report();
+      }),
+    );
     /** Apps whose values may be waiting for a definition that a later version takes back. */
     let awaited: readonly string[] = [];
 
@@ -96,21 +97,29 @@ export function registryActor(parts: RegistryNeeds) {
           tell({ type: 'registry.read', apps });
           offerAgain();
           const wakeApp = (app: string) => tell({ type: 'pending.found', apps: [{ app, params: [] }] });
-          parts.files.begin(wakeApp, report);
-          parts.health.begin({
-            ownTrial: () => parts.reporter.ownTrial(),
-            wakeApp,
-            wakeHealth: (app) =>
-              sendFrom(self, healthOfApp(self.system, app), { type: 'trial.moved' } satisfies ToHealth),
-            trialEnded: offerAgain,
+          parts.files.start({
+            inbox,
+            tell: ({ definition }, finding) =>
+              sendFrom(self, actorOfApp(self.system, definition.name), finding),
+            stateChanged: report,
           });
+          parts.health.begin(
+            {
+              ownTrial: () => parts.reporter.ownTrial(),
+              wakeApp,
+              wakeHealth: (app) =>
+                sendFrom(self, healthOfApp(self.system, app), { type: 'trial.moved' } satisfies ToHealth),
+              trialEnded: offerAgain,
+            },
+            inbox,
+          );
           return null;
         },
         (detail) => detail,
       );
       if (failure === null) return;
       parts.log.warn('the apps of this node could not be read', { detail: failure });
-      timer = clock.setTimeout(begin, appDelays.storeRetry);
+      inbox.timer(clock, 'read.due').set(appDelays.storeRetry, begin);
     }
 
     receive((event) => {
@@ -144,8 +153,6 @@ export function registryActor(parts: RegistryNeeds) {
     });
     begin();
     return () => {
-      clock.clearTimeout(timer);
-      clock.clearTimeout(wakeTimer);
       unwatchSigners();
       // The registry of a failed actuator may stop after its replacement has taken the watches over.
       if (newest !== self) return;
@@ -165,31 +172,15 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
   apps.forgetFilesSeen();
   for (const { app } of apps.followingApps()) mendFollowedValues({ ports, log }, app);
   const fresh = new Set(apps.pending().map(({ app }) => app));
-  const undone = apps.apps().flatMap((row) => continuePhase(apps, row, ended));
-  const trial = reporter.ownTrial();
-  for (const row of apps.apps()) {
-    const step = trial && recoverUntried({ ports }, row, trial);
-    if (step !== null) apps.changeSafety(row.definition.name, step);
-  }
-  const undelivered = new Set(apps.untoldApps());
+  const isInTrial = reporter.ownTrial() !== null;
   const seeds = apps.apps().map((row): AppSeed => {
     const name = row.definition.name;
-    const seed = seedOf(
-      row,
-      ended.filter(({ app }) => app === name),
-    );
-    const isStopped = row.phase.is === 'stopped';
-    // An interrupted or failed operation waits for its back-off. A newer param value starts an operation immediately.
-    const isTriedAgain = !isStopped && row.attempts > 0 && (undelivered.has(name) || seed.installAgain);
-    return {
-      ...seed,
-      failed: isTriedAgain,
-      work:
-        fresh.has(name) ||
-        (undelivered.has(name) && row.attempts === 0) ||
-        needsDecision(row) ||
-        isAwaited(assignmentOf(apps, row)),
-    };
+    const interrupted = ended.filter(({ app }) => app === name);
+    const seed = { ...seedOf(row, interrupted), work: fresh.has(name) };
+    const cut = interrupted.at(-1) ?? null;
+    if (isInTrial || isUnfinished(row, cut)) return { ...seed, unfinished: { operation: cut?.id ?? null } };
+    const due = workAtStart(apps, row, cut);
+    return { ...seed, ...due, work: seed.work || due.work };
   });
   const events = ended.map((row) =>
     operationFinished(row, {
@@ -197,36 +188,7 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
       detail: null,
     }),
   );
-  return { apps: seeds, events: [...events, ...undone] };
-}
-
-/** Whether the stored state needs a decision at the start, so that the app's machine resumes the stored phase. */
-function needsDecision(row: AppRow): boolean {
-  return (
-    row.isRetryDue === true ||
-    row.phase.is !== 'settled' ||
-    row.hold !== null ||
-    row.triedParams.length > 0 ||
-    needsPrepare(row)
-  );
-}
-
-// g[impl change.start] g[impl change.crash]
-function continuePhase(apps: AppStore, row: AppRow, ended: readonly OperationRow[]): GroveEvent[] {
-  const app = row.definition.name;
-  const cut = ended.find((operation) => operation.app === app);
-  const done = cut?.state === 'succeeded' ? cut : undefined;
-  // The store has finished a plain run that counts as done.
-  const isPlain = row.phase.is === 'settled' && row.triedParams.length === 0;
-  if (isPlain && (cut === undefined ? row.lastError === null : cut === done)) return [];
-  const [last] = apps.operations(app, 1);
-  const step = afterNodeStart(
-    row,
-    cut === undefined ? null : { run: runKindOf(cut), isDone: cut === done },
-    last === undefined ? null : runKindOf(last),
-  );
-  if (step.phase !== row.phase || step.endings !== undefined) apps.changeSafety(app, step);
-  return done === undefined ? [] : rolledBack(row, step.phase, done);
+  return { apps: seeds, events };
 }
 
 export function seedOf(
@@ -235,6 +197,7 @@ export function seedOf(
 ): AppSeed {
   return {
     app: row.definition.name,
+    phase: row.phase.is,
     installed: row.installed,
     attempts: row.attempts,
     work: false,

@@ -145,7 +145,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   return callbackActor<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system, inbox }) => {
       const stopUndoing = whenStoreFails<(() => void) | undefined>(
-        () => undoUnconfirmed({ ports, log }),
+        () => undoUnconfirmed({ ports, log }, inbox),
         (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
       receive((event) =>

@@ -30,6 +30,7 @@ export function recoverUntried(
   );
   const copy = copyLastGood(needs, row, definition, Object.fromEntries(untried));
   return {
+    events: [{ type: 'trial.found' }],
     phase: { is: 'baking' },
     triedParams: untried.map(([name]) => name),
     lastGood: copy && { ...copy, generation: 1 },

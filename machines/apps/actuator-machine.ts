@@ -235,9 +235,14 @@ function settledAsLost(requestId: string, app: string): ActuatorToSupervisor {
   return { type: 'app.settled', requestId, verdict: { ok: false, reason: { code: 'internal', message } } };
 }
 
+/** Undefined while the app has no machine. */
+export function actorOfApp(system: AnyActorRef['system'], app: string): AnyActorRef | undefined {
+  return system.get(actuatorName)?.getSnapshot().children?.[appActorId(app)];
+}
+
 /** The health actor of an app; undefined while the app has no machine. */
 export function healthOfApp(system: AnyActorRef['system'], app: string): AnyActorRef | undefined {
-  return system.get(actuatorName)?.getSnapshot().children[appActorId(app)]?.getSnapshot().children.health;
+  return actorOfApp(system, app)?.getSnapshot().children.health;
 }
 
 export function appActorId(app: string): string {

@@ -6,17 +6,17 @@ import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type {
   ActuatorToApp,
-  AppCourse,
+  AppFinding,
   AppOperation,
   AppRequest,
   AppSeed,
+  AppStanding,
   AppToActuator,
-  ProbationPassed,
   ProbationVerdict,
   VerdictReached,
 } from './app-events.ts';
 
-export type { ProbationPassed, ProbationVerdict };
+export type { ProbationVerdict };
 
 export interface AppContext {
   readonly app: string;
@@ -32,7 +32,9 @@ export interface AppContext {
   /** The operator's request that is being carried out, or that waits for the end of the `prepare` that it has stopped. */
   readonly request: AppRequest | null;
   readonly operation: AppOperation | null;
-  readonly course: AppCourse | null;
+  /** Null during an operation, and until the worker's first step. */
+  readonly standing: AppStanding | null;
+  readonly unfinished?: AppSeed['unfinished'] | null;
   /** A change waits this long for its rest or its share of the spread; null when none waits. */
   readonly waitMs: number | null;
   /** The probation's verdict, until it is stored. */
@@ -41,6 +43,14 @@ export interface AppContext {
   /** The newest payload number seen for each param that follows a grove param. */
   readonly heard: { readonly [appParam: string]: number };
 }
+
+export type StartInput = { readonly app: string; readonly operation: number | null };
+export type StartWork = Pick<AppSeed, 'installed' | 'attempts' | 'work' | 'installAgain' | 'failed'>;
+/** What the node's start means for the app is stored. */
+export type StartRecorded = StartWork & {
+  readonly type: 'start.recorded';
+  readonly events: readonly GroveEvent[];
+};
 
 export type LeftoversInput = { readonly app: string; readonly leftovers: readonly string[] };
 /** The commands that an earlier process of the node left running for this app have ended. */
@@ -51,9 +61,9 @@ export interface ChangeInput {
   readonly request: AppRequest | null;
   readonly installAgain: boolean;
 }
-/** `course` is absent when the change left it unchanged. */
+/** `standing` is absent when the change left it unchanged. */
 export type ChangeDone = {
-  readonly course?: AppCourse | null;
+  readonly standing?: AppStanding | null;
 } /** The change is stored. `operation` has to run next, unless it is null. */ & (
   | {
       readonly type: 'change.made';
@@ -86,8 +96,6 @@ export type OperationCancel = { readonly type: 'operation.cancel' };
 export type OperationReview = { readonly type: 'operation.review'; readonly requestId: string | null };
 /** The request brings nothing that ends the running `prepare`. */
 export type OperationKept = { readonly type: 'operation.kept' };
-/** From a run to itself: the record beside the database has the version that the run is about to use. */
-export type StoreRecorded = { readonly type: 'store.recorded' };
 /** The operation has ended; the store has yet to save its result. */
 export type RunDone = { readonly type: 'operation.ended'; readonly succeeded: boolean };
 /** The operation may run, or has ended without running. */
@@ -98,20 +106,19 @@ export type RecordDone =
       readonly succeeded: boolean;
       /** No back-off follows: an operator, a newer definition or a retry has ended the operation. */
       readonly held?: boolean;
-      readonly course?: AppCourse | null;
+      readonly standing?: AppStanding | null;
       readonly events: readonly GroveEvent[];
     }
   | { readonly type: 'record.failed'; readonly detail: string };
 
 export type ProbeInput = { readonly app: string };
-/** An undone change is to be tried again: the link probe passes again, or the back-off of an app that has never worked is over. */
-export type LinkBack = { readonly type: 'link.back' };
+export type LinkBack = Extract<AppFinding, { type: 'link.back' }>;
 export type VerdictInput = { readonly app: string; readonly verdict: ProbationVerdict };
 export type VerdictDone =
   | {
       readonly type: 'verdict.recorded';
       readonly isGood: boolean;
-      readonly course: AppCourse | null;
+      readonly standing: AppStanding | null;
       readonly events: readonly GroveEvent[];
     }
   | Extract<RecordDone, { type: 'record.failed' }>;
@@ -123,6 +130,7 @@ export type RemoveDone =
 
 export type AppMachineEvent =
   | ActuatorToApp
+  | StartRecorded
   | LeftoversGone
   | ChangeDone
   | PrepareDone
@@ -148,11 +156,12 @@ export function initialAppContext(seed: AppSeed): AppContext {
     failed,
     request: null,
     operation: null,
-    course: null,
+    standing: null,
     waitMs: null,
     verdict: null,
     leftovers,
     heard: {},
+    unfinished: seed.unfinished ?? null,
   };
 }
 

@@ -2,6 +2,7 @@
  * The events around apps: from operators and the supervisor to the actuator, and from there to the machine of each app
  * and back. None of them holds the value of a param: values stay in the store, and on the shelf of requests.
  */
+import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
 import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { GroveEvent } from '../grove-events.ts';
 
@@ -30,25 +31,26 @@ export interface AppOperation {
   readonly isPrepare?: boolean;
   /** The app has `check` or `confirm`, so the operation waits for its turn and its link probe. */
   readonly isGuarded?: boolean;
-  /** The phase that the operation belongs to. Absent: `changing`. */
-  readonly phase?: 'repairing' | 'undoing';
 }
 
-/** What the app's stored phase asks of its worker while nothing runs. Times count from now. */
-export type AppCourse =
-  | { readonly kind: 'probation'; readonly withinMs: number; readonly isOfUndo?: true }
-  /** The last good state has yet to be put in force. `hasFailed`: a back-off comes first. */
-  | { readonly kind: 'undo'; readonly hasFailed?: true }
-  | { readonly kind: 'baking' }
-  /** Tried values were promoted, which is their good verdict. */
-  | { readonly kind: 'promoted' }
-  | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
-  /** The app is on hold. `forMs` is null if only an operator ends the hold. */
-  | { readonly kind: 'held'; readonly forMs: number | null };
+/** The app's phase and its clocks, while nothing runs. Times count from now. */
+export interface AppStanding {
+  readonly phase: AppPhase['is'];
+  /** The time that is left of the probation of a change, a repair or an undo. */
+  readonly probationMs?: number;
+  /** Nothing runs by itself for this long; null: until an operator asks. */
+  readonly holdMs?: number | null;
+  /** A failed undo, or an undone change, is due for another try. */
+  readonly isRetried?: true;
+}
 
 /** The state of an app when its machine starts. */
 export interface AppSeed {
   readonly app: string;
+  /** The stored phase. Default: `settled`. */
+  readonly phase?: AppPhase['is'];
+  /** The node's last process has left something unfinished. `operation`: the one that it ended in. */
+  readonly unfinished?: { readonly operation: number | null };
   readonly installed: boolean;
   /** Operations begun to apply the app's newest values. */
   readonly attempts: number;
@@ -133,27 +135,28 @@ export type AppWork = { readonly type: 'app.work'; readonly params: readonly Wai
 export type ActuatorToApp = AppRequest | AppWork;
 
 // App ⇄ its worker (ActuatorToApp too).
-/** The states of the app's chart. `failing` waits for a back-off, and `held` for an operator, in any stored phase. */
-export type AppPhaseName =
-  | 'settled'
-  | 'changing'
-  | 'repairing'
-  | 'probation'
-  | 'baking'
-  | 'promoted'
-  | 'undoing'
-  | 'undone'
-  | 'failing'
-  | 'held';
-/** The worker has stored a step. `withinMs`: the time that a probation has left. */
-export type PhaseReached = {
-  readonly type: 'phase.reached';
-  readonly phase: AppPhaseName;
-  readonly withinMs: number;
-};
+export type WorkerToApp =
+  | { readonly type: 'operation.began' }
+  /** The worker has nothing to do now. `failed`: it waits for a back-off. */
+  | { readonly type: 'worker.rested'; readonly standing: AppStanding | null; readonly failed: boolean };
 export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
 /** The worker is to store the verdict on a probation, or on tried values. */
 export type VerdictReached = { readonly type: 'verdict.reached'; readonly verdict: ProbationVerdict };
+
+// An actor of the worker → app.
+/** The app is to store a step in which these events happened. The step's values travel beside the event. */
+export type StepProposed = { readonly type: 'step.proposed'; readonly events: readonly PhaseEvent[] };
+
+// File watch, health actor, or the wait for a retry → app.
+export type AppFinding =
+  /** `reason`: somebody has changed a file, or its template. */
+  | { readonly type: 'files.differ'; readonly reason: 'drift' | 'template' }
+  /** The state of the template files of an undone change. */
+  | { readonly type: 'templates.seen'; readonly templates: string }
+  /** The health check that the leader's retry began has failed. */
+  | { readonly type: 'retry.check-failed' }
+  /** An undone change is to be tried again: the link probe passes again, or the back-off is over. */
+  | { readonly type: 'link.back' };
 
 // App, or the node → the app's health actor.
 export type HealthPace = 'paused' | 'probation' | 'routine';
@@ -167,15 +170,51 @@ export type ToHealth =
   | { readonly type: 'retry.asked' };
 
 // Health actor → app.
-/** All probes have passed for long enough. */
-export type ProbationPassed = { readonly type: 'probation.passed' };
 export type HealthToApp =
-  | ProbationPassed
+  /** All probes have passed for long enough. */
+  | { readonly type: 'probes.passed' }
   /** The verdict or the number of failures among the last ten checks has changed. */
   | { readonly type: 'health.changed'; readonly health: string; readonly recentFailures: number }
   /** The wanted state is in force and unhealthy, and has just failed a check. */
   | { readonly type: 'health.failed' }
-  | AppWork;
+  | Extract<AppFinding, { type: 'retry.check-failed' }>;
+
+// Health actor ⇄ its checker.
+export type ToChecker =
+  /** `isDue`: the pause after the last check no longer counts. */
+  | { readonly type: 'check.plan'; readonly isRetried: boolean; readonly isDue: boolean }
+  | { readonly type: 'check.start' }
+  | { readonly type: 'probe.start' }
+  | { readonly type: 'check.cancel' }
+  /** The running check gives its place to that of another app. */
+  | { readonly type: 'check.yield' }
+  | { readonly type: 'check.time-out'; readonly limitMs: number }
+  | { readonly type: 'record.lapse' }
+  | Extract<ToHealth, { type: 'probation.expired' }>;
+
+export interface CheckPlan {
+  /** Until the next routine check; null for an app that gets none. */
+  readonly waitMs: number | null;
+  /** How long a healthy verdict lasts without checks; null for an app that nobody watches. */
+  readonly lapseMs: number | null;
+  /** The app is watched, and not known to be healthy. */
+  readonly isInDoubt: boolean;
+}
+
+export type CheckerToHealth =
+  /** `isOutdated`: a running check is about other values or another definition. */
+  | { readonly type: 'check.planned'; readonly plan: CheckPlan; readonly isOutdated: boolean }
+  /** `limitMs` null: the command's own time-out comes first. */
+  | { readonly type: 'check.began'; readonly limitMs: number | null }
+  | { readonly type: 'check.passed'; readonly isHealthy: boolean }
+  /** `isConclusive`: the app is unhealthy, with its wanted state in force. */
+  | { readonly type: 'check.failed'; readonly isConclusive: boolean }
+  /** Nothing is in force that could be checked. */
+  | { readonly type: 'check.skipped' }
+  /** The store has failed. */
+  | { readonly type: 'check.blocked' }
+  | { readonly type: 'probe.ended'; readonly pauseMs: number }
+  | Extract<HealthToApp, { type: 'probes.passed' | 'health.changed' }>;
 
 // Worker or health actor → actuator (AppSettled and AppHappened too).
 /** The app is removed; its machine is done. */

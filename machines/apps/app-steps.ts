@@ -10,43 +10,44 @@ import {
   happened,
   type RecordDone,
   type RemoveDone,
+  type StartRecorded,
   settled,
   type VerdictDone,
 } from './app-context.ts';
-import type { AppCourse, AppPhaseName, AppRequest, AppWork, PhaseReached } from './app-events.ts';
+import type { AppRequest, AppStanding, AppWork } from './app-events.ts';
 
 type Of<Union, Type> = Extract<Union, { type: Type }>;
 
 /** After a failure, an undo or an interrupted installation waits for its back-off first. */
-export function hasWork({ work, request, waitMs, installAgain, course, failed }: AppContext): boolean {
-  return (
-    work || request !== null || waitMs !== null || ((installAgain || course?.kind === 'undo') && !failed)
-  );
+export function hasWork({ work, request, waitMs, installAgain, standing, failed }: AppContext): boolean {
+  return work || request !== null || waitMs !== null || ((installAgain || isUndoDue(standing)) && !failed);
 }
 
 // g[impl actuation.retry] g[impl change.rest] g[impl change.spread] g[impl apps.hold]
 /** The time until the next decision; null when only an event causes one. */
-export function pauseMs({ waitMs, course, failed, attempts }: AppContext): number | null {
-  if (waitMs !== null || course?.kind === 'probation') return waitMs;
+export function pauseMs({ waitMs, standing, failed, attempts }: AppContext): number | null {
+  if (waitMs !== null || isProbing(standing)) return waitMs;
   if (failed) return retryDelay(attempts);
-  return course?.kind === 'held' ? course.forMs : null;
+  return standing?.holdMs ?? null;
 }
 
-const phaseByCourse = {
-  probation: 'probation',
-  undo: 'undoing',
-  baking: 'baking',
-  promoted: 'promoted',
-  'rolled-back': 'undone',
-  held: 'held',
-} as const satisfies Record<AppCourse['kind'], AppPhaseName>;
+export function isProbing(standing: AppStanding | null): boolean {
+  return standing?.probationMs !== undefined;
+}
 
-export function phaseReached({ operation, course, failed }: AppContext): PhaseReached {
-  const reached = (phase: AppPhaseName, withinMs = 0) =>
-    ({ type: 'phase.reached', phase, withinMs }) as const;
-  if (operation !== null) return reached(operation.phase ?? 'changing');
-  if (course?.kind === 'probation') return reached('probation', course.withinMs);
-  return reached(failed ? 'failing' : course === null ? 'settled' : phaseByCourse[course.kind]);
+/** The phase in which the app goes on by itself; null while it waits for its probes or is held. */
+export function activePhase(standing: AppStanding | null): AppStanding['phase'] | null {
+  return isProbing(standing) || standing?.holdMs !== undefined ? null : (standing?.phase ?? 'settled');
+}
+
+/** The last good state has yet to be put in force. */
+export function isUndoDue(standing: AppStanding | null): boolean {
+  const phase = activePhase(standing);
+  return phase === 'undoing' || phase === 'mending';
+}
+
+export function noteStart({ work }: AppContext, { type: _type, events, ...due }: StartRecorded): AppStep {
+  return { changes: { ...due, work: work || due.work, unfinished: null }, effects: happened(events) };
 }
 
 export function takeRequest(_context: AppContext, request: AppRequest): AppStep {
@@ -100,7 +101,7 @@ export function beginChange(): AppStep {
 }
 
 export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'change.made'>): AppStep {
-  const { operation, attempts, value, events, course = null } = done;
+  const { operation, attempts, value, events, standing = null } = done;
   const answer = request === null ? [] : [settled(request.requestId, { ok: true, value })];
   return {
     changes: {
@@ -109,7 +110,7 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
       attempts,
       installAgain: done.leavesInstall === true,
       failed: false,
-      course,
+      standing,
       waitMs: null,
       ...(done.leavesWork && { work: true }),
     },
@@ -118,8 +119,8 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
 }
 
 export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change.postponed'>): AppStep {
-  const { waitMs, events, course = null } = done;
-  return { changes: { waitMs, course, failed: false }, effects: happened(events) };
+  const { waitMs, events, standing = null } = done;
+  return { changes: { waitMs, standing, failed: false }, effects: happened(events) };
 }
 
 /**
@@ -127,66 +128,68 @@ export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change
  * cannot run.
  */
 export function noteRefused(
-  { request, installAgain, course: before }: AppContext,
+  { request, installAgain, standing: before }: AppContext,
   done: Of<ChangeDone, 'change.refused'>,
 ): AppStep {
-  const { course = before } = done;
-  if (request === null) return { changes: { installAgain: false, course, waitMs: null }, effects: [] };
+  const { standing = before } = done;
+  if (request === null) return { changes: { installAgain: false, standing, waitMs: null }, effects: [] };
   const answer = settled(request.requestId, { ok: false, reason: done.refusal });
-  return { changes: { request: null, installAgain, course }, effects: [answer] };
+  return { changes: { request: null, installAgain, standing }, effects: [answer] };
 }
 
 // g[impl actuation.full-disk]
 /** A full disk cannot store the retry count, so count in memory to keep the back-off growing. */
 export function noteChangeFailed(
-  { request, attempts: before, course: known }: AppContext,
+  { request, attempts: before, standing: known }: AppContext,
   done: Of<ChangeDone, 'change.failed'>,
 ): AppStep {
-  const { refusal, events, course = known } = done;
+  const { refusal, events, standing = known } = done;
   const attempts = Math.max(done.attempts, before + 1);
   const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return {
-    changes: { request: null, attempts, failed: true, course, waitMs: null },
+    changes: { request: null, attempts, failed: true, standing, waitMs: null },
     effects: [...happened(events), ...answer],
   };
 }
 
 export function noteRecorded(
   { operation, attempts }: AppContext,
-  { succeeded, held = false, course = null, events }: Of<RecordDone, 'operation.recorded'>,
+  { succeeded, held = false, standing = null, events }: Of<RecordDone, 'operation.recorded'>,
 ): AppStep {
-  const over = { operation: null, course, failed: false };
+  const over = { operation: null, standing, failed: false };
   const effects = happened(events);
   // g[impl change.undo-retried]
   // An undo and `prepare` take no new values, so look for pending ones next, or after the back-off.
   if (operation?.isUndo === true || operation?.isPrepare === true) {
-    const isUndoNext = course?.kind === 'undo' && course.hasFailed !== true;
+    const isUndoNext = isUndoDue(standing) && standing?.isRetried !== true;
     return {
       changes: { ...over, ...(succeeded || held || isUndoNext ? { work: true } : { failed: true }) },
       effects,
     };
   }
   if (succeeded)
-    return { changes: { ...over, attempts: isOver(course) ? 0 : attempts, installed: true }, effects };
+    return { changes: { ...over, attempts: isOver(standing) ? 0 : attempts, installed: true }, effects };
   // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at once.
-  return { changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(course) }, effects };
+  return {
+    changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(standing) },
+    effects,
+  };
 }
 
 export function noteVerdict(
-  { attempts, work, failed, course: before }: AppContext,
-  { isGood, course, events }: Of<VerdictDone, 'verdict.recorded'>,
+  { attempts, work, failed, standing: before }: AppContext,
+  { isGood, standing, events }: Of<VerdictDone, 'verdict.recorded'>,
 ): AppStep {
-  const isOfUndo = before?.kind === 'probation' && before.isOfUndo === true;
+  const isOfUndo = isProbing(before) && before?.phase !== 'probation';
   return {
     changes: {
       verdict: null,
-      course,
+      standing,
       attempts: isGood && !isOfUndo ? 0 : attempts,
       // Values that arrived with a promotion or during an undo have waited for this verdict.
-      work: work || before?.kind === 'promoted' || (isOfUndo && isGood),
+      work: work || before?.phase === 'promoted' || (isOfUndo && isGood),
       // A bad verdict that begins no undo is about the last good state, which is retried.
-      failed:
-        failed || (!isGood && (course === null || (course.kind === 'undo' && course.hasFailed === true))),
+      failed: failed || (!isGood && (isOver(standing) || standing?.isRetried === true)),
     },
     effects: happened(events),
   };
@@ -210,8 +213,10 @@ export function noteRemoveFailed(
 }
 
 /** Neither a probation nor an undo follows the run. */
-function isOver(course: AppCourse | null): boolean {
-  return course === null || course.kind === 'baking';
+function isOver(standing: AppStanding | null): boolean {
+  const phase = activePhase(standing);
+  if (phase === 'undone') return standing?.isRetried === true;
+  return phase !== null && phase !== 'promoted' && !isUndoDue(standing);
 }
 
 function withChanges(heard: AppContext['heard'], params: AppWork['params']): AppContext['heard'] {

@@ -1,175 +1,256 @@
 /**
- * One app of this node, in the phases through which a state is put in force, judged, and undone if it does not work. The app has
- * two actors. Its worker decides, runs and stores one thing at a time, and its health actor runs the checks and keeps their record.
- * The phase sets the pace of the checks, and says what their result leads to.
+ * One app of this node, in the phases through which a state is put in force, judged, and undone if it does not work. This actor
+ * alone writes the app's phase. Its worker proposes steps, and its health actor and the file watch send what they have found.
  *
- * A phase must survive a power cut, so the store has the last word: `src/apps/rules/app-decisions.ts` decides, and the chart moves
- * when the worker has stored the step. Each guard asks whether its arrow leads to the stored phase. Where no arrow does, as when
- * newer values end a probation, the app starts over from `settled`. A node that starts finds its phase along the same arrows.
+ * A phase must survive a power cut, and a full disk may refuse it. So the app stores first and moves afterwards, within one step of
+ * its own: the rules name the events that have happened, `phaseAfter` follows their arrows, the phase at their end is stored, and the
+ * events are raised. When the store fails, nothing is raised, and the proposer tries again.
+ *
+ * What must always hold: the state of this chart is the stored phase. A step that has no arrow is not stored, and fails the actor.
  */
-import { and, not, or, setup, stateIn } from 'xstate';
+import { type AnyMachineSnapshot, setup, transition } from 'xstate';
+import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
+import { errorText } from '../../src/protocol/index.ts';
+import { orphansOf } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
-import { unprovidedActor } from '../unprovided.ts';
-import type { LinkBack, ProbeInput } from './app-context.ts';
+import { appDelays } from '../delays.ts';
+import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
+import type { ProbeInput } from './app-context.ts';
 import type {
   ActuatorToApp,
-  AppPhaseName,
+  AppFinding,
   AppSeed,
   HealthPace,
   HealthToApp,
-  PhaseReached,
-  ToHealth,
+  StepProposed,
+  WorkerToApp,
 } from './app-events.ts';
+import { activePhase, isProbing, isUndoDue } from './app-steps.ts';
+import { healthMachine } from './health-machine.ts';
 import { workerMachine } from './worker-machine.ts';
 
-export interface PhaseContext extends Omit<PhaseReached, 'type'> {
+export interface PhaseContext {
   readonly seed: AppSeed;
+  /** Where `resuming` leads: the stored phase at a start, and later the phase in which the app was stopped. */
+  readonly resumes: AppPhase['is'];
+  readonly pace: HealthPace;
+  /** The time that the running probation had when its probes began. */
+  readonly withinMs: number;
+  /** The health actor has failed, and is not replaced yet. */
+  readonly isHealthDown: boolean;
   /** From the health actor's record, for the inspector. Null for an app without a health check. */
   readonly checks: { readonly health: string; readonly recentFailures: number } | null;
 }
 
-type PhaseEvent = ActuatorToApp | PhaseReached | HealthToApp | LinkBack;
+export type AppEvent =
+  | PhaseEvent
+  | StepProposed
+  | AppFinding
+  | ActuatorToApp
+  | WorkerToApp
+  | HealthToApp
+  | { readonly type: 'probation.expired' | 'health.restart' }
+  | { readonly type: 'xstate.error.actor.health'; readonly error: unknown };
 
-/** The checks pause while steps run, because a service that restarts fails them. */
-const paces: { readonly [Phase in AppPhaseName]: HealthPace } = {
-  settled: 'routine',
-  changing: 'paused',
-  repairing: 'paused',
-  probation: 'probation',
-  baking: 'routine',
-  promoted: 'routine',
-  undoing: 'paused',
-  undone: 'routine',
-  failing: 'routine',
-  held: 'paused',
-};
-
-/** The guard of an arrow from which these phases are reached. */
-function leadsTo(...goals: readonly AppPhaseName[]) {
-  return ({ context }: { readonly context: PhaseContext }) => goals.includes(context.phase);
-}
-
-const isAtStoredPhase = or(
-  Object.keys(paces).map((phase) => and([({ context }) => context.phase === phase, stateIn(phase)])),
-);
+const phases = [
+  'settled',
+  'changing',
+  'repairing',
+  'probation',
+  'baking',
+  'promoted',
+  'undoing',
+  'undone',
+  'mending',
+  'stopped',
+] as const satisfies readonly AppPhase['is'][];
 
 const base = setup({
   types: {
     context: {} as PhaseContext,
-    events: {} as PhaseEvent,
+    events: {} as AppEvent,
     input: {} as AppSeed,
   },
   actors: {
     worker: workerMachine,
-    health: unprovidedActor<ProbeInput, ToHealth>('health'),
+    health: healthMachine,
     awaitRetry: unprovidedActor<ProbeInput>('awaitRetry'),
   },
-  guards: {
-    wantsNewState: leadsTo('changing', 'probation', 'baking', 'promoted', 'undoing', 'undone'),
-    needsRepair: leadsTo('repairing'),
-    needsNoProbation: leadsTo('settled'),
-    changeHasRun: leadsTo('probation', 'baking', 'promoted'),
-    repairHasRun: leadsTo('probation'),
-    undoHasRun: leadsTo('probation', 'undone'),
-    stepFailed: leadsTo('undoing', 'undone'),
-    passed: leadsTo('settled'),
-    passedInTrial: leadsTo('baking', 'promoted'),
-    undoPassed: leadsTo('undone'),
-    changeFailed: leadsTo('undoing'),
-    lastGoodFailed: leadsTo('failing'),
-    trialPromoted: leadsTo('promoted'),
-    turnedUnhealthy: leadsTo('undoing'),
-    isLastGoodNow: leadsTo('settled'),
-    undoIsRetried: leadsTo('undoing'),
-    runFailed: and([leadsTo('failing'), not(stateIn('failing'))]),
-    isHeldOrStopped: and([leadsTo('held'), not(stateIn('held'))]),
-    startsOver: not(isAtStoredPhase),
+  actions: {
+    storeStep: unprovidedAction<undefined>('storeStep'),
+    storeFinding: unprovidedAction<undefined>('storeFinding'),
+    logHealthFailure: unprovidedAction<{ readonly app: string; readonly detail: string }>('logHealthFailure'),
   },
-  delays: { within: ({ context }) => context.withinMs },
+  guards: {
+    wasThere: ({ context }, phase: AppPhase['is']) => context.resumes === phase,
+    isTried: ({ event }) => 'isTried' in event && event.isTried,
+    isRepair: ({ event }) => 'isRepair' in event && event.isRepair,
+    isBad: ({ event }) => 'isBad' in event && event.isBad,
+    needsUndo: ({ event }) => 'needsUndo' in event && event.needsUndo,
+    wasPaused: ({ context }) => context.pace === 'paused',
+    isProbing: ({ context }) => context.pace === 'probation',
+  },
+  delays: { within: ({ context }) => context.withinMs, healthRestart: appDelays.healthRestart },
 });
+
+/** The ways out of the two phases that put the last good state in force. Their probation is part of them. */
+const undoEnds = {
+  'undo.succeeded': [{ guard: 'isBad', target: 'undone' }, { target: 'settled' }],
+  'change.superseded': 'settled',
+} as const;
 
 export const phaseMachine = base
   .extend({
     actions: {
       passToWorker: base.sendTo('worker', ({ event }) => event),
-      wakeWorker: base.sendTo('worker', { type: 'app.work', params: [] }),
       judgeGood: base.sendTo('worker', { type: 'verdict.reached', verdict: 'good' }),
       judgeBad: base.sendTo('worker', { type: 'verdict.reached', verdict: 'bad' }),
-      endProbes: base.sendTo('health', { type: 'probation.expired' }),
-      setPace: base.sendTo('health', ({ context }) => ({ type: 'health.pace', pace: paces[context.phase] })),
-      notePhase: base.assign(({ event }) => {
-        const { phase, withinMs } = expectType(event, 'phase.reached');
-        return { phase, withinMs };
+      endProbes: base.enqueueActions(({ context, enqueue }) => {
+        if (!context.isHealthDown) enqueue.sendTo('health', { type: 'probation.expired' });
       }),
+      // g[impl change.probation]
+      // The time limit is the app's own, so that a probation ends also when its health actor keeps failing.
+      setPace: base.enqueueActions(({ context, event, enqueue }) => {
+        const news = expectType(event, ['operation.began', 'worker.rested']);
+        const pace = paceAfter(news);
+        if (!context.isHealthDown) enqueue.sendTo('health', { type: 'health.pace', pace });
+        if (pace === context.pace) return;
+        enqueue.assign({ pace, withinMs: ('standing' in news && news.standing?.probationMs) || 0 });
+        if (pace === 'probation')
+          enqueue.raise({ type: 'probation.expired' }, { id: 'within', delay: 'within' });
+        else if (context.pace === 'probation') enqueue.cancel('within');
+      }),
+      noteResumed: base.assign({ resumes: ({ event }) => expectType(event, 'app.resumed').phase }),
       noteHealth: base.assign(({ event }) => {
         const { health, recentFailures } = expectType(event, 'health.changed');
         return { checks: { health, recentFailures } };
+      }),
+      startHealth: base.enqueueActions(({ context: { seed, pace }, enqueue }) => {
+        enqueue.spawnChild('health', { id: 'health', input: { app: seed.app } });
+        enqueue.assign({ isHealthDown: false });
+        if (pace !== 'paused') enqueue.sendTo('health', { type: 'health.pace', pace });
+      }),
+      // g[impl actuation.isolated]
+      replaceHealthLater: base.enqueueActions(({ context, event, enqueue, self }) => {
+        const detail = errorText(expectType(event, 'xstate.error.actor.health').error);
+        enqueue({ type: 'logHealthFailure', params: { app: context.seed.app, detail } });
+        for (const orphan of orphansOf(self, 'health')) enqueue.sendTo(orphan, { type: 'xstate.stop' });
+        enqueue.stopChild('health');
+        enqueue.assign({ isHealthDown: true });
+        enqueue.raise({ type: 'health.restart' }, { id: 'healthRestart', delay: 'healthRestart' });
       }),
     },
   })
   .createMachine({
     id: 'app',
-    context: ({ input }) => ({ seed: input, phase: 'settled', withinMs: 0, checks: null }),
-    invoke: [
-      { src: 'health', id: 'health', input: ({ context }) => ({ app: context.seed.app }) },
-      { src: 'worker', id: 'worker', input: ({ context }) => context.seed },
-    ],
+    context: ({ input }) => ({
+      seed: input,
+      resumes: input.phase ?? 'settled',
+      pace: 'paused',
+      withinMs: 0,
+      isHealthDown: false,
+      checks: null,
+    }),
+    entry: 'startHealth',
+    invoke: { src: 'worker', id: 'worker', input: ({ context }) => context.seed },
     on: {
       'app.request': { actions: 'passToWorker' },
       'app.work': { actions: 'passToWorker' },
-      'phase.reached': { actions: ['notePhase', 'setPace'] },
+      'step.proposed': { actions: 'storeStep' },
+      'files.differ': { actions: 'storeFinding' },
+      'operation.began': { actions: 'setPace' },
+      'worker.rested': { actions: 'setPace' },
+      'probes.passed': { guard: 'isProbing', actions: 'judgeGood' },
+      'probation.expired': { actions: ['endProbes', 'judgeBad'] },
       'health.changed': { actions: 'noteHealth' },
+      'xstate.error.actor.health': { actions: 'replaceHealthLater' },
+      'health.restart': { actions: 'startHealth' },
+
+      // Newer values and operators do not wait for the end of a phase. Only a change that can be undone passes through `changing`.
+      'change.began': '.changing',
+      'repair.began': '.repairing',
+      'change.applied': [{ guard: 'isTried', target: '.baking' }, { target: '.settled' }],
+      'change.failed': [{ guard: 'needsUndo', target: '.undoing' }, { target: '.settled' }],
+      'rollback.asked': '.undoing',
+      'run.cancelled': '.stopped',
+      'node.kept-ending': '.stopped',
     },
-    always: [
-      { guard: 'runFailed', target: '.failing' },
-      { guard: 'isHeldOrStopped', target: '.held' },
-      { guard: 'startsOver', target: '.settled' },
-    ],
-    initial: 'settled',
+    initial: 'resuming',
+    // g[impl apps.phase]
     states: {
+      // A history state that outlives the process.
+      resuming: {
+        always: phases.map((target) => ({ guard: { type: 'wasThere', params: target } as const, target })),
+      },
       settled: {
-        always: [
-          { guard: 'wantsNewState', target: 'changing' },
-          { guard: 'needsRepair', target: 'repairing' },
-        ],
+        on: {
+          // In the other phases the retry takes the app up anyway, or an unhealthy trial is undone.
+          'retry.check-failed': { actions: 'storeFinding' },
+          'files.drifted': 'mending',
+          'trial.found': 'baking',
+        },
       },
       changing: {
-        always: [
-          { guard: 'changeHasRun', target: 'probation' },
-          { guard: 'stepFailed', target: 'undoing' },
-          { guard: 'needsNoProbation', target: 'settled' },
-        ],
+        on: {
+          'steps.succeeded': 'probation',
+          'change.withdrawn': 'undoing',
+          'node.started-twice': 'undoing',
+        },
       },
-      repairing: { always: { guard: 'repairHasRun', target: 'probation' } },
-      undoing: { always: { guard: 'undoHasRun', target: 'probation' } },
-      // g[impl change.probation]
+      repairing: { on: { 'steps.succeeded': 'probation' } },
       probation: {
-        on: { 'probation.passed': { actions: 'judgeGood' } },
-        after: { within: { actions: ['endProbes', 'judgeBad'] } },
-        always: [
-          { guard: 'passed', target: 'settled' },
-          { guard: 'passedInTrial', target: 'baking' },
-          { guard: 'undoPassed', target: 'undone' },
-          { guard: 'changeFailed', target: 'undoing' },
-          { guard: 'lastGoodFailed', target: 'failing' },
-        ],
+        on: {
+          'probation.passed': [{ guard: 'isTried', target: 'baking' }, { target: 'settled' }],
+          'probation.failed': [{ guard: 'isRepair', target: 'repairing' }, { target: 'undoing' }],
+          'change.withdrawn': 'undoing',
+          'node.started-twice': 'undoing',
+        },
       },
       // g[impl change.tried-undone]
       // The member undoes a tried value by itself, because the leader may be off. In no other phase does a failed check undo anything.
       baking: {
-        on: { 'health.failed': { actions: 'judgeBad' } },
-        always: [
-          { guard: 'trialPromoted', target: 'promoted' },
-          { guard: 'turnedUnhealthy', target: 'undoing' },
-        ],
+        on: {
+          'health.failed': { actions: 'judgeBad' },
+          'trial.promoted': 'promoted',
+          'trial.failed': 'undoing',
+          'change.withdrawn': 'undoing',
+        },
       },
-      promoted: { always: { guard: 'isLastGoodNow', target: 'settled' } },
+      promoted: { on: { 'promotion.noted': 'settled' } },
+      undoing: { on: undoEnds },
       // g[impl change.unknown] g[impl change.first-retried]
       undone: {
         invoke: { src: 'awaitRetry', id: 'awaitRetry', input: ({ context }) => ({ app: context.seed.app }) },
-        on: { 'link.back': { actions: 'wakeWorker' } },
+        on: {
+          // The wait for a retry begins anew after a hold.
+          'worker.rested': { guard: 'wasPaused', target: 'undone', reenter: true, actions: 'setPace' },
+          'link.back': { actions: 'storeFinding' },
+          'templates.seen': { actions: 'storeFinding' },
+          'change.superseded': 'settled',
+          'templates.changed': 'settled',
+          'files.drifted': 'mending',
+        },
       },
-      failing: { always: { guard: 'undoIsRetried', target: 'undoing' } },
-      held: {},
+      mending: { on: undoEnds },
+      stopped: { on: { 'app.resumed': { target: 'resuming', actions: 'noteResumed' } } },
     },
   });
+
+/** The phase to which the arrows of these events lead. No actor moves. */
+export function phaseAfter(
+  { machine, value, context }: AnyMachineSnapshot,
+  events: readonly PhaseEvent[],
+): unknown {
+  return events.reduce(
+    (from, event) => transition(machine, machine.resolveState({ value: from, context }), event)[0].value,
+    value,
+  );
+}
+
+/** The checks pause while steps run, because a service that restarts fails them, and during a hold. */
+function paceAfter(news: WorkerToApp): HealthPace {
+  if (news.type === 'operation.began') return 'paused';
+  const { standing, failed } = news;
+  if (isProbing(standing)) return 'probation';
+  return !failed && (activePhase(standing) === null || isUndoDue(standing)) ? 'paused' : 'routine';
+}

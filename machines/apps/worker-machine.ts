@@ -1,7 +1,7 @@
 /**
- * The worker of one app does one thing at a time: it decides, runs what was decided, and stores how that ended. Changes by
+ * The worker of one app does one thing at a time: it decides, runs what was decided, and records how that ended. Changes by
  * operators and by the grove take the same path through `deciding`. During an operation a request of an operator is refused, and
- * a change of the grove waits. After each step the worker tells the app which phase is stored.
+ * a change of the grove waits. The worker's actors write no phase: each proposes its step to the app.
  */
 import { setup } from 'xstate';
 import { actorOfNode, actuatorName } from '../actor-of-node.ts';
@@ -18,13 +18,11 @@ import {
   type OperationReview,
   type RemoveInput,
   type RunInput,
-  type StoreRecorded,
+  type StartInput,
   type VerdictInput,
 } from './app-context.ts';
-import type { AppCourse, AppOperation, AppRequest, AppSeed, AppToActuator } from './app-events.ts';
+import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
 import * as steps from './app-steps.ts';
-
-const judged: readonly (AppCourse['kind'] | undefined)[] = ['probation', 'baking'];
 
 const base = setup({
   types: {
@@ -33,28 +31,29 @@ const base = setup({
     input: {} as AppSeed,
   },
   actors: {
+    recordStart: unprovidedActor<StartInput>('recordStart'),
     stopLeftovers: unprovidedActor<LeftoversInput>('stopLeftovers'),
     changeApp: unprovidedActor<ChangeInput>('changeApp'),
     prepareOperation: unprovidedActor<RunInput, OperationCancel>('prepareOperation'),
-    runOperation: unprovidedActor<RunInput, OperationCancel | OperationReview | StoreRecorded>(
-      'runOperation',
-    ),
+    runOperation: unprovidedActor<RunInput, OperationCancel | OperationReview>('runOperation'),
     recordOperation: unprovidedActor<RunInput>('recordOperation'),
     recordVerdict: unprovidedActor<VerdictInput>('recordVerdict'),
     removeApp: unprovidedActor<RemoveInput>('removeApp'),
   },
   guards: {
+    isUnfinished: ({ context }) => context.unfinished !== null,
     hasLeftovers: ({ context }) => context.leftovers.length > 0,
     hasWork: ({ context }) => steps.hasWork(context),
     hasPause: ({ context }) => steps.pauseMs(context) !== null,
-    isPromoted: ({ context }) => context.course?.kind === 'promoted',
-    awaitsVerdict: ({ context }) => judged.includes(context.course?.kind),
+    isPromoted: ({ context }) => context.standing?.phase === 'promoted',
+    awaitsVerdict: ({ context: { standing } }) =>
+      steps.isProbing(standing) || steps.activePhase(standing) === 'baking',
     isGuarded: ({ event }) => event.type === 'change.made' && event.operation?.isGuarded === true,
     operates: ({ event }) => event.type === 'change.made' && event.operation !== null,
     removes: ({ event }) => event.type === 'app.request' && event.what === 'remove',
     cancels: ({ event }) => event.type === 'app.request' && event.what === 'cancel',
     cancelsProbation: ({ context, event }) =>
-      event.type === 'app.request' && event.what === 'cancel' && context.course?.kind === 'probation',
+      event.type === 'app.request' && event.what === 'cancel' && steps.isProbing(context.standing),
     isPreparing: ({ context }) => context.operation?.isPrepare === true,
     mayEndPrepare: ({ context: { operation, request }, event }) =>
       event.type === 'app.request' &&
@@ -73,12 +72,14 @@ const cancel = { guard: 'cancels', actions: ['cancelOperation', 'acceptCancel'] 
 export const workerMachine = base
   .extend({
     actions: {
-      tellPhase: base.enqueueActions(({ context, enqueue }) =>
-        enqueue.sendParent(steps.phaseReached(context)),
+      tellBegan: base.enqueueActions(({ enqueue }) =>
+        enqueue.sendParent({ type: 'operation.began' } satisfies WorkerToApp),
       ),
-      tellPhaseAtRest: base.enqueueActions(({ context, enqueue }) => {
-        if (!steps.hasWork(context)) enqueue.sendParent(steps.phaseReached(context));
+      tellRested: base.enqueueActions(({ context, enqueue }) => enqueue.sendParent(rested(context))),
+      tellIfRested: base.enqueueActions(({ context, enqueue }) => {
+        if (!steps.hasWork(context)) enqueue.sendParent(rested(context));
       }),
+      noteStart: on('start.recorded', steps.noteStart),
       takeRequest: on('app.request', steps.takeRequest),
       refuseBusy: on('app.request', steps.refuseBusy),
       refuseWaiting: take(steps.refuseWaiting),
@@ -109,7 +110,34 @@ export const workerMachine = base
     context: ({ input }) => initialAppContext(input),
     initial: 'beginning',
     states: {
-      beginning: { always: [{ guard: 'hasLeftovers', target: 'recovering' }, { target: 'free' }] },
+      beginning: {
+        always: [
+          { guard: 'isUnfinished', target: 'starting' },
+          { guard: 'hasLeftovers', target: 'recovering' },
+          { target: 'free' },
+        ],
+      },
+      starting: {
+        on: busy,
+        initial: 'recording',
+        states: {
+          recording: {
+            invoke: {
+              src: 'recordStart',
+              id: 'recordStart',
+              input: ({ context: { app, unfinished } }) => ({
+                app,
+                operation: unfinished?.operation ?? null,
+              }),
+            },
+            on: {
+              'start.recorded': { target: '#worker.beginning', actions: 'noteStart' },
+              'record.failed': 'unrecorded',
+            },
+          },
+          unrecorded: { after: { storeRetry: 'recording' } },
+        },
+      },
       // g[impl actuation.leftovers]
       // Commands left running by a killed process are stopped first. Otherwise an old command could finish last and
       // restore old values.
@@ -134,7 +162,7 @@ export const workerMachine = base
         initial: 'idle',
         states: {
           idle: {
-            entry: 'tellPhaseAtRest',
+            entry: 'tellIfRested',
             always: [
               { guard: 'hasWork', target: '#worker.deciding' },
               { guard: 'hasPause', target: 'waiting' },
@@ -159,7 +187,7 @@ export const workerMachine = base
             { guard: 'operates', target: 'operating', actions: 'noteChanged' },
             { target: 'free', actions: 'noteChanged' },
           ],
-          'change.postponed': { target: 'free.waiting', actions: ['notePostponed', 'tellPhase'] },
+          'change.postponed': { target: 'free.waiting', actions: ['notePostponed', 'tellRested'] },
           'change.refused': { target: 'free', actions: 'noteRefused' },
           'change.failed': { target: 'free', actions: 'noteChangeFailed' },
           // The grove no longer assigns this signed app.
@@ -168,7 +196,7 @@ export const workerMachine = base
       },
       // A change, an undo, `prepare` or `install`, from its start until its result is stored.
       operating: {
-        entry: 'tellPhase',
+        entry: 'tellBegan',
         on: busy,
         initial: 'running',
         states: {
@@ -237,6 +265,10 @@ export const workerMachine = base
       removed: {},
     },
   });
+
+function rested({ standing, failed }: AppContext): WorkerToApp {
+  return { type: 'worker.rested', standing, failed };
+}
 
 function runInput({ app, operation: running }: AppContext): RunInput {
   return { app, operation: operationOf(running) };

@@ -5,9 +5,10 @@
  */
 
 import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
-import type { AppFacts, AppFailure, AppPlan, AppSafety, PhaseChange } from '../apps/rules/index.ts';
+import type { AppFacts, AppFailure, AppPlan, PhaseChange } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
 import type { AppListing } from './app-listing.ts';
+import type { AppSafety } from './released.ts';
 import type { AssignmentStore } from './signed-apps.ts';
 
 export interface AppRow extends AppFacts {

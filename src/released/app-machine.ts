@@ -2,13 +2,18 @@
  * `appMachine` as a program of 0.2.0 provides it: with the actors of the worker, and with `probeChange` and `awaitLink`. The machine
  * is today's chart. Its `provide` hands each source to the part that has it now.
  */
+
 import { type AnyActorLogic, type AnyActorRef, sendParent, setup } from 'xstate';
+import { phaseActions } from '../../actors/apps/phase-writer.ts';
+import { recordStartActor } from '../../actors/apps/start-actor.ts';
+import { actorOfEachNode, oncePerNode } from '../../actors/per-node.ts';
 import type { AppContext, ProbeInput } from '../../machines/apps/app-context.ts';
-import type { HealthToApp, ToHealth } from '../../machines/apps/app-events.ts';
+import type { ToHealth } from '../../machines/apps/app-events.ts';
 import { pauseMs } from '../../machines/apps/app-steps.ts';
 import { phaseMachine } from '../../machines/apps/phase-machine.ts';
 import { workerMachine } from '../../machines/apps/worker-machine.ts';
 import { unprovidedActor } from '../../machines/unprovided.ts';
+import type { ProbationPassed } from './app-course.ts';
 
 type WorkerSources = Parameters<typeof workerMachine.provide>[0];
 type DelayName = 'storeRetry' | 'operationRetry' | 'restAndSpread' | 'within' | 'holdFor';
@@ -24,7 +29,7 @@ type AppMachine = { provide(sources: ReleasedSources): AppMachine } & typeof pha
 
 /** Stands in for the health actor, which such a program does not have: it runs `probeChange` during each probation. */
 const probingMachine = setup({
-  types: { context: {} as ProbeInput, events: {} as ToHealth | HealthToApp, input: {} as ProbeInput },
+  types: { context: {} as ProbeInput, events: {} as ToHealth | ProbationPassed, input: {} as ProbeInput },
   actors: { probeChange: unprovidedActor<ProbeInput>('probeChange') },
   guards: { isProbation: ({ event }) => event.type === 'health.pace' && event.pace === 'probation' },
 }).createMachine({
@@ -38,7 +43,7 @@ const probingMachine = setup({
       on: {
         'health.pace': [{ guard: 'isProbation' }, { target: 'resting' }],
         'probation.expired': 'resting',
-        'probation.passed': { actions: sendParent(({ event }) => event) },
+        'probation.passed': { actions: sendParent({ type: 'probes.passed' }) },
       },
     },
   },
@@ -53,6 +58,7 @@ function providedWith(sources: ReleasedSources): AppMachine {
     typeof delays[name] === 'function' ? delays[name]({ context }) : delays[name];
   const worker = workerMachine.provide({
     ...sources,
+    actors: { recordStart: actorOfEachNode(recordStartActor), ...actors },
     delays: {
       ...delays,
       pause: ({ context }) => delayOf(pauseName(context), context) ?? pauseMs(context) ?? 0,
@@ -60,7 +66,8 @@ function providedWith(sources: ReleasedSources): AppMachine {
   });
   const health: AnyActorLogic = probingMachine.provide({ actors: { probeChange } });
   const chart = phaseMachine.provide({
-    actors: { worker, health, awaitRetry: awaitLink },
+    actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
+    actors: { worker, health: health as never, awaitRetry: awaitLink },
     delays: { within: ({ context, self }) => delayOf('within', workerContextOf(self)) ?? context.withinMs },
   });
   const provide = (more: ReleasedSources) =>

@@ -1,11 +1,11 @@
 /** The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an app. */
+
 import {
   type AppDefinition,
   type AppPhase,
   type LastGoodCopy,
   needsPrepare,
   type PhaseChange,
-  phaseOfSafety,
   putBackIn,
   restMs,
 } from '../apps/rules/index.ts';
@@ -13,6 +13,7 @@ import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts
 import { runsTakenSql } from './app-listing.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
+import { phaseOfSafety } from './released.ts';
 
 interface SafetyColumns {
   readonly app: string;

@@ -7,7 +7,6 @@ import {
   appsMax,
   type LastGoodCopy,
   type NodeEndings,
-  safetyOfPhase,
 } from '../apps/rules/index.ts';
 import type {
   AppChange,
@@ -28,6 +27,7 @@ import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { leftSecretsTable, leftSecretsWriter } from './left-secrets.ts';
 import { type MappingsTable, progressWriter } from './mappings.ts';
+import { safetyOfPhase } from './released.ts';
 import { replacedSecretsTable, replacedSecretsWriter } from './replaced-secrets.ts';
 
 interface AppColumns {

@@ -1,6 +1,8 @@
 /** The words for an app of which several things are true at once. */
+
 import { expect, it } from 'vitest';
 import { type AppSigns, appStatus, fleetStateOf } from '../../src/apps/rules/index.ts';
+import { fleetStates } from '../../src/text/index.ts';
 
 const single: readonly AppSigns[] = [
   { isHeld: true },
@@ -32,4 +34,11 @@ it('gives each column its gravest word, and names every trouble', () => {
     { code: 'on-hold' },
     { code: 'app-failing', exit: 3 },
   ]);
+});
+
+it('gives an unhealthy app the word that `apps fleet` lists first', () => {
+  for (const listed of ['refused', 'failing', 'undone', 'held', 'waiting'] as const)
+    expect(fleetStateOf(listed, 'unhealthy')).toBe(
+      fleetStates.find((word) => word === listed || word === 'unhealthy'),
+    );
 });

@@ -28,7 +28,7 @@ export interface Surroundings {
 export const nobody: Surroundings = { planned: [], children: [], gone: [], unanswered: [] };
 
 /** Actions with parameters that no event answers. */
-const silentActions = ['forwardPayload'];
+const silentActions = ['forwardPayload', 'logHealthFailure'];
 
 type Params = { readonly [name: string]: unknown };
 

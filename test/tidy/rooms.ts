@@ -170,7 +170,15 @@ const rooms: { readonly [room: string]: Room } = {
  * The rooms do not depend on it, except these, each in its own `released.ts`.
  */
 const released = 'src/released/';
-const roomsWithReleased = ['actors', 'src/apps/changes', 'src/operator', 'src/cli', 'src/daemon'];
+const roomsWithReleased = [
+  'actors',
+  'src/ports',
+  'src/store',
+  'src/apps/changes',
+  'src/operator',
+  'src/cli',
+  'src/daemon',
+];
 
 /** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
 const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);

@@ -10,15 +10,10 @@
  *     undoing     the last good state, in place of a bad one                another try, after a back-off
  *     repairing   the last good state again, after an edit or a restore     another try, after a back-off
  *
- *     settled → changing → probation → settled
- *                  │           │     ↘ baking → promoted → settled
- *                  └───────────┴─────────┴→ undoing ⇄ probation → undone
- *     settled → repairing ⇄ probation → settled
- *
  * An undo runs its steps before its `prepare` and again after it: the bad files may have cut the machine off from its packages.
  * A value that the leader is only trying on this member stays undoable after its probation, until the leader promotes it.
  *
- * The functions are pure. The actors in `actors/apps` gather the facts, store the answer in one transaction, and carry it out.
+ * The functions are pure. Each answer names the events that it has found, for the chart in `machines/apps/phase-machine.ts`.
  */
 
 import { formatTimestamp, parseTimestamp, refuseWithSteps, run, say, step } from '../../protocol/index.ts';
@@ -36,6 +31,7 @@ import {
   type AppHold,
   type AppPhase,
   type AppRunKind,
+  afterResuming,
   type ChangeSubject,
   causeIn,
   definitionParam,
@@ -48,9 +44,10 @@ import {
   lacksGoodPrepare,
   needsPrepare,
   type PhaseChange,
+  type PhaseMove,
   resumed,
   settledPhase,
-  stopped,
+  thenStopped,
   type WayBack,
 } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
@@ -86,7 +83,10 @@ export interface Occasion {
 }
 
 export interface Decision
-  extends Pick<PhaseChange, 'phase' | 'failure' | 'triedParams' | 'isRetryDue' | 'prepared' | 'endings'> {
+  extends Pick<
+    PhaseChange,
+    'phase' | 'events' | 'failure' | 'triedParams' | 'isRetryDue' | 'prepared' | 'endings'
+  > {
   /** What is stored of the occasion's plan. Null: the values go on waiting. */
   readonly plan: AppPlan | null;
   readonly run: AppRunKind | null;
@@ -96,7 +96,7 @@ export interface Decision
 
 /** What is stored and what runs now. `app` has the definition that the request brings. */
 export function decide(app: AppFacts, occasion: Occasion): Decision {
-  const decision = decideWithRetry(app, occasion);
+  const decision = afterResuming(app, decideWithRetry(app, occasion));
   const { run, phase, plan, isRetryDue } = decision;
   if (app.endings === undefined || run === null) return decision;
   const beginsAnew = isAsked(occasion) || isRetryDue === false || (plan !== null && bringsNews(occasion));
@@ -146,7 +146,13 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
   if (isGoingBack(app.phase) && isWayBackAhead(app.phase, occasion))
     return { phase, plan: null, run: nextRunBack(app, app.phase) };
   if (ask === null && isPromoted(app, occasion))
-    return { phase: { is: 'promoted' }, triedParams: [], plan: null, run: null };
+    return {
+      events: [{ type: 'trial.promoted' }],
+      phase: { is: 'promoted' },
+      triedParams: [],
+      plan: null,
+      run: null,
+    };
 
   const staysStopped = app.phase.is === 'stopped' && !isAsked(occasion) && !bringsNews(occasion);
   const mayRun = app.hold === null && !staysStopped;
@@ -154,8 +160,8 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
   if (wanted === 'prepare' && ask === null && !bringsDefinition && !hasLastGoodInPlace(phase)) {
     // A failing `prepare` keeps all values waiting, and must not keep an aborted one in force.
     return phase.is === 'baking' && replacesTried(app, occasion)
-      ? { phase: undoing(app, failureOf(app), false), plan: null, run: 'undo' }
-      : { phase: beforePrepare(app), plan: null, run: wanted };
+      ? { ...withdrawn(app, failureOf(app), false), plan: null, run: 'undo' }
+      : { ...beforePrepare(app), plan: null, run: wanted };
   }
   // g[impl change.undo-retried]
   const run = wanted ?? (mayRun && isGoingBack(phase) ? nextRunBack(app, phase) : null);
@@ -169,13 +175,14 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
     // A new definition does not inherit the failure of the previous definition.
     ...(bringsDefinition && { failure: null }),
   };
-  if (told) return { ...taken, phase: phase.is === 'baking' ? phase : settledPhase };
+  if (told && (phase.is === 'baking' || phase.is === 'settled')) return { ...taken, phase };
+  if (told) return { ...taken, events: [{ type: 'change.applied', isTried: false }], phase: settledPhase };
   if (run === null && isStranded(app, occasion))
-    return { ...taken, run: 'undo', phase: undoing({ ...app, generation: plan.generation }, withdrawal) };
+    return { ...taken, run: 'undo', ...withdrawn({ ...app, generation: plan.generation }, withdrawal, true) };
   const isSuperseded =
     phase.is === 'undone' && (insists(ask) || !isAbout(phase.change, subjectOf(app, plan)));
-  if (isSuperseded) return { ...taken, phase: settledPhase, failure: null };
-  if (wanted === 'prepare') return { ...taken, phase: beforePrepare(app) };
+  if (isSuperseded) return { ...taken, ...superseded, failure: null };
+  if (wanted === 'prepare') return { ...taken, ...beforePrepare(app) };
   const isPrepareDropped = app.failedStep === 'prepare' && !needsPrepare(app);
   if (isPrepareDropped) return { ...taken, phase, failure: causeIn(phase) };
   return { ...taken, phase: run === null ? app.phase : phase };
@@ -201,7 +208,7 @@ export function isInstallDue(
 }
 
 /** The next run that puts the last good state in force; null while that state is on probation. */
-function nextRunBack(app: AppFacts, { steps }: WayBack): AppRunKind | null {
+export function nextRunBack(app: AppFacts, { steps }: WayBack): AppRunKind | null {
   if (steps === 'done') return null;
   return steps !== undefined && lacksGoodPrepare(app) ? 'prepare' : 'undo';
 }
@@ -220,16 +227,20 @@ function hasLastGoodInPlace(phase: AppPhase): boolean {
 }
 
 /** The `prepare` of the wanted state ends a probation or an undo, and what is unconfirmed stays so. */
-function beforePrepare(app: AppFacts): AppPhase {
+function beforePrepare(app: AppFacts): PhaseMove {
   const phase = resumed(app.phase);
-  if (phase.is === 'probation' && phase.isRepair) return { is: 'repairing', change: phase.change };
-  if (phase.is !== 'probation' && !isGoingBack(phase)) return phase;
-  if (isGoingBack(phase) && phase.steps === 'unprepared') return settledPhase;
-  return {
-    is: 'changing',
-    change: { ...('change' in phase ? phase.change : changeOf(app)), starts: 0 },
-    isInherited: true,
-  };
+  if (phase.is === 'probation' && phase.isRepair)
+    return { events: [{ type: 'repair.began' }], phase: { is: 'repairing', change: phase.change } };
+  if (phase.is !== 'probation' && !isGoingBack(phase)) return { phase };
+  if (isGoingBack(phase) && phase.steps === 'unprepared') return superseded;
+  const change = { ...('change' in phase ? phase.change : changeOf(app)), starts: 0 };
+  return { events: [{ type: 'change.began' }], phase: { is: 'changing', change, isInherited: true } };
+}
+
+const superseded: PhaseMove = { events: [{ type: 'change.superseded' }], phase: settledPhase };
+
+function withdrawn(app: AppFacts, cause: AppFailure, isBad: boolean): PhaseMove {
+  return { events: [{ type: 'change.withdrawn' }], phase: undoing(app, cause, isBad) };
 }
 
 // g[impl change.tried]
@@ -333,7 +344,9 @@ function undoUnconfirmed(app: AppFacts): Decision | null {
     message: 'the grove took an unconfirmed change back',
     exitCode: null,
   } as const;
-  return isUnconfirmed ? { phase: undoing(app, cause, false), plan: null, run: 'undo' } : null;
+  return isUnconfirmed
+    ? { ...afterResuming(app, withdrawn(app, cause, false)), plan: null, run: 'undo' }
+    : null;
 }
 
 // g[impl apps.hold] g[impl apps.cancel]
@@ -342,16 +355,18 @@ export function applyBrake(
   app: AppFacts,
   ask: AppAsk | null,
   nowMs: number,
-): Verdict<Pick<AppFacts, 'phase' | 'hold'>, Refusal> {
+): Verdict<PhaseMove & Pick<AppFacts, 'hold'>, Refusal> {
   const { phase } = app;
   const { name } = app.definition;
   if (ask?.what === 'hold') {
     // Timestamps have whole seconds, and a hold must not end early.
     const until = ask.forMs === null ? null : formatTimestamp(Math.ceil((nowMs + ask.forMs) / 1_000) * 1_000);
     const since = app.hold?.since ?? formatTimestamp(nowMs);
-    return { ok: true, value: { hold: { until, since }, phase: ask.lastGood ? backToLastGood(app) : phase } };
+    const move = ask.lastGood ? afterResuming(app, backToLastGood(app)) : { phase };
+    return { ok: true, value: { ...move, hold: { until, since } } };
   }
-  if (ask?.what === 'resume') return { ok: true, value: { hold: null, phase: resumed(phase) } };
+  if (ask?.what === 'resume')
+    return { ok: true, value: afterResuming(app, { hold: null, phase: resumed(phase) }) };
   const hold = app.hold === null || isOver(app.hold, nowMs) ? null : app.hold;
   if (hold !== null && ['run', 'retry', 'install'].includes(ask?.what ?? ''))
     return refuseWithSteps(
@@ -362,19 +377,20 @@ export function applyBrake(
   if (ask?.what !== 'cancel') return { ok: true, value: { hold, phase } };
   if (app.lastError === null || phase.is === 'stopped' || phase.is === 'undone')
     return refuse(name, `nothing runs for ${name}, and nothing waits to be tried again`);
-  return { ok: true, value: { hold, phase: stopped(phase, cancelledDetail) } };
+  return { ok: true, value: thenStopped({ hold, phase }, 'run.cancelled', cancelledDetail) };
 }
 
 /** For `apps hold --last-good`. */
-function backToLastGood(app: AppFacts): AppPhase {
+function backToLastGood(app: AppFacts): PhaseMove {
   const phase = resumed(app.phase);
-  if (isGoingBack(phase)) return { ...phase, failures: 0, steps: undefined };
+  if (isGoingBack(phase)) return { phase: { ...phase, failures: 0, steps: undefined } };
   const hasFailed = app.hasGoodValues && app.lastError !== null;
   if (phase.is === 'undone' || (phase.is === 'settled' && !hasFailed))
-    return app.hasGoodValues ? afterGoodFilesDrifted(app).phase : app.phase;
+    return app.hasGoodValues ? afterGoodFilesDrifted(app) : { phase: app.phase };
   const message = 'an operator went back to the last good values';
   const isBad = !isRepairing(phase) && isAbout('change' in phase ? phase.change : app, app);
-  return undoing(app, { step: 'undo', message, exitCode: null, isFinal: true }, isBad);
+  const cause = { step: 'undo', message, exitCode: null, isFinal: true } as const;
+  return { events: [{ type: 'rollback.asked' }], phase: undoing(app, cause, isBad) };
 }
 
 function subjectOf({ revision }: AppFacts, { generation }: AppPlan): ChangeSubject {

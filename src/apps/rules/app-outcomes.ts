@@ -28,6 +28,7 @@ import {
   settledPhase,
   stopped,
   targetDefinition,
+  thenStopped,
 } from './app-phase.ts';
 import { endingsAfterStart, isPartOfChange, withinEndings } from './node-endings.ts';
 
@@ -42,18 +43,25 @@ const failureCharactersMax = 1_024;
 // g[impl change.newer-values] g[impl change.repair]
 /** Just before the first step of a change of an app with `confirm`. */
 export function beforeChange(app: AppFacts, link: LinkTarget | null, isLastGood: boolean): PhaseChange {
+  return isLastGood
+    ? {
+        events: [{ type: 'repair.began' }],
+        phase: { is: 'repairing', change: { ...freshChange(app), link } },
+      }
+    : { events: [{ type: 'change.began' }], phase: changing(app, link) };
+}
+
+function changing(app: AppFacts, link: LinkTarget | null): AppPhase {
   const { phase } = app;
   const change = { ...freshChange(app), link };
-  if (isLastGood) return { phase: { is: 'repairing', change } };
   if (phase.is === 'changing' && isAbout(phase.change, app))
-    return { phase: { ...phase, change: { ...phase.change, link }, isInherited: true } };
+    return { ...phase, change: { ...phase.change, link }, isInherited: true };
   if (isRetryBeforeUndo(app))
-    return { phase: { is: 'changing', change: { ...change, isRetried: true }, isInherited: true } };
-  if (phase.is !== 'undone')
-    return { phase: { is: 'changing', change, isInherited: phase.is !== 'settled' } };
+    return { is: 'changing', change: { ...change, isRetried: true }, isInherited: true };
+  if (phase.is !== 'undone') return { is: 'changing', change, isInherited: phase.is !== 'settled' };
   const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase.change)));
   const again = { ...change, unknowns, ...(!app.hasGoodValues && { isRetried: true as const }) };
-  return { phase: { is: 'changing', change: again, isInherited: false } };
+  return { is: 'changing', change: again, isInherited: false };
 }
 
 export interface RunEnding {
@@ -78,7 +86,7 @@ export function afterRun(app: AppFacts, ending: RunEnding): PhaseChange {
   const after = { prepare: afterPrepare, install: afterChange, change: afterChange, undo: afterUndo };
   const next = after[ending.run](app, ending);
   const beginsUndo = isFirstWayBack(next.phase) && !isGoingBack(app.phase);
-  return ending.isCancelled && !beginsUndo ? { ...next, phase: stopped(next.phase, cancelledDetail) } : next;
+  return ending.isCancelled && !beginsUndo ? thenStopped(next, 'run.cancelled', cancelledDetail) : next;
 }
 
 // g[impl change.verdict] g[impl change.repair] g[impl change.undo-judged]
@@ -87,19 +95,31 @@ export function afterPassing(app: AppFacts): PhaseChange {
   const { phase, triedParams } = app;
   const cause = causeIn(phase);
   const over = app.endings && { endings: null };
-  if (phase.is === 'mending') return { ...over, phase: phase.resumes, ...(cause && { failure: cause }) };
+  if (phase.is === 'mending')
+    return {
+      ...over,
+      events: [{ type: 'undo.succeeded', isBad: cause !== null }],
+      phase: phase.resumes,
+      ...(cause && { failure: cause }),
+    };
   if (phase.is === 'undoing')
     return {
       ...(!isPartOfChange(app, 'undo') && over),
+      events: [{ type: 'undo.succeeded', isBad: phase.isBad }],
       phase: phase.isBad ? undone(app, phase) : settledPhase,
       failure: cause,
       runsWith: 'last-good',
     };
-  if (phase.is === 'promoted') return { phase: settledPhase, isLastGood: true };
+  if (phase.is === 'promoted')
+    return { events: [{ type: 'promotion.noted' }], phase: settledPhase, isLastGood: true };
   // g[impl change.tried]
-  return triedParams.length > 0
-    ? { ...over, phase: { is: 'baking' }, runsWith: 'wanted' }
-    : { ...over, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
+  const isTried = triedParams.length > 0;
+  const events = [
+    { type: phase.is === 'probation' ? 'probation.passed' : 'change.applied', isTried },
+  ] as const;
+  return isTried
+    ? { ...over, events, phase: { is: 'baking' }, runsWith: 'wanted' }
+    : { ...over, events, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
 }
 
 // g[impl change.verdict] g[impl change.repair] g[impl change.undo-retried] g[impl change.tried-undone]
@@ -107,9 +127,7 @@ export function afterPassing(app: AppFacts): PhaseChange {
 export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = false): PhaseChange {
   const { phase } = app;
   const orStopped = (next: PhaseChange) =>
-    isCancelled
-      ? { ...next, phase: stopped(next.phase, cancelledDetail) }
-      : withinEndings(app, next, app.endings);
+    isCancelled ? thenStopped(next, 'run.cancelled', cancelledDetail) : withinEndings(app, next, app.endings);
   if (isGoingBack(phase)) {
     const cause = causeIn(phase);
     const message = printable(
@@ -121,8 +139,15 @@ export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = f
     const again = { ...phase, failures: phase.failures + 1, steps } as const;
     return orStopped({ phase: again, ...(cause && { failure: { ...failure, step: 'undo', message } }) });
   }
-  if (isRepairing(phase)) return orStopped({ phase: { is: 'repairing', change: phase.change }, failure });
-  return { phase: undoing(app, { ...failure, ...(isCancelled && { isFinal: true }) }) };
+  if (phase.is === 'repairing') return orStopped({ phase, failure });
+  const events = [
+    phase.is === 'probation'
+      ? ({ type: 'probation.failed', isRepair: phase.isRepair } as const)
+      : ({ type: 'trial.failed' } as const),
+  ];
+  if (isRepairing(phase))
+    return orStopped({ events, phase: { is: 'repairing', change: phase.change }, failure });
+  return { events, phase: undoing(app, { ...failure, ...(isCancelled && { isFinal: true }) }) };
 }
 
 // g[impl change.verdict] g[impl change.repair]
@@ -143,15 +168,27 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
     const isUnproven = isRepair ? app.failedStep === 'confirm' : hasUnconfirmed(phase);
     const needsProbation = isJudged && (isTouched || isUnproven);
     if (!needsProbation) return afterPassing({ ...app, phase: settledPhase });
-    return { phase: { is: 'probation', change: { ...change, starts: 0 }, isRepair }, ...cleared };
+    return {
+      events: [{ type: 'steps.succeeded' }],
+      phase: { is: 'probation', change: { ...change, starts: 0 }, isRepair },
+      ...cleared,
+    };
   }
   if (isRepair) return afterFailing(app, failure);
+  const harmless = {
+    events: [{ type: 'change.failed', needsUndo: false }],
+    phase: settledPhase,
+    failure,
+  } as const;
   if (!isJudged && phase.is !== 'probation' && (isTouched || !isGoingBack(phase)))
-    return { phase: phase.is === 'baking' ? phase : settledPhase, failure };
-  if (!isTouched && !hasUnconfirmed(phase))
-    return { phase: phase.is === 'undone' ? phase : settledPhase, failure };
+    return phase.is === 'baking' ? { phase, failure } : harmless;
+  if (!isTouched && !hasUnconfirmed(phase)) return phase.is === 'undone' ? { phase, failure } : harmless;
   const cause = { ...failure, ...(isCancelled && { isFinal: true as const }) };
-  return { phase: undoing(app, cause, isTouched || isCancelled), ...cleared };
+  return {
+    events: [{ type: 'change.failed', needsUndo: true }],
+    phase: undoing(app, cause, isTouched || isCancelled),
+    ...cleared,
+  };
 }
 
 /** Something other than the last good state may be in force already, so even a refused change calls for an undo. */
@@ -202,7 +239,12 @@ function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEndi
   // An unconfirmed change must not stay in force unwatched.
   const isAborted = phase.is === 'baking' && app.triedParams.length === 0;
   const isUnwatched = phase.is === 'probation' || phase.is === 'changing' || isAborted;
-  return { phase: isUnwatched ? undoing(app, failure, false) : phase, failure };
+  if (!isUnwatched) return { phase, failure };
+  return {
+    events: [{ type: 'change.failed', needsUndo: true }],
+    phase: undoing(app, failure, false),
+    failure,
+  };
 }
 
 // g[impl change.unknown] g[impl change.first-retried]
@@ -239,7 +281,10 @@ export function afterWaitForRetry({ phase }: AppFacts): PhaseChange {
 // g[impl change.good-files-kept]
 /** Somebody has changed the last good files while newer values are undone or refused. */
 export function afterGoodFilesDrifted({ phase }: AppFacts): PhaseChange {
-  return { phase: { is: 'mending', resumes: resumed(phase), failures: 0 } };
+  return {
+    events: [{ type: 'files.drifted' }],
+    phase: { is: 'mending', resumes: resumed(phase), failures: 0 },
+  };
 }
 
 // g[impl change.remembered]
@@ -248,7 +293,7 @@ export function afterTemplatesSeen({ phase }: AppFacts, templates: string): Phas
   if (phase.is !== 'undone' || phase.templates === templates) return null;
   return phase.templates === null
     ? { phase: { ...phase, templates } }
-    : { phase: settledPhase, failure: null };
+    : { events: [{ type: 'templates.changed' }], phase: settledPhase, failure: null };
 }
 
 /** The run that the node's last process ended in. `isDone`: it counts as a success, because it may have restarted the node. */
@@ -284,7 +329,7 @@ function phaseAfterStart(app: AppFacts, cut: CutRun | null): PhaseChange {
   if (starts < startsMax) return { ...next, phase: { ...next.phase, change: { ...phase.change, starts } } };
   const message = `the node started ${startsMax} times before the change was confirmed`;
   const cause = { step: 'confirm', message, exitCode: null, isFinal: true } as const;
-  return { phase: undoing(app, cause, isAbout(phase.change, app)) };
+  return { events: [{ type: 'node.started-twice' }], phase: undoing(app, cause, isAbout(phase.change, app)) };
 }
 
 // i[impl restore.apps]

@@ -1,4 +1,4 @@
-/** The stored state of an app. `app-decisions.ts` explains the phases. Only it and `app-outcomes.ts` lead from one to the next. */
+/** The stored state of an app. `app-decisions.ts` explains the phases. The arrows between them are in `machines/apps/phase-machine.ts`. */
 import type { AppDefinition, AppStepName, AppValues, OwedReason } from './app-types.ts';
 
 export type AppPhase =
@@ -34,6 +34,29 @@ export type AppPhase =
   | (WayBack & { readonly is: 'mending'; readonly resumes: AppPhase })
   /** Nothing is retried until an operator asks or a newer value comes: a run was cancelled, or keeps ending the node. */
   | { readonly is: 'stopped'; readonly why: string; readonly resumes: AppPhase };
+
+/** What has happened to an app. The rules find it out, and the app's chart says to which phase it leads. */
+export type PhaseEvent =
+  | { readonly type: 'change.began' | 'repair.began' }
+  /** The steps have run, and the probes have yet to judge them. */
+  | { readonly type: 'steps.succeeded' }
+  /** `change.applied`: no probe has anything to judge. `isTried`: a value or the definition is that of a trial. */
+  | { readonly type: 'change.applied' | 'probation.passed'; readonly isTried: boolean }
+  /** `needsUndo`: something unconfirmed may be in force. */
+  | { readonly type: 'change.failed'; readonly needsUndo: boolean }
+  | { readonly type: 'probation.failed'; readonly isRepair: boolean }
+  /** The last good state works. `isBad`: the wanted one was found bad. */
+  | { readonly type: 'undo.succeeded'; readonly isBad: boolean }
+  /** The grove has taken an unconfirmed change back. */
+  | { readonly type: 'change.withdrawn' }
+  /** Other values, another definition or a retry take the place of the undone change. */
+  | { readonly type: 'change.superseded' }
+  | { readonly type: 'trial.found' | 'trial.failed' | 'trial.promoted' | 'promotion.noted' }
+  | { readonly type: 'files.drifted' | 'templates.changed' }
+  | { readonly type: 'rollback.asked' | 'run.cancelled' }
+  | { readonly type: 'node.started-twice' | 'node.kept-ending' }
+  /** `phase`: where the app was stopped. */
+  | { readonly type: 'app.resumed'; readonly phase: AppPhase['is'] };
 
 /** How far an app has come with putting its last good state in force again. */
 export interface WayBack {
@@ -114,6 +137,8 @@ export interface LastGoodCopy extends ChangeSubject {
 export interface PhaseChange
   extends Partial<Pick<AppFacts, 'hold' | 'lastGood' | 'triedParams' | 'prepared' | 'attempts'>> {
   readonly phase: AppPhase;
+  /** What has led there, in order. Without an event, only the details of the phase may change. */
+  readonly events?: readonly PhaseEvent[];
   readonly failure?: (Omit<AppFailure, 'step'> & { readonly step: AppStepName | null }) | null;
   /** Which values the store records as given to the app. */
   readonly runsWith?: 'wanted' | 'last-good';
@@ -174,6 +199,23 @@ export function resumed(phase: AppPhase): AppPhase {
 
 export function stopped(phase: AppPhase, why: string): AppPhase {
   return { is: 'stopped', why, resumes: resumed(phase) };
+}
+
+export type PhaseMove = Pick<PhaseChange, 'phase' | 'events'>;
+
+/** `move`, and then the app's stop. */
+export function thenStopped<Move extends PhaseMove>(
+  move: Move,
+  type: 'run.cancelled' | 'node.kept-ending',
+  why: string,
+): Move {
+  return { ...move, phase: stopped(move.phase, why), events: [...(move.events ?? []), { type }] };
+}
+
+/** A stopped app resumes before it makes `move`. */
+export function afterResuming<Move extends PhaseMove>({ phase }: Pick<AppFacts, 'phase'>, move: Move): Move {
+  if (phase.is !== 'stopped' || move.phase.is === 'stopped') return move;
+  return { ...move, events: [{ type: 'app.resumed', phase: phase.resumes.is }, ...(move.events ?? [])] };
 }
 
 /** Why the app goes or went back to its last good state. This cause is the app's problem again once a later failure has ended. */

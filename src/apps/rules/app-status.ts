@@ -62,7 +62,7 @@ const vocabularies = {
   mapping: ['rolled-back', 'applying', 'held', 'failed', 'pending'],
   count: ['failing', 'waiting', 'followed'],
   tried: ['failing', 'waiting', 'followed'],
-  fleet: ['refused', 'failing', 'undone', 'unhealthy', 'held', 'waiting', 'healthy', 'unwatched'],
+  fleet: ['refused', 'failing', 'unhealthy', 'undone', 'held', 'waiting', 'healthy', 'unwatched'],
 } as const;
 
 type Column = keyof typeof vocabularies;

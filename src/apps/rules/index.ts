@@ -8,7 +8,6 @@ export * from './app-phase.ts';
 export * from './app-plan.ts';
 export * from './app-safety.ts';
 export * from './app-status.ts';
-export * from './app-trial.ts';
 export type * from './app-types.ts';
 export * from './definition-change.ts';
 export { reportsDeniedRights } from './denied-rights.ts';

@@ -14,8 +14,8 @@ import {
   isFirstWayBack,
   type NodeEndings,
   type PhaseChange,
-  stopped,
   targetDefinition,
+  thenStopped,
 } from './app-phase.ts';
 
 const endingsMax = 3;
@@ -60,5 +60,8 @@ export function withinEndings(
   const name = run === 'undo' ? 'the undo' : step;
   const what = command === undefined ? name : `${name} (${printable(command, commandCharactersMax)})`;
   const message = `the node ended ${endingsMax} times while ${what} ran, or after it had failed`;
-  return { ...next, phase: stopped(next.phase, message), failure: { step: null, message, exitCode: null } };
+  return {
+    ...thenStopped(next, 'node.kept-ending', message),
+    failure: { step: null, message, exitCode: null },
+  };
 }

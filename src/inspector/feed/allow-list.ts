@@ -14,6 +14,8 @@ const judgement = fields({
 });
 const standing = fields({
   ...plain('groveId', 'leaderFingerprint', 'leaderKey', 'role', 'createdAt', 'lineBytes'),
+  // Of an app.
+  ...plain('phase', 'probationMs', 'holdMs', 'isRetried'),
   version,
   signature: 'hidden',
   members: each('plain'),
@@ -102,11 +104,11 @@ const row = fields({
 const patch = fields(plain('base', 'lineBytes'));
 const offer = fields({ ...plain('lineBytes'), version, patch });
 const appRequest = fields(plain('requestId', 'app', 'what'));
-const operation = fields(plain('id', 'kind', 'isUndo', 'isPrepare', 'isGuarded', 'phase'));
-const appCourse = fields(plain('kind', 'withinMs', 'isInDoubt', 'forMs', 'isOfUndo', 'hasFailed'));
+const operation = fields(plain('id', 'kind', 'isUndo', 'isPrepare', 'isGuarded'));
+const checkPlan = plain('waitMs', 'lapseMs', 'isInDoubt');
 const waitingParam = fields(plain('appParam', 'seq'));
 const appSeed = fields({
-  ...plain('app', 'installed', 'attempts', 'work', 'installAgain'),
+  ...plain('app', 'phase', 'installed', 'attempts', 'work', 'installAgain'),
   leftovers: each('plain'),
 });
 const refusedHash = fields(plain('hash', 'untilMs', 'forMs'));
@@ -298,13 +300,15 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     asked: each(fields(plain('app', 'requestId'))),
   },
   app: {
-    ...plain('phase', 'withinMs'),
+    ...plain('resumes', 'pace', 'withinMs', 'isHealthDown'),
     seed: appSeed,
     checks: fields(plain('health', 'recentFailures')),
   },
+  health: { ...plain('app', 'isRetried', 'limitMs'), ...checkPlan },
   worker: {
     ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed', 'waitMs', 'verdict'),
-    course: appCourse,
+    standing,
+    unfinished: fields(plain('operation')),
     heard: each('plain'),
     request: appRequest,
     operation,
@@ -314,7 +318,9 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
 
 /** One list for all events: a name means the same wherever it is used. */
 export const eventShape: Fields = {
-  ...plain('phase', 'withinMs', 'pace', 'health', 'recentFailures'),
+  ...plain('phase', 'isTried', 'isRepair', 'isBad', 'needsUndo', 'installed', 'work', 'failed'),
+  ...plain('pace', 'health', 'recentFailures', 'limitMs', 'pauseMs'),
+  ...plain('isRetried', 'isDue', 'isOutdated', 'isHealthy', 'isConclusive'),
   ...plain(
     'linkId',
     'fingerprint',
@@ -358,7 +364,7 @@ export const eventShape: Fields = {
   patch,
   splices: 'hidden',
   ...plain('app', 'installAgain', 'attempts', 'succeeded', 'waitMs', 'isGood'),
-  course: appCourse,
+  plan: fields(checkPlan),
   operation,
   request: appRequest,
   seed: appSeed,

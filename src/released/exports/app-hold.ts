@@ -2,9 +2,10 @@
 
 import { holdEvents } from '../../../actors/apps/operator-events.ts';
 import type { GroveEvent } from '../../../machines/grove-events.ts';
-import { type AppAsk, applyBrake, safetyOfPhase } from '../../apps/rules/index.ts';
+import { type AppAsk, applyBrake } from '../../apps/rules/index.ts';
 import type { AppRow, SafetyChange } from '../../ports/index.ts';
 import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import { safetyOfPhase } from '../app-trial.ts';
 
 export interface HoldStep {
   readonly change: SafetyChange;

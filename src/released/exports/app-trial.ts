@@ -3,8 +3,8 @@
 import { unknownsMax } from '../../apps/rules/app-outcomes.ts';
 import type { AppFailure, ChangeSubject, LinkTarget } from '../../apps/rules/app-phase.ts';
 import { isAbout } from '../../apps/rules/app-phase.ts';
-import type { AppSafety, AppTrial } from '../../apps/rules/app-trial.ts';
-import { baseOf } from '../../apps/rules/app-trial.ts';
+import type { AppSafety, AppTrial } from '../app-trial.ts';
+import { baseOf } from '../app-trial.ts';
 
 /** Starts within one probation, or within one change, that make a bad verdict. */
 const startsMax = 2;

@@ -15,6 +15,7 @@ import { noActorFails } from './no-actor-fails.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
 import { oneContentPerNumber } from './one-content-per-number.ts';
+import { phasesFollowArrows } from './phases-follow-arrows.ts';
 import { promotedAfterBake } from './promoted-after-bake.ts';
 import { promotedOnReports } from './promoted-on-reports.ts';
 import { removedStaysOut } from './removed-stays-out.ts';
@@ -55,6 +56,7 @@ export function standardChecks(): readonly Check[] {
     promotedOnReports(),
     promotedAfterBake(),
     oneCommandAnApp(),
+    phasesFollowArrows(),
     filesAreGood(),
     healedWaits(),
     serviceRunsWhatWorked(),

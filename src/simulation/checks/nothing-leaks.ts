@@ -12,8 +12,8 @@ import type { Check, World } from '../world/world.ts';
  * of params and its registry; a leader has a publisher, a trial and its watch too.
  */
 const services = 13;
-/** An app has its machine, its worker, its health actor, and what it runs or waits for. */
-const actorsPerApp = 4;
+/** An app has its machine, its worker, its health actor with the checker, and what it runs or waits for. */
+const actorsPerApp = 5;
 /** Each link has a peer actor and its wire. */
 const actorsPerLink = 2;
 /** Members that are dialled at once, and for each the attempt and the addresses it races. */

@@ -1,6 +1,8 @@
 /** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storedApp } from '../../../actors/apps/app-values.ts';
+import type { HealthRecords } from '../../../actors/apps/health-records.ts';
 import { actuatorName } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
@@ -109,7 +111,7 @@ describe('an undo', () => {
     await begin();
     machine.isUp = () => false;
     await publish('converts the data', 10_500);
-    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['failing', ['app-failing'], []]);
+    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['undoing', ['app-failing'], []]);
     grove.advance(minuteMs);
     expect(machine.ran.slice(0, 4)).toEqual(['one converts the data', 'one good', 'one good', 'one good']);
     await publish('good', 2 * minuteMs);
@@ -134,7 +136,7 @@ describe('an undo', () => {
   it('is reported before its probation ends, and the good value waits for that without a restart', async () => {
     await apply({ confirm: { ...confirm, for_ms: 20_000, within_ms: 30_000 } }, 25_000);
     await publish('bad', 35_000);
-    expect([phase(), stateOfMember()]).toEqual(['probation', 'failing']);
+    expect([phase(), stateOfMember()]).toEqual(['undoing', 'failing']);
     machine.ran = [];
     await publish('good', 5_000);
     expect(stateOfMember()).not.toBe('up-to-date');
@@ -200,7 +202,11 @@ describe('the last good prepare', () => {
     machine.manners['apt one'] = { exitCode: 100 };
     await apply({ prepare: commandOf('apt', 'bad') }, minuteMs);
     await apply({}, 10 * minuteMs);
-    expect([new Set(machine.ran.slice(3)), phase()]).toEqual([new Set(['apt one']), 'failing']);
+    expect([new Set(machine.ran.slice(3)), phase(), stateOfMember()]).toEqual([
+      new Set(['apt one']),
+      'settled',
+      'failing',
+    ]);
   });
 
   it('runs when the definition goes back after a prepare that failed halfway', async () => {
@@ -347,7 +353,7 @@ describe('a command that reboots the machine', () => {
     machine.manners.restart = manner;
     machine.isUp = () => false;
     await publish('reboots', 0);
-    expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'held', 'failing']);
+    expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'stopped', 'failing']);
     expect(problemsOf(member)).toMatchObject([
       { code: 'app-held', message: expect.stringContaining('3 times while the undo (restart) ran') },
     ]);
@@ -363,7 +369,7 @@ describe('a command that reboots the machine', () => {
     await ask({ what: 'run' }, 0);
     await boots();
     await apply({}, minuteMs);
-    expect([machine.ran, phase()]).toEqual([[], 'held']);
+    expect([machine.ran, phase()]).toEqual([[], 'stopped']);
   });
 
   const { confirm: _confirm, ...unjudged } = web();
@@ -446,6 +452,18 @@ describe('the health of an app', () => {
     expect(health()).toBe('unchecked');
     grove.advance(2_000);
     expect(health()).toBe('unhealthy');
+  });
+
+  // g[verify actuation.isolated]
+  it('is checked again after a mistake in its actor, and nothing else runs', async () => {
+    await begin(watched(1_000));
+    vi.spyOn(member.system.healthRecords as HealthRecords, 'post').mockImplementationOnce(() => {
+      throw new TypeError('a mistake');
+    });
+    grove.advance(1_000);
+    expect([health(), member.warnings]).toEqual(['unchecked', [expect.stringContaining('is replaced')]]);
+    grove.advance(5_000);
+    expect([health(), machine.ran, member.failures]).toEqual(['healthy', [], []]);
   });
 
   it('lapses while a hold keeps the checks from running', async () => {

@@ -1,9 +1,12 @@
 /** Whole nodes whose apps find back to a state that worked, also when a second thing goes wrong. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { reportedApps } from '../../../actors/apps/app-summary.ts';
+import { actorOfApp } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
+import { StoreError } from '../../../src/store/index.ts';
 import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
@@ -451,4 +454,102 @@ it('an undone app shows the value that it runs with, and each check with its own
       ],
     },
   ]);
+});
+
+// g[verify apps.phase]
+describe('the phase of an app', () => {
+  const checked = { check: commandOf('lint') };
+  const phase = () => actorOfApp(member.system.supervisor.system, 'web')?.getSnapshot().value;
+  const fillDisk = () =>
+    vi.spyOn(member.store.apps, 'changeSafety').mockImplementation(() => {
+      throw new StoreError('disk_full', 'the disk is full');
+    });
+  const hang = () => {
+    member.hooks.manner = () => ({ ms: 60_000 });
+  };
+  const fail = () => failing.add('reload');
+  const refuse = () => publish('lint');
+  const promote = async () => {
+    const end = await tryRelease('new');
+    fillDisk();
+    await end('promote');
+  };
+
+  beforeEach(() => apply(checked));
+
+  it.each<[string, (() => unknown)[], string, string]>([
+    ['changing', [hang, () => publish('new')], 'new', 'settled'],
+    ['repairing', [fail, editFile], 'good', 'settled'],
+    ['probation', [() => publish('health')], 'good', 'undone'],
+    ['baking', [() => tryRelease('new')], 'new', 'baking'],
+    ['promoted', [promote], 'new', 'settled'],
+    ['undoing', [fail, () => publish('new')], 'good', 'undone'],
+    ['undone', [() => publish('reload')], 'good', 'undone'],
+    ['mending', [refuse, hang, editFile], 'good', 'settled'],
+    ['stopped', [refuse, () => ask({ what: 'cancel' })], 'good', 'stopped'],
+  ])('goes on after a start in %s', async (before, steps, text, after) => {
+    for (const step of steps) {
+      await step();
+      grove.advance(100);
+    }
+    expect(phase()).toBe(before);
+    failing.clear();
+    await restart();
+    grove.advance(20_000);
+    expect([state()[0], phase()]).toEqual([text, after]);
+  });
+
+  it('stays while the disk refuses the next one', async () => {
+    await publish('health');
+    const full = fillDisk();
+    grove.advance(30_000);
+    expect([phase(), state()[0]]).toEqual(['probation', 'health']);
+    full.mockRestore();
+    grove.advance(15_000);
+    expect([phase(), state()[0]]).toEqual(['undone', 'good']);
+  });
+
+  it('is not stored without an arrow: the actor is replaced, and begins in the stored phase', async () => {
+    member.store.apps.changeSafety('web', { phase: { is: 'promoted' } });
+    await publish('new');
+    expect([state()[0], member.warnings]).toEqual(['good', [expect.stringContaining('started again')]]);
+    grove.advance(10_000);
+    expect(state()).toEqual(['new', 'idle']);
+  });
+
+  it('is settled again when an edited file is mended while a value is refused', async () => {
+    await publish('lint', 20_000);
+    editFile();
+    expect([phase(), state()]).toEqual(['settled', ['good', 'retrying']]);
+  });
+
+  it('leaves a mending that lacks its prepare for a new definition', async () => {
+    await apply({ prepare: commandOf('fetch') });
+    await publish('reload');
+    failing.add('fetch');
+    await restoreOnNewMachine();
+    grove.advance(100_000);
+    await apply({ prepare: commandOf('unpack'), on_change: commandOf('start') });
+    expect(state()).toEqual(['reload', 'idle']);
+  });
+
+  it('leads to an undo when an unconfirmed change lacks a required value', async () => {
+    await publish('health');
+    await apply({
+      prepare: commandOf('apt'),
+      params: [paramOf('release'), paramOf('zone', { required: true })],
+    });
+    await publish('newer', 3_000);
+    expect([phase(), state()[0]]).toEqual(['undone', 'good']);
+  });
+
+  it('waits anew for the retry of a first change after a hold', async () => {
+    await ask({ what: 'remove' });
+    failing.add('health');
+    await apply({}, 6_000);
+    await ask({ what: 'hold', lastGood: false, forMs: 60_000 });
+    failing.clear();
+    grove.advance(80_000);
+    expect(state()).toEqual(['good', 'idle']);
+  });
 });

@@ -119,6 +119,37 @@ describe('a member whose database is gone', () => {
     );
   });
 
+  // g[verify healing.cut-off]
+  it('undoes an unconfirmed definition with the last good prepare, until its probation passes', async () => {
+    const { leader, site, dataDir, machine, start, read } = await leaderAndSite();
+    const file = join(temporaryDirectory(), 'wall.json');
+    const shell = (script: string) => ['/bin/sh', '-c', `cd "$0"; ${script}`, machine];
+    const apply = (program: string) => {
+      const wall = {
+        app: 'wall',
+        prepare: shell(`echo ${program} > program`),
+        on_change: shell('cat program >> starts'),
+        render: [{ target: join(machine, 'wall.conf'), template: program }],
+        // The first start after the new program does not bring the service up.
+        confirm: { command: shell('wc -l < starts | grep -q [15]'), link: true, for: '0s', within: '3s' },
+      };
+      writeFileSync(file, JSON.stringify(wall));
+      return site.run('apps', 'apply', file);
+    };
+    await apply('old');
+    await soon(() =>
+      expect(JSON.stringify(readRecord(dataDir))).toMatch(/"name":"wall"[^}]*"hasWorked":true/),
+    );
+    await apply('new');
+    await soon(() => expect(read('starts')).toBe('old\nnew\n'));
+    const cutPower = snapshotOf(dataDir, machine);
+    await Promise.all([site.close(), leader.close()]);
+    cutPower();
+    destroyDatabase(dataDir);
+    await start();
+    await soon(() => expect(read('starts')).toBe('old\nnew\nnew\nold\nold\n'));
+  });
+
   // g[verify healing.withdrawn]
   describe('with an unconfirmed change of a signed app that was withdrawn meanwhile', () => {
     /** The site is off, its database is gone, and `gate.conf` has the untested text. The app's first undo ends with `undoEnd`. */

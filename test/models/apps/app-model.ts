@@ -1,35 +1,39 @@
-/** The chart of an app, whose worker may store any phase after any other. */
-import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
+/** The chart of an app, which may hear any event in any phase. */
+import type { AppEvent } from '../../../machines/apps/phase-machine.ts';
 import { phaseMachine } from '../../../machines/apps/phase-machine.ts';
 import { redefined, state } from '../mistakes.ts';
-import type { Model, Possible } from '../model.ts';
-import { judgePhase } from './app-oracle.ts';
-
-type AppMachine = typeof phaseMachine;
+import type { Model } from '../model.ts';
+import { type AppMemory, arrows, judgePhase } from './app-oracle.ts';
 
 const app = 'web';
-const phases = Object.keys(phaseMachine.states) as AppPhaseName[];
 
-const alphabet: readonly Possible<AppMachine>[] = [
-  ...phases.map((phase) => ({
-    label: phase,
-    event: { type: 'phase.reached', phase, withinMs: 60_000 } as const,
-  })),
-  { label: 'a request', event: { type: 'app.request', requestId: 'r', app, what: 'retry' } },
-  { label: 'a value', event: { type: 'app.work', params: [] } },
-  { label: 'the probes have passed', event: { type: 'probation.passed' } },
-  { label: 'the record changes', event: { type: 'health.changed', health: 'healthy', recentFailures: 1 } },
-  { label: 'unhealthy', event: { type: 'health.failed' } },
-  { label: 'the next try is due', event: { type: 'link.back' } },
+const events: readonly AppEvent[] = [
+  ...arrows.map(([, event]) => event),
+  { type: 'app.request', requestId: 'r', app, what: 'retry' },
+  { type: 'app.work', params: [] },
+  { type: 'step.proposed', events: [] },
+  { type: 'operation.began' },
+  { type: 'worker.rested', standing: null, failed: false },
+  { type: 'worker.rested', standing: { phase: 'probation', probationMs: 60_000 }, failed: false },
+  { type: 'worker.rested', standing: { phase: 'undone', holdMs: null }, failed: false },
+  { type: 'probes.passed' },
+  { type: 'health.changed', health: 'healthy', recentFailures: 1 },
+  { type: 'health.failed' },
+  { type: 'retry.check-failed' },
+  { type: 'files.differ', reason: 'drift' },
+  { type: 'templates.seen', templates: '' },
+  { type: 'link.back' },
 ];
+const healthFails: AppEvent = { type: 'xstate.error.actor.health', error: 'a mistake' };
 
-export const appModel: Model<AppMachine, AppPhaseName> = {
+export const appModel: Model<typeof phaseMachine, AppMemory> = {
   machine: phaseMachine,
   starts: [
     {
       name: 'at the start of the node',
       input: {
         app,
+        phase: 'stopped',
         installed: true,
         attempts: 0,
         work: true,
@@ -39,31 +43,39 @@ export const appModel: Model<AppMachine, AppPhaseName> = {
       },
     },
   ],
-  alphabet: () => alphabet,
+  alphabet: ({ memory }) =>
+    [...events, ...(memory.hasHealth ? [healthFails] : [])].map((event) => ({
+      label: JSON.stringify(event),
+      event,
+    })),
   view: ({ value }) => value,
   matters: ({ value }) => value,
-  oracle: { begin: () => 'settled', judge: judgePhase, view: (phase) => phase },
-  statesMax: 20,
+  oracle: {
+    begin: () => ({ phase: 'stopped', pace: 'paused', hasHealth: true }),
+    judge: judgePhase,
+    view: ({ phase }) => phase,
+  },
+  statesMax: 300,
   unreachable: {},
   mutants: [
     {
       mistake: 'a probation whose probes never pass has no end',
       machine: redefined(phaseMachine, (root) => {
-        state(root, 'probation').after = {};
-      }),
-      complaint: /time limit/,
-    },
-    {
-      mistake: 'a confirmed value is undone when its service dies later',
-      machine: redefined(phaseMachine, (root) => {
-        state(root, 'settled').on = { 'health.failed': { actions: 'judgeBad' } };
+        root.on['probation.expired'] = { actions: 'endProbes' };
       }),
       complaint: /tells the worker/,
     },
     {
-      mistake: 'the chart stays behind when newer values end a phase',
-      machine: phaseMachine.provide({ guards: { startsOver: () => false } }),
-      complaint: /should know|at work|time limit/,
+      mistake: 'a confirmed value is undone when its service dies later',
+      machine: redefined(phaseMachine, (root) => {
+        state(root, 'settled').on['health.failed'] = { actions: 'judgeBad' };
+      }),
+      complaint: /tells the worker/,
+    },
+    {
+      mistake: 'a repair that fails is undone',
+      machine: phaseMachine.provide({ guards: { isRepair: () => false } }),
+      complaint: /should know/,
     },
   ],
 };

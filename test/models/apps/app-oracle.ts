@@ -1,49 +1,111 @@
 /**
- * What the chart of an app may do, from the rules `change.*` and `report.health`: it is in the phase that the worker has stored;
- * the phase sets the pace of the checks; and only a probation and a trial turn a result of the checks into a verdict.
+ * What the chart of an app may do, from the rules `change.*` and `report.health`: only these events change its phase; the checks pause
+ * during an operation and a hold; only a probation and a trial turn their result into a verdict; a failed health actor is replaced.
  */
-import type { EventFrom } from 'xstate';
-import type { AppPhaseName } from '../../../machines/apps/app-events.ts';
-import type { phaseMachine } from '../../../machines/apps/phase-machine.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { HealthPace } from '../../../machines/apps/app-events.ts';
+import type { AppEvent } from '../../../machines/apps/phase-machine.ts';
+import type { AppPhase, PhaseEvent } from '../../../src/apps/rules/index.ts';
 import { demand, type Happening, to } from '../model.ts';
 
-type AppEvent = EventFrom<typeof phaseMachine>;
+export interface AppMemory {
+  readonly phase: AppPhase['is'];
+  readonly pace: HealthPace;
+  readonly hasHealth: boolean;
+}
 
-export function judgePhase(
-  before: AppPhaseName,
-  { event, rows, after, planned }: Happening<AppEvent>,
-): AppPhaseName {
-  const phase = event.type === 'phase.reached' ? event.phase : before;
+const any = /./;
+const resumable = [
+  'settled',
+  'changing',
+  'repairing',
+  'probation',
+  'baking',
+  'promoted',
+  'undoing',
+  'undone',
+  'mending',
+] as const;
+
+export const arrows: readonly (readonly [from: RegExp, event: PhaseEvent, to: AppPhase['is']])[] = [
+  [any, { type: 'change.began' }, 'changing'],
+  [any, { type: 'repair.began' }, 'repairing'],
+  [any, { type: 'change.applied', isTried: true }, 'baking'],
+  [any, { type: 'change.applied', isTried: false }, 'settled'],
+  [any, { type: 'change.failed', needsUndo: true }, 'undoing'],
+  [any, { type: 'change.failed', needsUndo: false }, 'settled'],
+  [any, { type: 'rollback.asked' }, 'undoing'],
+  [any, { type: 'run.cancelled' }, 'stopped'],
+  [any, { type: 'node.kept-ending' }, 'stopped'],
+  [/changing|repairing/, { type: 'steps.succeeded' }, 'probation'],
+  [/changing|probation/, { type: 'node.started-twice' }, 'undoing'],
+  [/changing|probation|baking/, { type: 'change.withdrawn' }, 'undoing'],
+  [/probation/, { type: 'probation.passed', isTried: true }, 'baking'],
+  [/probation/, { type: 'probation.passed', isTried: false }, 'settled'],
+  [/probation/, { type: 'probation.failed', isRepair: true }, 'repairing'],
+  [/probation/, { type: 'probation.failed', isRepair: false }, 'undoing'],
+  [/settled/, { type: 'trial.found' }, 'baking'],
+  [/baking/, { type: 'trial.promoted' }, 'promoted'],
+  [/baking/, { type: 'trial.failed' }, 'undoing'],
+  [/promoted/, { type: 'promotion.noted' }, 'settled'],
+  [/undoing|mending/, { type: 'undo.succeeded', isBad: true }, 'undone'],
+  [/undoing|mending/, { type: 'undo.succeeded', isBad: false }, 'settled'],
+  [/undoing|mending|undone/, { type: 'change.superseded' }, 'settled'],
+  [/undone/, { type: 'templates.changed' }, 'settled'],
+  [/settled|undone/, { type: 'files.drifted' }, 'mending'],
+  ...resumable.map((phase) => [/stopped/, { type: 'app.resumed', phase }, phase] as const),
+];
+
+/** The phases in which a message leads to a write. */
+const stored: { readonly [type: string]: RegExp } = {
+  'step.proposed': any,
+  'files.differ': any,
+  'retry.check-failed': /settled/,
+  'templates.seen': /undone/,
+  'link.back': /undone/,
+};
+
+export function judgePhase(before: AppMemory, { event, rows, after }: Happening<AppEvent>): AppMemory {
+  const { type } = event;
+  const phase =
+    arrows.find(([from, on]) => from.test(before.phase) && isDeepStrictEqual(on, event))?.[2] ?? before.phase;
+  const pace = paceOf(event) ?? before.pace;
+  const hasHealth = type === 'health.restart' || (before.hasHealth && type !== 'xstate.error.actor.health');
   const tells = (receiver: string, expected: readonly object[]) => {
     const [told, due] = [to(rows, receiver), expected].map((events) => JSON.stringify(events));
     demand(told === due, `tells the ${receiver} ${told}, should tell ${due}`);
   };
-  tells('worker', planned ? [verdict('bad')] : forWorker(phase, event));
-  const pace = event.type === 'phase.reached' ? [{ type: 'health.pace', pace: paceOf(phase) }] : [];
-  tells('health', planned ? [{ type: 'probation.expired' }] : pace);
+  tells('worker', forWorker(before, event));
+  const isPaced = paceOf(event) !== null || (type === 'health.restart' && pace !== 'paused');
+  const forHealth = isPaced ? [{ type: 'health.pace', pace }] : type === 'probation.expired' ? [event] : [];
+  tells('health', hasHealth ? forHealth : []);
+  const stores = rows.some((row) => 'other' in row && row.other.startsWith('store'));
+  demand(
+    stores === (stored[type]?.test(phase) ?? false),
+    'stores steps, and the findings that concern its phase',
+  );
 
   const alive = after.children.map(({ source }) => source).toSorted();
-  const due = [...(phase === 'undone' ? ['awaitRetry'] : []), 'health', 'worker'];
+  const due = [...(phase === 'undone' ? ['awaitRetry'] : []), ...(hasHealth ? ['health'] : []), 'worker'];
   demand(alive.join() === due.join(), `${alive} at work, should be ${due}`);
-  if (phase !== before)
-    demand(
-      after.planned.length === Number(phase === 'probation'),
-      'a probation and no other phase has a time limit',
-    );
-  return phase;
+  const plans = (wanted: string) => after.planned.some((one) => one.event.type === wanted);
+  demand(plans('health.restart') !== hasHealth, 'a failed health actor is replaced');
+  if (pace !== before.pace)
+    demand(plans('probation.expired') === (pace === 'probation'), 'only a probation has a time limit');
+  return { phase, pace, hasHealth };
 }
 
-function forWorker(phase: AppPhaseName, event: AppEvent): readonly object[] {
+function forWorker({ phase, pace }: AppMemory, event: AppEvent): readonly object[] {
   switch (event.type) {
     case 'app.request':
     case 'app.work':
       return [event];
-    case 'probation.passed':
-      return phase === 'probation' ? [verdict('good')] : [];
+    case 'probes.passed':
+      return pace === 'probation' ? [verdict('good')] : [];
+    case 'probation.expired':
+      return [verdict('bad')];
     case 'health.failed':
       return phase === 'baking' ? [verdict('bad')] : [];
-    case 'link.back':
-      return phase === 'undone' ? [{ type: 'app.work', params: [] }] : [];
     default:
       return [];
   }
@@ -53,7 +115,8 @@ function verdict(word: string): object {
   return { type: 'verdict.reached', verdict: word };
 }
 
-function paceOf(phase: AppPhaseName): string {
-  if (phase === 'probation') return phase;
-  return ['changing', 'repairing', 'undoing', 'held'].includes(phase) ? 'paused' : 'routine';
+function paceOf(event: AppEvent): HealthPace | null {
+  if (event.type !== 'worker.rested') return event.type === 'operation.began' ? 'paused' : null;
+  if (event.standing?.probationMs !== undefined) return 'probation';
+  return event.standing?.holdMs === undefined ? 'routine' : 'paused';
 }

@@ -3,5 +3,5 @@
 import { checkModel } from '../check-model.ts';
 import { appModel } from './app-model.ts';
 
-// g[verify change.probation] g[verify change.tried-undone]
+// g[verify apps.phase] g[verify change.probation] g[verify change.tried-undone]
 checkModel(appModel);

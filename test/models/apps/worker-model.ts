@@ -1,7 +1,7 @@
 /** The worker of one app in each possible state at start, with everything that operators, the grove and its commands can do. */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
 import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
-import type { AppAskKind, AppCourse, AppOperation, AppSeed } from '../../../machines/apps/app-events.ts';
+import type { AppAskKind, AppOperation, AppSeed, AppStanding } from '../../../machines/apps/app-events.ts';
 import { deferWork, noteChangeFailed, noteRecorded, pauseMs } from '../../../machines/apps/app-steps.ts';
 import { workerMachine } from '../../../machines/apps/worker-machine.ts';
 import { redefined, state } from '../mistakes.ts';
@@ -80,6 +80,19 @@ function answers(
   isWalk: boolean,
 ): readonly Possible<WorkerMachine>[] {
   const { installed, tries, succeeded } = memory;
+  if (lives(surroundings, 'recordStart'))
+    return [
+      possible('started', {
+        type: 'start.recorded',
+        installed,
+        attempts: 1,
+        work: false,
+        installAgain: false,
+        failed: true,
+        events: [told],
+      }),
+      possible('cannot be recorded', { type: 'record.failed', detail: 'no room' }),
+    ];
   if (lives(surroundings, 'stopLeftovers')) return [possible('leftovers gone', { type: 'leftovers.gone' })];
   if (lives(surroundings, 'changeApp')) {
     const runs = tries < 2 || isWalk ? operations(memory) : [];
@@ -128,36 +141,37 @@ function answers(
   ];
 }
 
-const probation = { kind: 'probation', withinMs: 60_000 } as const;
-const courses: { readonly [label: string]: AppCourse } = {
+const probation = { phase: 'probation', probationMs: 60_000 } as const;
+const standings: { readonly [label: string]: AppStanding } = {
   'on probation': probation,
-  'on the probation of an undo': { ...probation, isOfUndo: true },
-  'to be undone': { kind: 'undo' },
-  'to be undone again': { kind: 'undo', hasFailed: true },
-  baking: { kind: 'baking' },
-  promoted: { kind: 'promoted' },
-  'rolled back': { kind: 'rolled-back', isInDoubt: false },
-  held: { kind: 'held', forMs: null },
-  'held for an hour': { kind: 'held', forMs: 3_600_000 },
+  'on the probation of an undo': { ...probation, phase: 'undoing' },
+  'to be undone': { phase: 'undoing' },
+  'to be undone again': { phase: 'undoing', isRetried: true },
+  baking: { phase: 'baking' },
+  promoted: { phase: 'promoted' },
+  'rolled back': { phase: 'undone' },
+  held: { phase: 'stopped', holdMs: null },
+  'held for an hour': { phase: 'settled', holdMs: 3_600_000 },
 };
 
 /** The further answers for an app with `check`, `confirm`, `rest` or a hold. */
 function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Possible<WorkerMachine>[] {
   const { doing: now, installed, request, succeeded, verdict, operation } = memory;
   const events = [told];
-  const named = (...labels: string[]) => Object.entries(courses).filter(([label]) => labels.includes(label));
+  const named = (...labels: string[]) =>
+    Object.entries(standings).filter(([label]) => labels.includes(label));
   switch (now) {
     case 'changing': {
       const guarded = operations(memory).map((one) =>
         made(`made, ${one.kind} is to be prepared`, { ...one, isGuarded: true }, 1),
       );
       if (!installed) return guarded;
-      const undo = { id: 9, kind: 'on_change', isUndo: true, phase: 'undoing' } as const;
-      const postponed = [null, probation].map((course) =>
-        possible(`postponed ${course?.kind ?? ''}`, {
+      const undo = { id: 9, kind: 'on_change', isUndo: true } as const;
+      const postponed = [null, probation].map((standing) =>
+        possible(`postponed ${standing?.phase ?? ''}`, {
           type: 'change.postponed',
           waitMs: 3_000,
-          course,
+          standing,
           events,
         }),
       );
@@ -168,14 +182,14 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
         ),
         made('made, prepare is to run', { id: 6, kind: 'on_change', isPrepare: true }, 1),
         ...(request === null ? postponed : []),
-        ...Object.entries(courses).map(([label, course]) =>
+        ...Object.entries(standings).map(([label, standing]) =>
           possible(`made, ${label}`, {
             type: 'change.made',
             operation: null,
             attempts: 1,
             value: {},
             events,
-            course,
+            standing,
           }),
         ),
       ];
@@ -189,8 +203,8 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
       const labels = operation?.isUndo
         ? [succeeded ? 'rolled back' : 'to be undone again', 'to be undone', 'held']
         : [succeeded ? 'on probation' : 'to be undone'];
-      return named(...(installed ? labels : [])).map(([label, course]) =>
-        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, course, events }),
+      return named(...(installed ? labels : [])).map(([label, standing]) =>
+        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, standing, events }),
       );
     }
     case 'running':
@@ -205,17 +219,17 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
         possible('judged', {
           type: 'verdict.recorded',
           isGood,
-          course: isGood ? null : { kind: 'undo' },
+          standing: isGood ? null : { phase: 'undoing' },
           events,
         }),
         ...(isGood
           ? []
           : [
-              possible('a repair has failed', { type: 'verdict.recorded', isGood, course: null, events }),
+              possible('a repair has failed', { type: 'verdict.recorded', isGood, standing: null, events }),
               possible('an undo has failed', {
                 type: 'verdict.recorded',
                 isGood,
-                course: { kind: 'undo', hasFailed: true },
+                standing: { phase: 'undoing', isRetried: true },
                 events,
               }),
             ]),
@@ -250,6 +264,8 @@ const seed: AppSeed = {
 
 /** A state's name in the oracle's words. */
 const doing: { readonly [state: string]: AppMemory['doing'] } = {
+  'starting.recording': 'starting',
+  'starting.unrecorded': 'to be started',
   recovering: 'stopping leftovers',
   'free.idle': 'nothing',
   'free.waiting': 'nothing',
@@ -277,7 +293,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
   starts: [
     {
       name: 'killed while it ran',
-      input: { ...seed, attempts: 1, work: true, leftovers: ['op-7'] },
+      input: { ...seed, attempts: 1, work: true, leftovers: ['op-7'], unfinished: { operation: 7 } },
     },
     {
       name: 'killed while it was installed',
@@ -306,7 +322,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
     request: context.request,
     operation: context.operation,
     heard: context.heard,
-    course: context.course,
+    standing: context.standing,
     waitMs: context.waitMs,
     verdict: context.verdict,
   }),
@@ -347,7 +363,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
     {
       mistake: 'something is begun beside what a former process left running',
       machine: redefined(workerMachine, (root) => {
-        state(root, 'beginning').always = [{ target: 'free' }];
+        state(root, 'beginning').always = [{ guard: 'isUnfinished', target: 'starting' }, { target: 'free' }];
       }),
       complaint: /at work, should be stopLeftovers/,
     },
@@ -466,7 +482,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
       machine: redefined(workerMachine, (root) => {
         state(root, 'removing').on['remove.failed'] = { target: 'removed', actions: 'noteRemoveFailed' };
       }),
-      complaint: /on cannot be removed: .*should tell settled/,
+      complaint: /on cannot be removed: .*should tell .*worker.rested/,
     },
   ],
 };

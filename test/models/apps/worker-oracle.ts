@@ -5,11 +5,10 @@
  */
 import type { AppMachineEvent, ProbationVerdict } from '../../../machines/apps/app-context.ts';
 import type {
-  AppCourse,
   AppOperation,
   AppRequest,
   AppSeed,
-  PhaseReached,
+  AppStanding,
   WaitingParam,
 } from '../../../machines/apps/app-events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
@@ -17,6 +16,8 @@ import { demand, type Happening, to } from '../model.ts';
 
 type Doing =
   | 'nothing'
+  | 'starting'
+  | 'to be started'
   | 'stopping leftovers'
   | 'changing'
   | 'preparing'
@@ -46,7 +47,7 @@ export interface AppMemory {
   /** The newest number seen for each changed param. */
   readonly heard: { readonly [param: string]: number };
   readonly leftovers: readonly string[];
-  readonly course: AppCourse | null;
+  readonly standing: AppStanding | null;
   readonly waitMs: number | null;
   readonly verdict: ProbationVerdict | null;
 }
@@ -63,6 +64,7 @@ const busy = 'operation_in_progress';
 /** The actor that does it. */
 const doers: { readonly [doing in Doing]?: string } = {
   'stopping leftovers': 'stopLeftovers',
+  starting: 'recordStart',
   changing: 'changeApp',
   preparing: 'prepareOperation',
   running: 'runOperation',
@@ -74,7 +76,7 @@ const doers: { readonly [doing in Doing]?: string } = {
 export function beginApp(seed: AppSeed, { rows, after }: Omit<Happening<never>, 'event' | 'planned'>) {
   const { installed, attempts, work, installAgain, failed, leftovers } = seed;
   const first: AppMemory = {
-    doing: leftovers.length > 0 ? 'stopping leftovers' : 'nothing',
+    doing: seed.unfinished ? 'starting' : leftovers.length > 0 ? 'stopping leftovers' : 'nothing',
     installed,
     waits: work,
     installAgain,
@@ -85,14 +87,14 @@ export function beginApp(seed: AppSeed, { rows, after }: Omit<Happening<never>, 
     succeeded: false,
     heard: {},
     leftovers,
-    course: null,
+    standing: null,
     waitMs: null,
     verdict: null,
   };
   const memory = first.doing === 'nothing' ? rest(first) : first;
   judgeSaid(rows, []);
   judgeDoing(memory, true, rows, after);
-  judgePhase(memory, true, rows);
+  judgeNews(memory, true, rows);
   return memory;
 }
 
@@ -101,7 +103,7 @@ export function judgeApp(before: AppMemory, { event, rows, after }: AppHappening
   judgeSaid(rows, said);
   const begins = memory !== before && !isAside(before, event);
   judgeDoing(memory, begins, rows, after);
-  judgePhase(memory, begins && (memory.doing === 'nothing' || before.doing === 'changing'), rows);
+  judgeNews(memory, begins && (memory.doing === 'nothing' || before.doing === 'changing'), rows);
   const isReviewed =
     isPreparing(before) &&
     (event.type === 'app.work' || (memory.request !== null && before.request === null));
@@ -118,9 +120,11 @@ function isAside({ doing }: AppMemory, { type }: AppMachineEvent): boolean {
   return doing !== 'nothing' && ['app.request', 'app.work', 'operation.kept'].includes(type);
 }
 
-export function isCancellable({ doing, course }: AppMemory): boolean {
+export function isCancellable({ doing, standing }: AppMemory): boolean {
   return (
-    doing === 'preparing' || doing === 'running' || (doing === 'nothing' && course?.kind === 'probation')
+    doing === 'preparing' ||
+    doing === 'running' ||
+    (doing === 'nothing' && standing?.probationMs !== undefined)
   );
 }
 
@@ -135,7 +139,7 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
       // A cancelled operation receives a stop signal and reports its end later.
       if (['preparing', 'running'].includes(memory.doing) && event.what === 'cancel')
         return { memory, said: [`answers ${event.requestId} ok`] };
-      if (free && memory.course?.kind === 'probation' && event.what === 'cancel')
+      if (free && memory.standing?.probationMs !== undefined && event.what === 'cancel')
         return { memory: judge(memory, 'cancelled'), said: [`answers ${event.requestId} ok`] };
       // The request waits for the end of the `prepare` that it may stop.
       if (isPreparing(memory) && memory.request === null && ['retry', 'apply'].includes(event.what))
@@ -150,12 +154,17 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
       if (free) return { memory: change({ ...memory, heard }), said: [] };
       return { memory: { ...memory, heard, waits: true }, said: fresh.map(deferral) };
     }
+    case 'start.recorded':
+      return {
+        memory: { ...memory, doing: 'stopping leftovers', failed: event.failed },
+        said: event.events.map(({ type }) => type),
+      };
     case 'leftovers.gone':
       return { memory: rest(memory), said: [] };
     case 'change.postponed': {
-      const { waitMs, course = null, events } = event;
+      const { waitMs, standing = null, events } = event;
       return {
-        memory: { ...memory, doing: 'nothing', waitMs, course, failed: false },
+        memory: { ...memory, doing: 'nothing', waitMs, standing, failed: false },
         said: events.map(({ type }) => type),
       };
     }
@@ -164,19 +173,19 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
     case 'operation.kept':
       return { memory: { ...memory, request: null }, said: answer(memory, busy) };
     case 'verdict.reached': {
-      const isAwaited = memory.course?.kind === 'probation' || memory.course?.kind === 'baking';
+      const isAwaited = memory.standing?.probationMs !== undefined || memory.standing?.phase === 'baking';
       return { memory: isAwaited ? judge(memory, event.verdict) : memory, said: [] };
     }
     case 'verdict.recorded': {
-      const isUndone = event.isGood && memory.course?.kind === 'probation' && memory.course.isOfUndo === true;
-      const isRetried =
-        event.course === null || (event.course.kind === 'undo' && event.course.hasFailed === true);
+      const isUndone =
+        event.isGood && memory.standing?.probationMs !== undefined && memory.standing.phase === 'undoing';
+      const isRetried = event.standing === null || event.standing.isRetried === true;
       const judged = {
         ...memory,
         verdict: null,
-        course: event.course,
+        standing: event.standing,
         tries: event.isGood && !isUndone ? 0 : memory.tries,
-        waits: memory.waits || memory.course?.kind === 'promoted' || isUndone,
+        waits: memory.waits || memory.standing?.phase === 'promoted' || isUndone,
         failed: memory.failed || (!event.isGood && isRetried),
       };
       return { memory: rest(judged), said: event.events.map(({ type }) => type) };
@@ -189,10 +198,11 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
       return { memory: { ...memory, doing: 'recording', succeeded: event.succeeded }, said: [] };
     case 'operation.recorded':
       return {
-        memory: recorded({ ...memory, course: event.course ?? null }, event.held ?? false),
+        memory: recorded({ ...memory, standing: event.standing ?? null }, event.held ?? false),
         said: event.events.map(({ type }) => type),
       };
     case 'record.failed':
+      if (memory.doing === 'starting') return { memory: { ...memory, doing: 'to be started' }, said: [] };
       return {
         memory: {
           ...memory,
@@ -216,6 +226,7 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
 }
 
 function waited(memory: AppMemory): AppMemory {
+  if (memory.doing === 'to be started') return { ...memory, doing: 'starting' };
   if (memory.doing === 'to be recorded') return { ...memory, doing: 'recording' };
   if (memory.doing === 'to be judged') return { ...memory, doing: 'judging' };
   return change(memory);
@@ -231,7 +242,7 @@ function changed(memory: AppMemory, event: Changed): Outcome {
   const over = {
     ...memory,
     request: null,
-    course: event.course === undefined ? memory.course : event.course,
+    standing: event.standing === undefined ? memory.standing : event.standing,
   };
   switch (event.type) {
     case 'change.made': {
@@ -243,7 +254,7 @@ function changed(memory: AppMemory, event: Changed): Outcome {
         failed: false,
         installAgain: false,
         waitMs: null,
-        course: event.course ?? null,
+        standing: event.standing ?? null,
       };
       const said = [...event.events.map(({ type }) => type), ...answer(memory, 'ok')];
       return {
@@ -272,9 +283,9 @@ function changed(memory: AppMemory, event: Changed): Outcome {
 function recorded(memory: AppMemory, held: boolean): AppMemory {
   const isInstall = memory.operation?.kind === 'install';
   const over = { ...memory, operation: null };
-  const isSettled = memory.course === null;
+  const isSettled = memory.standing === null;
   const isBack = memory.operation?.isPrepare || memory.operation?.isUndo;
-  if (isBack && memory.course?.kind === 'undo' && !memory.course.hasFailed)
+  if (isBack && isUndoNext(memory.standing) && !memory.standing?.isRetried)
     return change({ ...over, failed: false });
   if (isBack)
     return memory.succeeded || held ? change({ ...over, failed: false }) : rest({ ...over, failed: true });
@@ -285,15 +296,15 @@ function recorded(memory: AppMemory, held: boolean): AppMemory {
 
 /** Waiting changes are handled before any back-off; failed operations wait for theirs. */
 function rest(memory: AppMemory): AppMemory {
-  const { waits, waitMs, installAgain, course, failed } = memory;
+  const { waits, waitMs, installAgain, standing, failed } = memory;
   if (
     waits ||
     memory.request !== null ||
     waitMs !== null ||
-    (!failed && (installAgain || course?.kind === 'undo'))
+    (!failed && (installAgain || isUndoNext(standing)))
   )
     return change(memory);
-  if (!failed && course?.kind === 'promoted') return judge(memory, 'good');
+  if (!failed && standing?.phase === 'promoted') return judge(memory, 'good');
   return { ...memory, doing: 'nothing' };
 }
 
@@ -351,30 +362,27 @@ function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], af
   const inputs = rows.flatMap((row) => ('spawn' in row ? [JSON.stringify(row.input)] : []));
   const due = begins && doer !== undefined ? [JSON.stringify(inputOf(memory))] : [];
   demand(inputs.join() === due.join(), `begins ${inputs}, should begin ${due}`);
-  const { failed, installAgain, tries, course, waitMs } = memory;
-  const again = (failed || installAgain) && course?.kind !== 'probation';
-  const pauseMs = waitMs ?? (again ? waitAfter(tries) : course?.kind === 'held' ? course.forMs : null);
+  const { failed, installAgain, tries, standing, waitMs } = memory;
+  const again = (failed || installAgain) && standing?.probationMs === undefined;
+  const pauseMs = waitMs ?? (again ? waitAfter(tries) : (standing?.holdMs ?? null));
   judgeWait('pause', doing === 'nothing' ? pauseMs : null, { begins, rows, after });
   judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
 }
 
-/** The app hears its phase when an operation begins, and when the worker has nothing left to do. */
-function judgePhase(
-  { doing, operation, course, failed }: AppMemory,
+/** The app hears when an operation begins, and when the worker has nothing left to do. */
+function judgeNews(
+  { doing, operation, standing, failed }: AppMemory,
   isDue: boolean,
   rows: readonly Row[],
 ): void {
-  const told = to(rows, '#_parent').map((event) => (event as PhaseReached).phase);
-  const names: { readonly [kind: string]: string } = { undo: 'undoing', 'rolled-back': 'undone' };
-  const resting = course === null ? 'settled' : (names[course.kind] ?? course.kind);
-  const phase =
-    operation !== null
-      ? (operation.phase ?? 'changing')
-      : failed && resting !== 'probation'
-        ? 'failing'
-        : resting;
+  const news = operation === null ? { type: 'worker.rested', standing, failed } : { type: 'operation.began' };
+  const [told, due] = [to(rows, '#_parent'), [news]].map((events) => JSON.stringify(events));
   if (isDue && (doing === 'nothing' || operation !== null))
-    demand(told.join() === phase, `tells ${told}, should tell ${phase}`);
+    demand(told === due, `tells ${told}, should tell ${due}`);
+}
+
+function isUndoNext(standing: AppStanding | null): boolean {
+  return standing?.phase === 'undoing' && standing.probationMs === undefined;
 }
 
 function judgeWait(
@@ -398,6 +406,8 @@ function waitAfter(tries: number): number {
 function inputOf({ doing, request, installAgain, operation, leftovers, verdict }: AppMemory): unknown {
   const app = 'web';
   switch (doing) {
+    case 'starting':
+      return { app, operation: 7 };
     case 'stopping leftovers':
       return { app, leftovers };
     case 'changing':

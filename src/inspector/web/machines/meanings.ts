@@ -29,10 +29,10 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   const concerns = (names: RegExp) => actors.some((name) => names.test(name));
   if (label.startsWith('xstate.after.') || (isOwn && /\.(due|over)$/.test(label))) return 'timer';
   // Failed dials repeat all day while a member is off, so they are routine and no failures.
-  if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
+  if (concerns(/^(dial|address|bookkeeper|checker)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
   if (
-    /^(hello|peers|link\.(heard|drained)|slot\.|(standing|node|links)\.changed|app\.happened|phase\.reached|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
+    /^(hello|peers|link\.(heard|drained)|slot\.|(standing|node|links)\.changed|app\.happened|operation\.began|worker\.rested|step\.|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
       label,
     )
   ) {

@@ -2,7 +2,7 @@
  * The form in which version 0.2.0 kept an app's phase, for programs that import it. The node decides nothing with it:
  * see `app-phase.ts` and `app-decisions.ts`. What is called a trial here is a probation.
  */
-import { unknownsMax } from './app-outcomes.ts';
+import { unknownsMax } from '../apps/rules/app-outcomes.ts';
 import {
   type AppFacts,
   type AppFailure,
@@ -12,7 +12,7 @@ import {
   type LinkTarget,
   type ProbeDirection,
   settledPhase,
-} from './app-phase.ts';
+} from '../apps/rules/app-phase.ts';
 
 export { type AppFailure, type ChangeSubject, isAbout, type LinkTarget, type ProbeDirection, unknownsMax };
 

@@ -2,18 +2,18 @@
  * When the apps of a node may change: after their rest and their share of the spread, and some of them one at a time.
  * Nothing here is stored, so after a start every wait and every probation has its whole time again.
  */
-import type { AppCourse } from '../../machines/apps/app-events.ts';
+import type { AppStanding } from '../../machines/apps/app-events.ts';
 import {
+  type AppConfirm,
   type AppDefinition,
   type AppFacts,
   type AppFailure,
   type AppHold,
-  type AppSafety,
   confirmSlackMsDefault,
   isFirstWayBack,
   isGoingBack,
   isOnProbation,
-  phaseOfSafety,
+  probationPauseMs,
   restMs,
   spreadShareMs,
 } from '../../src/apps/rules/index.ts';
@@ -32,17 +32,8 @@ export interface ProbationNotes {
   invocation?: string | undefined;
 }
 
-/** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
-interface FormerNotes {
-  isAsked?: boolean;
-  isMendDue?: boolean;
-  isLinkBack?: boolean;
-  unknowns?: number;
-  probeOutput?: string | undefined;
-}
-
 /** The clocks of an app. Its state is in the store. */
-export interface AppNotes extends FormerNotes {
+export interface AppNotes {
   /** When the last run ended. */
   ranMs?: number;
   spreadEndsMs?: number | undefined;
@@ -51,7 +42,7 @@ export interface AppNotes extends FormerNotes {
   probation?: ProbationNotes | undefined;
 }
 
-export class AppPace {
+export class ChangePace {
   readonly #ports: Pick<NodePorts, 'clock' | 'store' | 'signer'>;
   readonly #notes = new Map<string, AppNotes>();
   readonly #turn = new Slots(1);
@@ -102,7 +93,7 @@ export class AppPace {
   }
 
   // g[impl change.one-at-a-time]
-  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `follow` releases it. */
+  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `standingOf` releases it. */
   takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
     const known = this.#turns.get(name);
     if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
@@ -125,11 +116,11 @@ export class AppPace {
     turn?.release();
   }
 
-  /** What the app's worker has to do while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
-  follow(
+  /** Call it only while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
+  standingOf(
     app: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>,
     target = app.definition,
-  ): AppCourse | null {
+  ): AppStanding {
     const { clock } = this.#ports;
     const { definition, phase, hold, attempts } = app;
     const notes = this.of(definition.name);
@@ -139,36 +130,19 @@ export class AppPace {
     if (phase.is === 'probation' && hold === null && !isRetried) this.takeTurn(definition, () => {});
     else if (!isFirstUndo || phase.steps !== undefined) this.endTurn(definition.name);
     if (isOnProbation(app) && (hold === null || isFirstUndo)) {
-      const withinMs = target.confirm?.within_ms ?? confirmSlackMsDefault;
       const tries = isGoingBack(phase) ? phase.failures + 1 : isRetried ? attempts : 1;
-      notes.probation ??= {
-        endsMs: clock.monotonicMs() + withinMs + patienceMs(withinMs, tries),
-        passingSinceMs: null,
-        failure: null,
-        probes: 0,
-      };
+      notes.probation ??= beginProbation(target, tries, clock.monotonicMs());
       const leftMs = Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs()));
-      return { kind: 'probation', withinMs: leftMs, ...(isGoingBack(phase) && { isOfUndo: true }) };
+      return { phase: phase.is, probationMs: leftMs };
     }
     notes.probation = undefined;
-    if (isFirstUndo) return { kind: 'undo' };
-    if (phase.is === 'promoted') return { kind: 'promoted' };
-    if (hold !== null) return { kind: 'held', forMs: holdLeftMs(hold, clock.now()) };
-    if (phase.is === 'stopped') return { kind: 'held', forMs: null };
-    if (isGoingBack(phase)) return { kind: 'undo', hasFailed: true };
-    if (phase.is === 'baking') return { kind: 'baking' };
-    if (phase.is !== 'undone' || phase.retry === 'now') return null;
-    return { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' };
-  }
-
-  /** @deprecated `follow` in the form of version 0.2.0. */
-  settle(definition: AppDefinition, safety: AppSafety, isStuck: boolean): AppCourse | null {
-    return this.follow({
-      definition,
-      phase: phaseOfSafety(safety, isStuck ? '' : null),
-      hold: safety.hold,
-      attempts: 0,
-    });
+    const standing = { phase: phase.is };
+    if (isFirstUndo || phase.is === 'promoted') return standing;
+    if (hold !== null || phase.is === 'stopped')
+      return { ...standing, holdMs: hold && holdLeftMs(hold, clock.now()) };
+    return isGoingBack(phase) || (phase.is === 'undone' && phase.retry === 'now')
+      ? { ...standing, isRetried: true }
+      : standing;
   }
 
   /** Measured by the wall clock, because the last run may belong to an earlier process. */
@@ -178,6 +152,32 @@ export class AppPace {
     const atMs = last === undefined ? null : parseTimestamp(last.finishedAt ?? last.startedAt);
     return atMs === null ? Number.POSITIVE_INFINITY : Math.max(0, clock.now() - atMs);
   }
+}
+
+export function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
+  const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
+  return {
+    endsMs: nowMs + withinMs + patienceMs(withinMs, tries),
+    passingSinceMs: null,
+    failure: null,
+    probes: 0,
+  };
+}
+
+// g[impl change.probation]
+/** Notes how a probe has ended. Returns the pause before the next one; null when the probes have passed for long enough. */
+export function noteProbe(
+  probation: ProbationNotes,
+  confirm: AppConfirm | null,
+  failure: AppFailure | null,
+  nowMs: number,
+): number | null {
+  if (failure !== null) probation.failure = failure;
+  else if (probation.failure?.step === 'link')
+    probation.failure = { ...probation.failure, isTransient: true };
+  probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? nowMs) : null;
+  const leftMs = (probation.passingSinceMs ?? Number.POSITIVE_INFINITY) + (confirm?.for_ms ?? 0) - nowMs;
+  return leftMs > 0 ? Math.ceil(Math.min(leftMs, probationPauseMs(confirm ?? { within_ms: 0 }))) : null;
 }
 
 const patienceMsMax = 15 * 60_000;

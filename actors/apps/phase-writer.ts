@@ -1,0 +1,180 @@
+/**
+ * The two actions with which an app's actor stores its phase, and how other actors ask for that. No other file in `actors/` writes
+ * a phase. `machines/apps/phase-machine.ts` has the idea.
+ */
+
+import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
+import type { AppFinding, AppWork, StepProposed } from '../../machines/apps/app-events.ts';
+import type { AppEvent, PhaseContext } from '../../machines/apps/phase-machine.ts';
+import { actorOfApp, phaseAfter, sendFrom } from '../../machines/index.ts';
+import {
+  afterGoodFilesDrifted,
+  afterTemplatesSeen,
+  afterWaitForRetry,
+  type OwedReason,
+  type PhaseChange,
+} from '../../src/apps/rules/index.ts';
+import type { AppChange, AppRow, AppStore } from '../../src/ports/index.ts';
+import { assert } from '../../src/protocol/index.ts';
+import type { Verdict } from '../../src/protocol/types.ts';
+import type { GroveLog } from '../grove-ports.ts';
+import { handledEvent } from '../inbox.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { isAtRest } from '../trial/own-trial.ts';
+import { keepsGoodFiles } from './app-values.ts';
+
+/** What is stored of an app in one step. */
+export interface AppWrite {
+  /** The app before the step. */
+  readonly row: AppRow;
+  /** Null: the phase stays as it is, so the step needs no flush. */
+  readonly next: PhaseChange | null;
+  /** In the same transaction: new values and the begin of an operation, or else the end of one. */
+  readonly change?: Omit<AppChange, 'safety'>;
+  readonly end?: Omit<Parameters<AppStore['finishOperation']>[0], 'safety'>;
+  /** Why the app has to run next, although no value has changed. */
+  readonly runFor?: OwedReason;
+}
+
+interface Proposal {
+  readonly write: AppWrite;
+  readonly proposer: AnyActorRef;
+  readonly answered: (answer: StepAnswer) => void;
+}
+
+/** The id of the operation that the step has begun, or why the store has failed. */
+export type StepAnswer = Verdict<number | null, string>;
+
+type NeedsOf = (system: AnyActorRef['system']) => { readonly apps: AppStore; readonly log: GroveLog };
+
+/** A step has values and the output of commands, and the inspector shows events. */
+const proposals = new WeakMap<EventObject, Proposal>();
+
+/** Asks the app's actor to store a step. `answered` runs in a step of the proposer, in this turn of the event loop. */
+export function proposeStep(
+  proposer: AnyActorRef,
+  apps: AppStore,
+  write: AppWrite,
+  answered: (answer: StepAnswer) => void,
+): void {
+  const event: StepProposed = { type: 'step.proposed', events: write.next?.events ?? [] };
+  const owner = actorOfApp(proposer.system, write.row.definition.name);
+  proposals.set(event, { write, proposer, answered });
+  // A released program may run the proposer by itself.
+  if (owner === undefined) answered(tryToStore(apps, write));
+  else sendFrom(proposer, owner, event);
+}
+
+// g[impl apps.phase]
+export function phaseActions(needsOf: NeedsOf) {
+  const action = enqueueActions<
+    PhaseContext,
+    AppEvent,
+    undefined,
+    AppEvent,
+    never,
+    never,
+    never,
+    never,
+    never
+  >;
+
+  /** Stores the step if the chart has its arrows, and then takes them. */
+  function advance(self: AnyActorRef, write: AppWrite, raise: (event: AppEvent) => void): StepAnswer {
+    const { apps, log } = needsOf(self.system);
+    const { row, next } = write;
+    const [snapshot, events, goal] = [self.getSnapshot(), next?.events ?? [], (next ?? row).phase.is];
+    if (snapshot.value !== row.phase.is || phaseAfter(snapshot, events) !== goal) {
+      const detail = `no arrow leads from ${snapshot.value} to ${goal} on [${events.map(({ type }) => type)}]`;
+      log.warn('the actor of an app failed and is started again', { app: row.definition.name, detail });
+      throw new Error(detail);
+    }
+    const answer = tryToStore(apps, write);
+    if (answer.ok) for (const event of events) raise(event);
+    return answer;
+  }
+
+  return {
+    storeStep: action(({ event, self, enqueue }) => {
+      const proposal = proposals.get(event);
+      assert(proposal !== undefined, 'a step is proposed with proposeStep');
+      const { write, proposer, answered } = proposal;
+      // The operation was cancelled meanwhile.
+      if (proposer.getSnapshot().status !== 'active') return;
+      const answer = advance(self, write, enqueue.raise);
+      enqueue.sendTo(
+        proposer,
+        handledEvent('step.answered', () => answered(answer)),
+      );
+    }),
+    // A failed write is only logged: files are compared again, and the wait for a retry goes on.
+    storeFinding: action(
+      ({
+        context: {
+          seed: { app },
+        },
+        event,
+        self,
+        system,
+        enqueue,
+      }) => {
+        const { apps, log } = needsOf(system);
+        const warn = (detail: string) =>
+          void log.warn('a finding about an app could not be stored', { app, detail });
+        const row = whenStoreFails<AppRow | null | undefined>(() => apps.app(app), warn);
+        const write = row && writeFor(row, event as AppFinding);
+        if (!write) return;
+        const answer = advance(self, write, enqueue.raise);
+        if (!answer.ok) warn(answer.reason);
+        else if (write.bringsWork)
+          enqueue.sendTo('worker', { type: 'app.work', params: [] } satisfies AppWork);
+      },
+    ),
+    logHealthFailure: (
+      { self }: { readonly self: AnyActorRef },
+      details: { readonly app: string; readonly detail: string },
+    ) => needsOf(self.system).log.warn('the health actor of an app failed and is replaced', details),
+  };
+}
+
+/** What follows from a finding; null for nothing. */
+export function writeFor(
+  row: AppRow,
+  finding: AppFinding,
+): (AppWrite & { readonly bringsWork: boolean }) | null {
+  const work = { row, next: null, bringsWork: true };
+  switch (finding.type) {
+    case 'files.differ':
+      if (keepsGoodFiles(row)) return { ...work, next: afterGoodFilesDrifted(row) };
+      return row.owed === null || row.owed === 'drift' ? { ...work, runFor: finding.reason } : work;
+    case 'templates.seen': {
+      const next = afterTemplatesSeen(row, finding.templates);
+      return next?.phase.is === 'settled'
+        ? { ...work, next, runFor: 'template' }
+        : { row, next, bringsWork: false };
+    }
+    // g[impl retry.unhealthy]
+    case 'retry.check-failed':
+      return isAtRest(row) ? { ...work, next: { phase: row.phase, prepared: null }, runFor: 'run' } : null;
+    case 'link.back':
+      return { ...work, next: afterWaitForRetry(row) };
+  }
+}
+
+/** Outside this file, only for an app that has no actor, which then starts in the stored phase. Returns the id of a begun operation. */
+export function storeApp(apps: AppStore, { row, next, change, end, runFor }: AppWrite): number | null {
+  const app = row.definition.name;
+  const phase = next === null ? {} : { safety: next };
+  if (change !== undefined) return apps.changeApp({ ...change, ...phase });
+  if (runFor !== undefined) apps.owe(app, runFor);
+  if (end !== undefined) apps.finishOperation({ ...end, ...phase });
+  else if (next !== null) apps.changeSafety(app, next);
+  return null;
+}
+
+function tryToStore(apps: AppStore, write: AppWrite): StepAnswer {
+  return whenStoreFails<StepAnswer>(
+    () => ({ ok: true, value: storeApp(apps, write) }),
+    (reason) => ({ ok: false, reason }),
+  );
+}

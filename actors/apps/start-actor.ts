@@ -1,0 +1,96 @@
+/** What the node's start means for one app: how the run counts that the last process ended in, and which work is left. */
+import type { RecordDone, StartInput, StartRecorded, StartWork } from '../../machines/apps/app-context.ts';
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import { afterNodeStart, needsPrepare, type PhaseChange } from '../../src/apps/rules/index.ts';
+import type { AppRow, CompleteAppStore, OperationRow } from '../../src/ports/index.ts';
+import { callbackActor } from '../inbox.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { recoverUntried } from '../trial/upgraded-in-trial.ts';
+import { storedApp } from './app-values.ts';
+import { assignmentOf, isAwaited } from './assigned-change.ts';
+import { runKindOf } from './operation-actor.ts';
+import { rolledBack } from './operator-events.ts';
+import { proposeStep } from './phase-writer.ts';
+
+export function recordStartActor({
+  ports,
+  reporter,
+  files,
+  log,
+}: Needs<'reporter' | 'files' | 'log', 'store' | 'secrets' | 'signer'>) {
+  const { apps } = ports.store;
+  return callbackActor<{ type: string }, StartInput>(({ input: { app, operation }, sendBack, self }) => {
+    const fail = (detail: string) => {
+      log.warn('the start of an app could not be stored', { app, detail });
+      sendBack({ type: 'record.failed', detail } satisfies RecordDone);
+    };
+    /** `then` gets the app after the step. */
+    const take = (row: AppRow, next: PhaseChange | null, then: (row: AppRow) => void) =>
+      next === null
+        ? then(row)
+        : proposeStep(self, apps, { row, next }, (answer) =>
+            answer.ok ? whenStoreFails(() => then(storedApp(ports, app)), fail) : fail(answer.reason),
+          );
+
+    whenStoreFails(() => {
+      const before = storedApp(ports, app);
+      const cut = operation === null ? null : apps.operation(operation);
+      const trial = reporter.ownTrial();
+      const finish = (row: AppRow) => {
+        const events: GroveEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
+        // The comparison at the start does not count for an app that has changed its phase since.
+        if (row.phase.is !== before.phase.is) files.look(app);
+        sendBack({ type: 'start.recorded', ...workAtStart(apps, row, cut), events } satisfies StartRecorded);
+      };
+      take(before, stepAtStart(apps, before, cut), (row) =>
+        take(row, trial && recoverUntried({ ports }, row, trial), finish),
+      );
+    }, fail);
+  });
+}
+
+/** `cut`: the operation that the last process ended in. The store has finished a plain one that counts as done. */
+export function isUnfinished({ phase, triedParams, lastError }: AppRow, cut: OperationRow | null): boolean {
+  const isPlain = phase.is === 'settled' && triedParams.length === 0;
+  return !isPlain || (cut === null ? lastError !== null : cut.state !== 'succeeded');
+}
+
+// g[impl change.start] g[impl change.crash]
+function stepAtStart(apps: CompleteAppStore, row: AppRow, cut: OperationRow | null): PhaseChange | null {
+  if (!isUnfinished(row, cut)) return null;
+  const [last] = apps.operations(row.definition.name, 1);
+  const step = afterNodeStart(
+    row,
+    cut && { run: runKindOf(cut), isDone: cut.state === 'succeeded' },
+    last === undefined ? null : runKindOf(last),
+  );
+  return step.phase !== row.phase || step.endings !== undefined ? step : null;
+}
+
+// g[impl actuation.restart]
+/** An interrupted or failed operation waits for its back-off. Values that have not run yet start an operation at once. */
+export function workAtStart(apps: CompleteAppStore, row: AppRow, cut: OperationRow | null): StartWork {
+  const { installed, attempts } = row;
+  const mayRun = row.phase.is !== 'stopped';
+  const installAgain = mayRun && !installed && cut?.kind === 'install';
+  const isUndelivered = installed && (row.toldGeneration < row.generation || row.owed !== null);
+  return {
+    installed,
+    attempts,
+    installAgain,
+    failed: mayRun && attempts > 0 && (isUndelivered || installAgain),
+    work: (isUndelivered && attempts === 0) || needsDecision(row) || isAwaited(assignmentOf(apps, row)),
+  };
+}
+
+/** Whether the stored state needs a decision at the start, so that the app's worker goes on in the stored phase. */
+export function needsDecision(row: AppRow): boolean {
+  return (
+    row.isRetryDue === true ||
+    row.phase.is !== 'settled' ||
+    row.hold !== null ||
+    row.triedParams.length > 0 ||
+    needsPrepare(row)
+  );
+}

@@ -1,0 +1,33 @@
+/** `AppStanding` in the form of version 0.2.0. */
+import type { AppStanding } from '../../machines/apps/app-events.ts';
+import type { AppPhase } from '../apps/rules/index.ts';
+
+/** What the app's stored phase asks of its worker while nothing runs. Times count from now. */
+export type AppCourse =
+  | { readonly kind: 'probation'; readonly withinMs: number; readonly isOfUndo?: true }
+  /** The last good state has yet to be put in force. `hasFailed`: a back-off comes first. */
+  | { readonly kind: 'undo'; readonly hasFailed?: true }
+  | { readonly kind: 'baking' }
+  /** Tried values were promoted, which is their good verdict. */
+  | { readonly kind: 'promoted' }
+  | { readonly kind: 'rolled-back'; readonly isInDoubt: boolean }
+  /** The app is on hold. `forMs` is null if only an operator ends the hold. */
+  | { readonly kind: 'held'; readonly forMs: number | null };
+
+/** All probes have passed for long enough. */
+export type ProbationPassed = { readonly type: 'probation.passed' };
+
+export function courseOfStanding(
+  { probationMs, holdMs, isRetried }: AppStanding,
+  phase: AppPhase,
+): AppCourse | null {
+  if (probationMs !== undefined)
+    return { kind: 'probation', withinMs: probationMs, ...(phase.is !== 'probation' && { isOfUndo: true }) };
+  if (holdMs !== undefined) return { kind: 'held', forMs: holdMs };
+  if (phase.is === 'undoing' || phase.is === 'mending')
+    return { kind: 'undo', ...(isRetried && { hasFailed: true }) };
+  if (phase.is === 'baking' || phase.is === 'promoted') return { kind: phase.is };
+  return phase.is === 'undone' && !isRetried
+    ? { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' }
+    : null;
+}

@@ -1,0 +1,38 @@
+/** The released module `actors/apps/app-pace.ts`. */
+import { ChangePace, type AppNotes as Notes } from '../../../actors/apps/change-pace.ts';
+import type { AppDefinition } from '../../apps/rules/index.ts';
+import { type AppCourse, courseOfStanding } from '../app-course.ts';
+import { type AppSafety, phaseOfSafety } from '../app-trial.ts';
+
+export { holdLeftMs, type ProbationNotes } from '../../../actors/apps/change-pace.ts';
+
+/** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
+interface FormerNotes {
+  isAsked?: boolean;
+  isMendDue?: boolean;
+  isLinkBack?: boolean;
+  unknowns?: number;
+  probeOutput?: string | undefined;
+}
+
+export interface AppNotes extends Notes, FormerNotes {}
+
+export class AppPace extends ChangePace {
+  override of(app: string): AppNotes {
+    return super.of(app);
+  }
+
+  follow(...[app, target]: Parameters<ChangePace['standingOf']>): AppCourse | null {
+    return courseOfStanding(this.standingOf(app, target), app.phase);
+  }
+
+  /** @deprecated `follow` in the form of version 0.2.0. */
+  settle(definition: AppDefinition, safety: AppSafety, isStuck: boolean): AppCourse | null {
+    return this.follow({
+      definition,
+      phase: phaseOfSafety(safety, isStuck ? '' : null),
+      hold: safety.hold,
+      attempts: 0,
+    });
+  }
+}

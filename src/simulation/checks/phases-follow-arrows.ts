@@ -1,0 +1,27 @@
+/**
+ * An app changes its phase only along an arrow of its chart. The app's actor fails at any other step, and when something else has
+ * written its phase. A node would replace the actor and go on, so the failure is looked for here.
+ */
+import { actorOfApp, actuatorName } from '../../../machines/index.ts';
+import type { Check } from '../world/world.ts';
+
+export function phasesFollowArrows(): Check {
+  return {
+    name: 'phases-follow-arrows',
+    afterStep: (_world, { process }) => {
+      const app = process?.system.supervisor.system.get(actuatorName)?.getSnapshot().context?.broken[0];
+      return app === undefined ? null : `the actor of the app ${app} failed`;
+    },
+    atEnd: (world) =>
+      world.honest.flatMap((node) => {
+        const system = node.process?.system.supervisor.system;
+        if (system === undefined) return [];
+        return node.store.apps.apps().flatMap(({ definition: { name }, phase }) => {
+          const state = actorOfApp(system, name)?.getSnapshot().value ?? phase.is;
+          return state === phase.is
+            ? []
+            : [{ node, detail: `has stored ${name} as ${phase.is}, and its chart is ${state}` }];
+        });
+      }),
+  };
+}
