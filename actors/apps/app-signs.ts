@@ -2,7 +2,14 @@
  * Gathers the signs of all apps for a report. It runs after every payload, so it asks the store for lists of names and reads the
  * definitions of few apps. `appStatus` says what the signs mean.
  */
-import { type AppSigns, type FailureCode, failureCode, missingValues } from '../../src/apps/rules/index.ts';
+import {
+  type AppSigns,
+  causeIn,
+  type FailureCode,
+  failureCode,
+  isTemporary,
+  missingValues,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
 import { isAwaited, isMoveDue } from './assigned-change.ts';
@@ -129,9 +136,14 @@ export function failedApps(
 }
 
 // g[impl report.undone]
-/** Only for an app that has never worked and is tried again. Each try is two operations, a change and its undo. */
+/** Only for a change that is tried again after a back-off. Each try is two operations, a change and its undo. */
 function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
-  const isTriedAgain = row?.phase.is === 'undone' && !row.hasGoodValues && row.phase.retry !== 'never';
+  if (row === null) return {};
+  const { phase, hasGoodValues } = row;
+  const isTriedAgain =
+    phase.is === 'undone'
+      ? phase.retry !== 'never' && (!hasGoodValues || isTemporary(phase.cause))
+      : isTemporary(causeIn(phase));
   return isTriedAgain ? { count: Math.ceil(row.attempts / 2) } : {};
 }
 

@@ -49,7 +49,7 @@ import {
   triedDefinition,
 } from './assigned-change.ts';
 import { mendFollowedValues } from './followed-values.ts';
-import { groveValueOf, pendingValues } from './grove-value.ts';
+import { awaitedSecrets, groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type AppWrite, proposeStep } from './phase-writer.ts';
@@ -141,7 +141,8 @@ function change(
     return postpone(parts, app, plan, waitMs, `for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`);
   if (awaitsBystanders(parts, decided.value))
     return postpone(parts, app, plan, bystandersLookMs, 'for the first health checks of the other apps');
-  const refusal = run === 'install' ? installProblem(row, wanted, plan) : null;
+  const refusal =
+    run === 'install' ? installProblem(row, wanted, plan, awaitedSecrets(parts, wanted, plan)) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
   const lost = run === 'install' ? lostSecret(wanted) : null;
   return lost === null ? proposalOf(parts, decided.value, failed) : unusable(parts, app, lost, failed);
@@ -199,8 +200,10 @@ function consider(
   const { definition, installed } = held;
   const { values, generation } = planned.value;
   const hasSpread = definition.spread_ms !== undefined;
+  const awaitsSecret = awaitedSecrets(parts, held, planned.value).length > 0;
   const isGood =
-    (hasSpread || isGoingBack(row.phase)) && isLastGood(parts, row, withValues(held, values, generation));
+    (hasSpread || awaitsSecret || isGoingBack(row.phase)) &&
+    isLastGood(parts, row, withValues(held, values, generation));
   const decision =
     undo ??
     decide(
@@ -215,6 +218,7 @@ function consider(
         triedParams: isWithheld
           ? row.triedParams
           : triedParamsAfter(parts, row, held, planned.value, assignment),
+        awaitsSecret,
         isLastGood: isGood,
         isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun.value),
         isTakenBack:
@@ -509,6 +513,7 @@ function installProblem(
   row: AppRow,
   { definition, installed, values }: HeldApp,
   plan: AppPlan,
+  awaited: readonly string[],
 ): Refusal | null {
   const app = definition.name;
   if (installed)
@@ -516,6 +521,10 @@ function installProblem(
   if (needsPrepare(row)) {
     const wording = say`the prepare command of ${app} has not succeeded yet: ${run(step('apps show', app), 'see')}`;
     return refuseWithSteps('requirements_invalid', wording, { app }).reason;
+  }
+  if (awaited.length > 0) {
+    const message = `${app} waits for the key of ${awaited.join(', ')}, which the leader sends by itself: try again in a minute`;
+    return { code: 'operation_in_progress', message, details: { app } };
   }
   const after = { ...values };
   for (const { name, value } of plan.values) after[name] = { value, toldValue: null, generation: 0 };

@@ -39,6 +39,8 @@ export interface AppNotes {
   spreadEndsMs?: number | undefined;
   /** The values that wait were reported as deferred. */
   isWaiting?: boolean;
+  /** Of the definition and the values with which the node's last process ended in an operation. */
+  interruptedStamp?: string;
   probation?: ProbationNotes | undefined;
 }
 

@@ -1,6 +1,6 @@
 /** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
 
-import type { GroveValue, WaitingValue } from '../../src/apps/rules/index.ts';
+import type { AppPlan, GroveValue, HeldApp, WaitingValue } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
 import {
   awaitsKey,
@@ -77,5 +77,24 @@ export function pendingValues(
   return parts.ports.store.apps.pendingOf(app).map((pending) => {
     const { groveValue } = pending;
     return groveValue === null ? pending : { ...pending, groveValue: groveValueOf(parts, groveValue) };
+  });
+}
+
+// g[impl mapping.secret-awaited]
+/** The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member. */
+export function awaitedSecrets(
+  parts: Needs<never, 'store' | 'signer'>,
+  { definition, mappings }: HeldApp,
+  plan: AppPlan,
+): readonly string[] {
+  const { apps } = parts.ports.store;
+  return [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(({ appParam, groveParam }) => {
+    if (!definition.params.some(({ name, secret }) => secret && name === appParam)) return [];
+    // Only a value that the app could not take is opened once more.
+    const taken = [...plan.progress, ...apps.mappingsOf(definition.name)].find(
+      (one) => one.appParam === appParam,
+    );
+    const row = taken?.misfit ? apps.groveParam(groveParam) : null;
+    return row !== null && groveValueOf(parts, row).isKeyAwaited === true ? [groveParam] : [];
   });
 }

@@ -253,15 +253,19 @@ function beginOperation(
   const { store, clock, actions } = needs.ports;
   const startedMs = clock.monotonicMs();
   const row = storedApp(needs.ports, app);
-  // Without this note, a unit that restarts the node itself would be restarted for ever.
-  const noteRestart = () =>
+  const note = (write: () => void) =>
     whenStoreFails<string | null>(
       () => {
-        store.apps.noteRestart(operation.id);
+        write();
         return null;
       },
       (detail) => detail,
     );
+  // Without this note, a unit that restarts the node itself would be restarted for ever.
+  const noteRestart = () => note(() => store.apps.noteRestart(operation.id));
+  const noteExit = () =>
+    note(() => store.apps.noteExit(operation.id, endsWithCommand(needs, row, operation)));
+  let hasExitedWell = false;
   let step: 'command' | 'restart' | null = null;
   let stepBegunMs = startedMs;
   let isCancelled = false;
@@ -272,6 +276,7 @@ function beginOperation(
     clock.monotonicMs() - stepBegunMs < (commandOf(needs, row, operation)?.timeout_ms ?? 0);
   const finish: ChangeHandler['done'] = ({ failure, ...outcome }) => {
     step = null;
+    hasExitedWell = false;
     const message = isCancelled ? cancelledDetail : (failure?.message ?? '');
     // A check that passed says nothing about the step that failed after it.
     const exitCode = outcome.exitCode === 0 ? null : outcome.exitCode;
@@ -288,14 +293,22 @@ function beginOperation(
   const task = askPort(needs, row, operation.id, {
     begins: (next) => {
       step = next;
+      hasExitedWell = false;
       stepBegunMs = clock.monotonicMs();
       return next === 'restart' ? inbox.readNow(noteRestart) : null;
     },
+    commandSucceeded: inbox.callback('command.succeeded', () => {
+      hasExitedWell = true;
+    }),
     done: inbox.callback('task.ended', (outcome) => {
       // g[impl actuation.held]
       // A shutdown ends the node and its commands at once, and the node may see the command end first.
       const isTerminated = outcome.signal === 'SIGTERM' || outcome.exitCode === terminatedExitCode;
-      if (isTerminated && !isCancelled && (isRestartingNode() || isEndedEarly()))
+      // The shutdown may also have ended the flush, or the helper.
+      const mayBeShutdown = hasExitedWell
+        ? outcome.failure !== null && outcome.failure.step !== 'signal'
+        : isTerminated && (isRestartingNode() || isEndedEarly());
+      if (mayBeShutdown && !isCancelled)
         inbox.timer(clock, 'own-stop.due').set(ownStopWithinMs, () => finish(outcome));
       else finish(outcome);
     }),
@@ -309,14 +322,26 @@ function beginOperation(
       isCancelled = true;
       task.stop();
     },
-    // g[impl actuation.own-restart]
-    // The node stops during a command that asked for its restart, so the command counts as done.
+    // g[impl actuation.own-restart] g[impl actuation.exited]
+    // The node stops during a command that asked for its restart, or after one that has succeeded, so the command counts as done.
     cancel: () => {
-      const detail = isRestartingNode() ? noteRestart() : null;
+      const detail = hasExitedWell ? noteExit() : isRestartingNode() ? noteRestart() : null;
       if (detail !== null) needs.log.warn('a restart by an app could not be noted', { detail });
       task.cancel();
     },
   };
+}
+
+/** No signal and no restart follows the operation's command. */
+function endsWithCommand(
+  needs: RunNeeds,
+  row: AppRow,
+  { kind, isUndo, isPrepare }: RunInput['operation'],
+): boolean {
+  if (isPrepare || kind === 'install' || (isUndo && !row.hasGoodValues && row.definition.on_first_undo))
+    return true;
+  const { signal, restart } = ((isUndo && undoTargetOf(needs, row)) || row).definition;
+  return signal === null && restart === null;
 }
 
 function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo, isPrepare }: RunInput['operation']) {
@@ -329,7 +354,12 @@ function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo, isPrepare }: Ru
 }
 
 /** Returns the reason when nothing can be run, as when a secret of the app cannot be read. */
-function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHandler): RunningTask | string {
+function askPort(
+  { ports, pace }: RunNeeds,
+  row: AppRow,
+  id: number,
+  handler: ChangeHandler,
+): RunningTask | string {
   const { definition, phase } = row;
   const [newest, before] = ports.store.apps.operations(definition.name, 2);
   assert(newest?.id === id, 'an operation runs after it was stored');
@@ -352,7 +382,14 @@ function askPort({ ports }: RunNeeds, row: AppRow, id: number, handler: ChangeHa
   const isAfterPrepare = before?.reason === 'prepare';
   const lost = lostSecret(held);
   if (lost !== null) return lost;
-  const news = { ...newsOf(held, newest), ...task };
+  // g[impl actuation.exited]
+  const isCommandDone =
+    before?.state === 'interrupted' &&
+    before.exitCode === 0 &&
+    runKindOf(before) === runKindOf(newest) &&
+    newest.reason !== 'run' &&
+    pace.of(definition.name).interruptedStamp === stampOf(row);
+  const news = { ...newsOf(held, newest), ...task, ...(isCommandDone && { isCommandDone }) };
   if (newest.reason !== 'undo') {
     // g[impl signed.every-step]
     const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';

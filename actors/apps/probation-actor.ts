@@ -104,7 +104,7 @@ function passedEvents({ ports }: VerdictNeeds, row: AppRow, after: AppPhase): re
 }
 
 // g[impl change.unknown] g[impl change.first-retried]
-/** Waits until an undone change may be tried again: for the link that failed, or for the back-off of an app that has never worked. */
+/** Waits until an undone change may be tried again: for the link that failed, or for a back-off. */
 export function awaitLinkActor({
   ports,
   probes,

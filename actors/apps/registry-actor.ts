@@ -37,6 +37,8 @@ type Handled = {
   readonly seed?: AppSeed;
   /** The app whose files should be written now, without waiting for a value. */
   readonly look?: string;
+  /** The app may have been waiting for the param that it no longer follows. */
+  readonly wakes?: boolean;
 };
 
 type RegistryNeeds = Needs<
@@ -141,10 +143,11 @@ export function registryActor(parts: RegistryNeeds) {
           break;
         }
         case 'app.request': {
-          const { verdict, events, seed, look } = answer(parts, event);
+          const { verdict, events, seed, look, wakes } = answer(parts, event);
           if (events.length > 0) tell({ type: 'app.happened', events });
           if (seed !== undefined) tell({ type: 'app.found', seed });
           tell({ type: 'app.settled', requestId: event.requestId, verdict });
+          if (wakes) tell({ type: 'pending.found', apps: [{ app: event.app, params: [] }] });
           if (look !== undefined) parts.files.changed(look);
           else if (seed !== undefined) parts.files.added();
           break;
@@ -299,6 +302,7 @@ function unmap({ ports }: RegistryNeeds, app: string, appParam: string, actor: R
   const { groveParam } = mapping;
   return {
     verdict: { ok: true, value: {} },
+    wakes: mapping.misfit !== null || mapping.pendingSeq !== null,
     events: [{ type: 'grove.mapping-removed', app, app_param: appParam, grove_param: groveParam, actor }],
   };
 }

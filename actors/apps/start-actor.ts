@@ -7,7 +7,7 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
-import { storedApp } from './app-values.ts';
+import { stampOf, storedApp } from './app-values.ts';
 import { assignmentOf, isAwaited } from './assigned-change.ts';
 import { runKindOf } from './operation-actor.ts';
 import { rolledBack } from './operator-events.ts';
@@ -17,8 +17,9 @@ export function recordStartActor({
   ports,
   reporter,
   files,
+  pace,
   log,
-}: Needs<'reporter' | 'files' | 'log', 'store' | 'secrets' | 'signer'>) {
+}: Needs<'reporter' | 'files' | 'pace' | 'log', 'store' | 'secrets' | 'signer'>) {
   const { apps } = ports.store;
   return callbackActor<{ type: string }, StartInput>(({ input: { app, operation }, sendBack, self }) => {
     const fail = (detail: string) => {
@@ -36,11 +37,12 @@ export function recordStartActor({
     whenStoreFails(() => {
       const before = storedApp(ports, app);
       const cut = operation === null ? null : apps.operation(operation);
+      if (cut !== null) pace.of(app).interruptedStamp = stampOf(before);
       const trial = reporter.ownTrial();
       const finish = (row: AppRow) => {
         const events: GroveEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
-        // The comparison at the start does not count for an app that has changed its phase since.
-        if (row.phase.is !== before.phase.is) files.look(app);
+        // The comparison at the start does not count for an app that has changed its phase or become prepared since.
+        if (row.phase.is !== before.phase.is || row.prepared !== before.prepared) files.look(app);
         sendBack({ type: 'start.recorded', ...workAtStart(apps, row, cut), events } satisfies StartRecorded);
       };
       take(before, stepAtStart(apps, before, cut), (row) =>
@@ -52,7 +54,7 @@ export function recordStartActor({
 
 /** `cut`: the operation that the last process ended in. The store has finished a plain one that counts as done. */
 export function isUnfinished({ phase, triedParams, lastError }: AppRow, cut: OperationRow | null): boolean {
-  const isPlain = phase.is === 'settled' && triedParams.length === 0;
+  const isPlain = phase.is === 'settled' && triedParams.length === 0 && cut?.reason !== 'prepare';
   return !isPlain || (cut === null ? lastError !== null : cut.state !== 'succeeded');
 }
 
@@ -65,7 +67,7 @@ function stepAtStart(apps: CompleteAppStore, row: AppRow, cut: OperationRow | nu
     cut && { run: runKindOf(cut), isDone: cut.state === 'succeeded' },
     last === undefined ? null : runKindOf(last),
   );
-  return step.phase !== row.phase || step.endings !== undefined ? step : null;
+  return step.phase !== row.phase || step.endings !== undefined || cut?.state === 'succeeded' ? step : null;
 }
 
 // g[impl actuation.restart]

@@ -29,7 +29,8 @@ export type Call =
 
 /** Every answer but `begins` is the last one of its call. */
 export type Answer =
-  | { readonly type: 'begins'; readonly step: 'command' | 'restart' }
+  /** `flush` begins when the command has succeeded. */
+  | { readonly type: 'begins'; readonly step: 'command' | 'flush' | 'restart' }
   | { readonly type: 'ended'; readonly outcome: ChangeOutcome }
   | { readonly type: 'compared'; readonly comparison: Comparison }
   | ({ readonly type: 'described' } & DescribedApps)
@@ -60,6 +61,7 @@ export function performOn(changes: Required<AppChanges>): Perform {
   return (call, hear) => {
     const handler: ChangeHandler = {
       begins: (step) => hear({ type: 'begins', step }),
+      commandSucceeded: () => void hear({ type: 'begins', step: 'flush' }),
       done: (outcome) => void hear({ type: 'ended', outcome }),
     };
     switch (call.method) {
@@ -80,8 +82,10 @@ export function performOn(changes: Required<AppChanges>): Perform {
 export function portOf(perform: Perform): Required<AppChanges> {
   const task = (call: Call, handler: ChangeHandler, step: AppStepName) =>
     perform(call, (answer) => {
-      if (answer.type === 'begins') return beginsOf(handler)(answer.step);
-      handler.done(answer.type === 'ended' ? answer.outcome : failedOutcome(step, answer));
+      if (answer.type !== 'begins')
+        handler.done(answer.type === 'ended' ? answer.outcome : failedOutcome(step, answer));
+      else if (answer.step === 'flush') handler.commandSucceeded?.();
+      else return beginsOf(handler)(answer.step);
       return null;
     });
   return {

@@ -59,6 +59,7 @@ export function nodeRequestSchema() {
     .regex(/^[0-9a-f]{64}$/)
     .optional();
   const news = {
+    isCommandDone: z.boolean().optional(),
     reason: z.enum(reasons),
     groveSeq: z.int().nonnegative().nullable(),
     changes: z
@@ -128,7 +129,8 @@ export function requestOf(call: Call): AppRequest {
     ...(filesOfOthers && { filesOfOthers: [...filesOfOthers] }),
   };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
-  const newsOf = ({ reason, groveSeq, changes }: ChangeNews) => ({
+  const newsOf = ({ reason, groveSeq, changes, isCommandDone }: ChangeNews) => ({
+    isCommandDone,
     reason,
     groveSeq,
     changes: changes.map(({ name, old_value }) => ({ name, old_value })),
@@ -211,7 +213,14 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     const old_value = old !== null && appValueProblem(param, old) === null ? old : null;
     return [{ name: param.name, old_value, new_value: values[param.name] ?? null }];
   });
-  const news = { ...task, reason: request.reason, groveSeq: request.groveSeq, changes, stamp: null };
+  const news = {
+    ...task,
+    reason: request.reason,
+    groveSeq: request.groveSeq,
+    changes,
+    isCommandDone: request.isCommandDone,
+    stamp: null,
+  };
   if (request.method === 'undo')
     return {
       method: 'undo',

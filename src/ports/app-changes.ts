@@ -31,6 +31,8 @@ export interface AppTask {
 
 /** What the commands of a change receive besides the values. */
 export interface ChangeNews {
+  /** The command has succeeded with these values before the node stopped. It runs again only if a file differs. */
+  readonly isCommandDone?: boolean | undefined;
   readonly reason: HookReason;
   readonly groveSeq: number | null;
   readonly changes: readonly ParamChange[];
@@ -103,6 +105,8 @@ export interface ChangeOutcome {
 export interface ChangeHandler {
   /** Called before the command and before the restart. A returned problem ends the change without that step. */
   begins?(step: 'command' | 'restart'): string | null;
+  /** The task's command has exited with 0. The flush of its work, the signal and the restart may still follow. */
+  commandSucceeded?(): void;
   done(outcome: ChangeOutcome): void;
 }
 

@@ -243,6 +243,8 @@ export interface AppStore {
   noteFailure(app: string, detail: string): void;
   /** The unit of a running operation is restarted from now on. Survives a killed process. */
   noteRestart(operation: number): void;
+  /** The command of a running operation has exited with 0. With `isLastStep`, the operation counts as succeeded if it is interrupted. */
+  noteExit?(operation: number, isLastStep: boolean): void;
   /** Adds them to the operation, in place of earlier ones with the same name and result. */
   noteChecks?(operation: number, checks: readonly CheckResult[]): void;
   /** Replaces the damaged copy of a value, and with `isDelivered` also the value that the app was given. No change follows. Durable. */

@@ -97,6 +97,7 @@ function completeApps(store: GroveStore): CompleteAppStore {
     assignments: refusedAssignments(store),
     listing: derivedListing(apps),
     noteChecks: nothing,
+    noteExit: nothing,
     rewriteValue: nothing,
     dueRetries: () => [],
     checkedParams: () => followedBy(({ confirm }) => Boolean(confirm?.command)),

@@ -45,6 +45,7 @@ type OperationMethods =
   | 'finishOperation'
   | 'interruptOperations'
   | 'noteRestart'
+  | 'noteExit'
   | 'operation'
   | 'operations'
   | 'running';
@@ -66,10 +67,13 @@ export function operationsTable({
        detail = 'the node ended while it ran' WHERE state = 'running'`,
   );
   const noteRestart = connection.prepare('UPDATE app_operations SET restart_begun = 1 WHERE id = ?');
+  const noteExit = connection.prepare(
+    'UPDATE app_operations SET exit_code = 0, restart_begun = ? WHERE id = ?',
+  );
   const read = (columns: OperationColumns) => toOperation(columns, connection.path);
   const openPhase = connection.prepare<{ readonly json: string }>(
     `SELECT phase_json AS json FROM apps
-     WHERE name = ? AND (phase_json ->> 'is' != 'settled' OR tried_params_json != '[]' OR ? = 'undo')`,
+     WHERE name = ? AND (phase_json ->> 'is' != 'settled' OR tried_params_json != '[]' OR ? IN ('undo', 'prepare'))`,
   );
   const saveChecks = connection.prepare(
     'UPDATE app_operations SET checks_json = @json WHERE id = @id AND checks_json IS NOT @json',
@@ -82,9 +86,12 @@ export function operationsTable({
    * A command that restarts the node's own unit ends the node. Counting the restart as done prevents an endless
    * series of restarts.
    */
-  function countRestartAsDone({ id, app, reason }: OperationRow, at: string): void {
-    const none = { exitCode: null, signal: null, output: null, durationMs: null };
-    const detail = 'the node ended while the unit was restarted';
+  function countRestartAsDone({ id, app, reason, exitCode }: OperationRow, at: string): void {
+    const none = { exitCode, signal: null, output: null, durationMs: null };
+    const detail =
+      exitCode === 0
+        ? 'the node stopped after the command had succeeded'
+        : 'the node ended while the unit was restarted';
     const open = openPhase.get(app, reason);
     finishRelaxed({
       id,
@@ -102,6 +109,9 @@ export function operationsTable({
     running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
     noteRestart: (id) => {
       noteRestart.run(id);
+    },
+    noteExit: (id, isLastStep) => {
+      noteExit.run(Number(isLastStep), id);
     },
     noteChecks: (id, checks) => {
       const known = parseJson<readonly CheckResult[]>(one.get(id)?.checks_json ?? '[]', connection.path);

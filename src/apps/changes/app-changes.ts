@@ -30,6 +30,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
   ): RunningTask {
     const run = new TaskRun(parts, request, beginsOf(handler));
+    run.commandSucceeded = () => handler.commandSucceeded?.();
     const queue = queues.get(run.app) ?? [];
     let isCancelled = false;
     const task = {

@@ -71,6 +71,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   run.hasNewFiles = goodFiles(open, values).some((good) => !files.some((file) => isSameFile(file, good)));
   const { removable } = yield* droppedFiles(run);
   const differing = [...drafts.filter(({ isSame }) => !isSame), ...removable];
+  run.isCommandDone = request.isCommandDone === true && differing.length === 0;
   const progress = {
     reason,
     anyRendered: drafts.length > 0,
@@ -159,6 +160,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (unwritten !== null) run.remarks.push(unwritten.message);
   const restored = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= restored.anyChanged;
+  run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
   if (restored.failure !== null) return restored.failure;
   const progress = {
     reason,

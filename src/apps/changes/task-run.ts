@@ -88,6 +88,9 @@ export class TaskRun {
   leftFiles: readonly string[] | null = null;
   isTouched = false;
   hasNewFiles = false;
+  /** An earlier process of the node has run the command, so only the steps after it are left. */
+  isCommandDone = false;
+  commandSucceeded: () => void = () => {};
   /** The secret values that the task has received; null before it received any values, as in a recovery. */
   secrets: readonly string[] | null;
   readonly #id: string;
@@ -216,7 +219,8 @@ export class TaskRun {
     news: HookNews,
     what: string = step,
   ): Steps<ChangeFailure | null> {
-    const failure = yield* this.command(step, command, news, what);
+    const failure = this.isCommandDone ? null : yield* this.command(step, command, news, what);
+    if (failure === null) this.commandSucceeded();
     const runsOnce = step === 'prepare' || step === 'install';
     if (failure !== null || (!runsOnce && this.definition.user === undefined)) return failure;
     const timeoutMs = runsOnce ? flushTimeoutMs : command.timeout_ms;

@@ -80,6 +80,8 @@ export interface Occasion {
   readonly isSameAgain?: boolean;
   /** The checks of `confirm.every` keep failing. */
   readonly isUnhealthy?: boolean;
+  /** The app follows a secret that is meant for this member, whose key has yet to come. */
+  readonly awaitsSecret?: boolean;
 }
 
 export interface Decision
@@ -163,6 +165,10 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
       ? { ...withdrawn(app, failureOf(app), false), plan: null, run: 'undo' }
       : { ...beforePrepare(app), plan: null, run: wanted };
   }
+  // The change in force comes to its verdict first, and newer values wait with the secret.
+  const isJudged = phase.is === 'probation' || phase.is === 'baking';
+  if (isJudged && ask === null && wanted === null && lacksSecret(occasion))
+    return { phase: app.phase, plan: null, run: null };
   // g[impl change.undo-retried]
   const run = wanted ?? (mayRun && isGoingBack(phase) ? nextRunBack(app, phase) : null);
   const told = occasion.plan.told && !isGoingBack(phase) && !needsPrepare(app);
@@ -196,7 +202,13 @@ function nextWantedRun(app: AppFacts, occasion: Occasion): AppRunKind | null {
   const isOpen = insists(ask) || isRetryBeforeUndo(app) || !isKnown(phase, subjectOf(app, plan));
   if (needsPrepare(app) && isOpen) return 'prepare';
   if (isInstallDue(app, occasion)) return 'install';
-  return plan.run !== null && isOpen ? 'change' : null;
+  return plan.run !== null && isOpen && !lacksSecret(occasion) ? 'change' : null;
+}
+
+// g[impl mapping.secret-awaited]
+/** A service with an optional password would run open. Only the state that has worked here may run without the secret. */
+function lacksSecret({ awaitsSecret = false, isLastGood }: Occasion): boolean {
+  return awaitsSecret && !isLastGood;
 }
 
 export function isInstallDue(
@@ -244,12 +256,13 @@ function withdrawn(app: AppFacts, cause: AppFailure, isBad: boolean): PhaseMove 
 }
 
 // g[impl change.tried]
-/** Unconfirmed values are in force and no longer wanted, and the wanted ones lack a required value, so no change will replace them. */
+/** Unconfirmed values are in force and no longer wanted, and the wanted ones lack a required value or a secret, so no change will replace them. */
 function isStranded(
   { phase, hold, definition, toldGeneration }: AppFacts,
-  { plan: { generation }, bringsDefinition }: Occasion,
+  { plan: { generation }, bringsDefinition, awaitsSecret }: Occasion,
 ): boolean {
   if (hold !== null || definition.confirm === undefined) return false;
+  if (awaitsSecret && phase.is === 'changing') return true;
   if (bringsDefinition) return ['baking', 'changing', 'probation'].includes(phase.is);
   if (phase.is === 'baking') return generation > toldGeneration;
   return (phase.is === 'changing' || phase.is === 'probation') && generation > phase.change.generation;

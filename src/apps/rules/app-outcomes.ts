@@ -17,6 +17,7 @@ import {
   isGoingBack,
   isOnProbation,
   isRepairing,
+  isTemporary,
   isUnjudged,
   type JudgedChange,
   type LinkTarget,
@@ -59,7 +60,7 @@ function changing(app: AppFacts, link: LinkTarget | null): AppPhase {
   if (isRetryBeforeUndo(app))
     return { is: 'changing', change: { ...change, isRetried: true }, isInherited: true };
   if (phase.is !== 'undone') return { is: 'changing', change, isInherited: phase.is !== 'settled' };
-  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase.change)));
+  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase)));
   const again = { ...change, unknowns, ...(!app.hasGoodValues && { isRetried: true as const }) };
   return { is: 'changing', change: again, isInherited: false };
 }
@@ -249,8 +250,13 @@ function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEndi
 
 // g[impl change.unknown] g[impl change.first-retried]
 function undone(app: AppFacts, { change, cause }: Extract<AppPhase, { is: 'undoing' }>): AppPhase {
-  const mayTry = cause.isFinal !== true && change.unknowns < triesMax(app, change);
-  const wait = cause.isTransient === true ? 'when-linked' : app.hasGoodValues ? 'never' : 'after-back-off';
+  const mayTry = cause.isFinal !== true && change.unknowns < triesMax(app, { change, cause });
+  const wait =
+    cause.isTransient === true
+      ? 'when-linked'
+      : app.hasGoodValues && !isTemporary(cause)
+        ? 'never'
+        : 'after-back-off';
   return { is: 'undone', change, cause, retry: mayTry ? wait : 'never', templates: null };
 }
 
@@ -263,17 +269,21 @@ export function isRetryBeforeUndo(app: AppFacts): boolean {
   const { phase } = app;
   if (app.hasGoodValues || phase.is !== 'undoing' || phase.failures === 0) return false;
   const { change, cause } = phase;
-  return isAbout(change, app) && cause.isFinal !== true && !Number.isFinite(triesMax(app, change));
+  return isAbout(change, app) && cause.isFinal !== true && !Number.isFinite(triesMax(app, phase));
 }
 
 /** Further tries are bounded when each may restart the machine or cut it off. One start may have been a power cut. */
-function triesMax({ definition }: AppFacts, { starts }: JudgedChange): number {
+function triesMax(
+  { definition }: AppFacts,
+  { change: { starts }, cause }: { readonly change: JudgedChange; readonly cause: AppFailure },
+): number {
+  if (isTemporary(cause)) return Number.POSITIVE_INFINITY;
   if (definition.confirm?.link === true) return unknownsMax;
   return starts > 0 ? 1 : Number.POSITIVE_INFINITY;
 }
 
 // g[impl change.unknown] g[impl change.first-retried]
-/** The link probe passes again, or the back-off of an app that has never worked is over. */
+/** The link probe passes again, or the back-off is over. */
 export function afterWaitForRetry({ phase }: AppFacts): PhaseChange {
   return { phase: phase.is === 'undone' ? { ...phase, retry: 'now' } : phase };
 }

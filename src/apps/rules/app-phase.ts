@@ -25,7 +25,7 @@ export type AppPhase =
       readonly is: 'undone';
       readonly change: JudgedChange;
       readonly cause: AppFailure;
-      /** A change is tried again when its link probe may have failed for another cause, and when the app has never worked. */
+      /** A change is tried again when its link probe may have failed for another cause, when a command asked for it, and when the app has never worked. */
       readonly retry: 'never' | 'when-linked' | 'after-back-off' | 'now';
       /** The state of the template files after the undo; null until the files were read. */
       readonly templates: string | null;
@@ -176,6 +176,17 @@ export interface AppFailure {
   readonly isTransient?: true;
   /** An operator, the grove or the node's own ends caused the undo, so only an operator has the change tried again. */
   readonly isFinal?: true;
+}
+
+/** `EX_TEMPFAIL` of `sysexits.h`. */
+const tryLaterExitCode = 75;
+
+// g[impl change.try-later]
+/** A command of the change has asked for another try later, so the change is not known to be bad. A health check cannot ask for that. */
+export function isTemporary(
+  failure: { readonly step?: string | null; readonly exitCode: number | null } | null,
+): boolean {
+  return failure?.exitCode === tryLaterExitCode && (failure.step === 'on_change' || failure.step === 'check');
 }
 
 export type ProbeDirection = 'outbound' | 'inbound';

@@ -12,6 +12,7 @@ import {
   type AppRunKind,
   causeIn,
   isFirstWayBack,
+  isTemporary,
   type NodeEndings,
   type PhaseChange,
   targetDefinition,
@@ -41,9 +42,10 @@ export function endingsAfterBegin(app: Counted, run: AppRunKind): NodeEndings | 
   return endings.includesNewest || isSameTry ? { ...endings, includesNewest: false } : null;
 }
 
-/** An app that has never worked takes turns between its change and the undo, and either may end the node. */
+/** An app that has never worked, or is to try later, takes turns between its change and the undo, and either may end the node. */
 export function isPartOfChange({ hasGoodValues, phase }: Counted, run: AppRunKind): boolean {
-  return run === 'undo' && !hasGoodValues && causeIn(phase)?.isFinal !== true;
+  const cause = causeIn(phase);
+  return run === 'undo' && (!hasGoodValues || isTemporary(cause)) && cause?.isFinal !== true;
 }
 
 // g[impl actuation.held]

@@ -135,6 +135,7 @@ function appsOf(
     changeSafety: between('before-record', writing(apps.changeSafety), 'after-record'),
     noteFailure: relaxed(apps.noteFailure),
     ...(apps.noteChecks && { noteChecks: relaxed(apps.noteChecks) }),
+    ...(apps.noteExit && { noteExit: relaxed(apps.noteExit) }),
     noteRestart: relaxed(apps.noteRestart),
     saveFile: relaxed(apps.saveFile),
     interruptOperations: relaxed(apps.interruptOperations),

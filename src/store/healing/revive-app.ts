@@ -11,6 +11,7 @@ import {
   type AppPhase,
   afterRestore,
   changeOf,
+  isTemporary,
   prepareMark,
   settledPhase,
 } from '../../apps/rules/index.ts';
@@ -114,5 +115,11 @@ function undonePhase(row: AppRow, recorded: RecordedApp, cause: AppFailure): App
   const isGoodKnown =
     recorded.isDefinitionGood && recorded.values.every(({ kept }) => typeof kept !== 'string');
   if (recorded.hasWorked && !isGoodKnown) return { is: 'stopped', why: cause.message, resumes: settledPhase };
-  return { is: 'undone', change: changeOf(row), cause, retry: 'never', templates: null };
+  return {
+    is: 'undone',
+    change: changeOf(row),
+    cause,
+    retry: isTemporary(cause) && !cause.isFinal ? 'after-back-off' : 'never',
+    templates: null,
+  };
 }

@@ -405,6 +405,125 @@ describe('a command that reboots the machine', () => {
   });
 });
 
+// g[verify change.try-later]
+describe('a command that exits with 75', () => {
+  const failDownload = () => {
+    behave(member.hooks);
+    const { manner } = member.hooks;
+    member.hooks.manner = (run) => ({
+      ...manner(run),
+      ...(run.environment.PARAM_RELEASE === 'new' && { exitCode: 75 }),
+    });
+  };
+  const tries = () => machine.ran.filter((run) => run === 'one new').length;
+
+  it('is tried again with growing pauses, also with a link probe and over a reboot, while the last good state runs', async () => {
+    await begin({ confirm: { ...confirm, link: true } });
+    failDownload();
+    await publish('new', 5 * minuteMs);
+    expect([tries(), machine.runs, member.hooks.files.text(target), stateOfMember()]).toEqual([
+      7,
+      'one good',
+      'good',
+      'failing',
+    ]);
+    await reboot();
+    grove.advance(6 * minuteMs);
+    expect([machine.runs, stateOfMember()]).toEqual(['one new', 'up-to-date']);
+  });
+
+  it('is not tried again once the grove has gone back', async () => {
+    await begin();
+    failDownload();
+    await publish('new');
+    await publish('good', 10 * minuteMs);
+    expect([tries(), stateOfMember()]).toEqual([1, 'up-to-date']);
+  });
+
+  it('stops the app when it also reboots the machine each time', async () => {
+    await begin();
+    failDownload();
+    await publish('new', 0);
+    for (let seconds = 0, boots = 0; seconds < 300; seconds += 1) {
+      grove.advance(1_000);
+      if (tries() === boots) continue;
+      boots += 1;
+      await reboot();
+      failDownload();
+    }
+    expect([tries(), machine.runs, problems()]).toEqual([3, 'one good', ['app-held']]);
+  });
+
+  it('makes the change bad when it is the health check', async () => {
+    await begin();
+    machine.manners.health = { exitCode: 75 };
+    await publish('new', 6_000);
+    machine.manners = {};
+    grove.advance(10 * minuteMs);
+    expect([tries(), machine.runs]).toEqual([1, 'one good']);
+  });
+});
+
+// g[verify actuation.exited]
+describe('a stop during the flush after a command', () => {
+  const user = 'root';
+  const slowDisk = () => vi.spyOn(member.hooks, 'flushDisks').mockReturnValue(() => {});
+  const start = async () => {
+    await reboot();
+    grove.advance(minuteMs);
+  };
+
+  it.each([
+    ['new', ['one new'], 'up-to-date'],
+    ['bad', ['one bad', 'one good'], 'failing'],
+  ])(
+    'does not repeat the change to a %s value, whose probation follows the start',
+    async (value, ran, state) => {
+      await begin({ user });
+      slowDisk();
+      await publish(value);
+      await start();
+      expect([machine.ran, stateOfMember()]).toEqual([ran, state]);
+    },
+  );
+
+  it('does not repeat an undo', async () => {
+    await begin({ user });
+    await publish('bad');
+    slowDisk();
+    grove.advance(10_000);
+    await start();
+    expect([machine.ran, phase()]).toEqual([['one bad', 'one good'], 'undone']);
+  });
+
+  it('does not repeat prepare, also when the shutdown has ended the flush first', async () => {
+    await begin();
+    slowDisk().mockImplementation((_request, done) => {
+      done({ ok: false, failure: { kind: 'file', message: 'sync was ended by SIGTERM' } });
+      return () => {};
+    });
+    await apply({ prepare: commandOf('apt', 'two') });
+    await start();
+    expect([machine.ran, stateOfMember()]).toEqual([['apt two', 'two good'], 'up-to-date']);
+  });
+
+  it('still restarts the unit, and runs the command for the next value', async () => {
+    await begin({ user, restart: { unit: 'web', action: 'restart', timeout_ms: 1_000 } });
+    slowDisk();
+    await publish('new');
+    await reboot();
+    const restarts = vi.spyOn(member.hooks, 'restartUnit');
+    grove.advance(minuteMs);
+    expect([machine.ran, restarts.mock.calls.length, stateOfMember()]).toEqual([
+      ['one new'],
+      1,
+      'up-to-date',
+    ]);
+    await publish('newer');
+    expect(machine.runs).toBe('one newer');
+  });
+});
+
 // i[verify app.since]
 it('`apps show` says since when the state and the health last', async () => {
   const now = () => formatTimestamp(member.clock.now());

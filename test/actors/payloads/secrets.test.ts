@@ -77,6 +77,34 @@ it('a new member maps a secret before it has the key, and the app gets the value
   expect(member.store.apps.misfits()).toEqual([]);
 });
 
+// g[verify mapping.secret-awaited]
+it.each([
+  ['its key comes', { greeting: 'hello', key: 'hunter2' }],
+  ['it is unset', { greeting: 'hello' }],
+  ['the app stops following it', { greeting: 'hello' }],
+])('an app on a new member waits for an optional secret until %s', async (end, values) => {
+  const [leader, member] = [grove.node(1), grove.node(2)];
+  await leader.found();
+  await leader.set('hail', 'hello');
+  await leader.change(password, { secretValue: 'hunter2' });
+  await leader.change({ kind: 'invite', member: member.member });
+  await member.join(leader);
+  const params = [paramOf('greeting'), paramOf('key', { secret: true })];
+  const web = appOf('web', { params, follow: { greeting: 'hail', key: 'smtp-password' } });
+  await create(member, web);
+  await create(member, { ...web, name: 'db', install: web.on_change });
+  expect(await member.askApp('db', { what: 'install' })).toMatchObject({
+    reason: { message: expect.stringContaining('waits for the key of smtp-password') },
+  });
+  grove.advance(60_000);
+  expect(runsOf(member)).toEqual([]);
+  if (end === 'its key comes') await leader.change({ kind: 'share-keys' });
+  else if (end === 'it is unset') await leader.change({ kind: 'params', set: [], unset: ['smtp-password'] });
+  else await member.askApp('web', { what: 'unmap', appParam: 'key' });
+  grove.advance(1_000);
+  expect(runsOf(member).map(([, changed]) => changed)).toEqual([values]);
+});
+
 // g[verify secret.unreadable]
 it('a leader that took over without the key of a secret passes it on, and advises to set it again', async () => {
   const [leader, member, other] = (await grove.formed(3)) as [TestNode, TestNode, TestNode];

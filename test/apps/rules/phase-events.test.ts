@@ -52,12 +52,15 @@ const plans = [plan, { ...plan, generation: 3, values: [{ name: 'motto', value: 
     { ...one, run: { reason: 'changed', attempt: 1, groveSeq: null, changes: [] } },
   ],
 );
-const occasions = combined({ ask: [null, 'set', 'retry'], plan: plans, bringsDefinition: both }).map(
-  (one) => ({
-    ...one,
-    ...{ triedParams: [], installAgain: false, isLastGood: false, isNewMachine: false, isTakenBack: false },
-  }),
-);
+const occasions = combined({
+  ask: [null, 'set', 'retry'],
+  plan: plans,
+  bringsDefinition: both,
+  awaitsSecret: both,
+}).map((one) => ({
+  ...one,
+  ...{ triedParams: [], installAgain: false, isLastGood: false, isNewMachine: false, isTakenBack: false },
+}));
 const endings = combined({
   run: ['prepare', 'install', 'change', 'undo'],
   attempt: [1],
