@@ -101,14 +101,14 @@ export const healthMachine = base
       'health.pace': [
         { guard: 'isRoutine', target: '.routine' },
         { guard: 'isProbation', target: '.probation' },
-        { target: '.paused' },
+        { target: '.suspended' },
       ],
       'trial.moved': { actions: 'plan' },
       'health.changed': { actions: 'passToApp' },
     },
-    initial: 'paused',
+    initial: 'suspended',
     states: {
-      paused: {
+      suspended: {
         entry: 'plan',
         on: {
           'health.pace': { guard: 'isPaused', actions: 'plan' },

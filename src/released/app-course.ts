@@ -31,3 +31,21 @@ export function courseOfStanding(
     ? { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' }
     : null;
 }
+
+export function standingOfCourse(course: AppCourse | null): AppStanding | null {
+  switch (course?.kind) {
+    case undefined:
+      return null;
+    case 'probation':
+      return { phase: course.isOfUndo ? 'undoing' : 'probation', probationMs: course.withinMs };
+    case 'undo':
+      return { phase: 'undoing', ...(course.hasFailed && { isRetried: true }) };
+    case 'rolled-back':
+      return { phase: 'undone' };
+    case 'held':
+      return { phase: 'settled', holdMs: course.forMs };
+    case 'baking':
+    case 'promoted':
+      return { phase: course.kind };
+  }
+}

@@ -3,17 +3,33 @@
  * is today's chart. Its `provide` hands each source to the part that has it now.
  */
 
-import { type AnyActorLogic, type AnyActorRef, sendParent, setup } from 'xstate';
+import {
+  type AnyActorLogic,
+  type AnyActorRef,
+  type AnyEventObject,
+  enqueueActions,
+  sendParent,
+  setup,
+} from 'xstate';
 import { phaseActions } from '../../actors/apps/phase-writer.ts';
 import { recordStartActor } from '../../actors/apps/start-actor.ts';
 import { actorOfEachNode, oncePerNode } from '../../actors/per-node.ts';
+import { actorOfNode, actuatorName } from '../../machines/actor-of-node.ts';
 import type { AppContext, ProbeInput } from '../../machines/apps/app-context.ts';
 import type { ToHealth } from '../../machines/apps/app-events.ts';
-import { pauseMs } from '../../machines/apps/app-steps.ts';
+import {
+  noteChanged,
+  noteChangeFailed,
+  notePostponed,
+  noteRecorded,
+  noteRefused,
+  noteVerdict,
+  pauseMs,
+} from '../../machines/apps/app-steps.ts';
 import { phaseMachine } from '../../machines/apps/phase-machine.ts';
 import { workerMachine } from '../../machines/apps/worker-machine.ts';
 import { unprovidedActor } from '../../machines/unprovided.ts';
-import type { ProbationPassed } from './app-course.ts';
+import { type ProbationPassed, standingOfCourse } from './app-course.ts';
 
 type WorkerSources = Parameters<typeof workerMachine.provide>[0];
 type DelayName = 'storeRetry' | 'operationRetry' | 'restAndSpread' | 'within' | 'holdFor';
@@ -49,6 +65,27 @@ const probingMachine = setup({
   },
 });
 
+/** A program's own actors answer with `course`, where today's have `standing`. */
+const takingCourse = Object.fromEntries(
+  Object.entries({
+    noteChanged,
+    notePostponed,
+    noteRefused,
+    noteChangeFailed,
+    noteRecorded,
+    noteVerdict,
+  }).map(([name, step]) => [
+    name,
+    enqueueActions<AppContext, AnyEventObject, undefined>(({ context, event, enqueue }) => {
+      const answer =
+        event.course === undefined ? event : { ...event, standing: standingOfCourse(event.course) };
+      const { changes, effects } = step(context, answer as never);
+      enqueue.assign(changes);
+      for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
+    }),
+  ]),
+);
+
 export const appMachine: AppMachine = providedWith({});
 
 function providedWith(sources: ReleasedSources): AppMachine {
@@ -58,6 +95,7 @@ function providedWith(sources: ReleasedSources): AppMachine {
     typeof delays[name] === 'function' ? delays[name]({ context }) : delays[name];
   const worker = workerMachine.provide({
     ...sources,
+    actions: { ...takingCourse, ...sources.actions },
     actors: { recordStart: actorOfEachNode(recordStartActor), ...actors },
     delays: {
       ...delays,

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { createActor, fromCallback } from 'xstate';
 import { changeAppActor, removeAppActor } from '../../actors/apps/change-actor.ts';
 import { offerDefinitionsActor } from '../../actors/apps/offers-actor.ts';
 import {
@@ -65,4 +66,29 @@ it('an app machine that is provided as in 0.2.0 confirms a good value, and undoe
   grove.advance(40_000);
   expect(node.told('AppRolledBack')).toHaveLength(1);
   expect([node.hooks.files.text('/etc/web.conf'), node.failures]).toEqual(['good', []]);
+});
+
+it('an app machine takes the `course` with which the actors of a program answer', () => {
+  const verdicts: unknown[] = [];
+  const course = { kind: 'probation', withinMs: 60_000 };
+  const machine = appMachine.provide({
+    actors: {
+      changeApp: fromCallback(({ sendBack }) =>
+        sendBack({ type: 'change.made', operation: null, attempts: 0, value: {}, events: [], course }),
+      ),
+      probeChange: fromCallback(({ sendBack }) => sendBack({ type: 'probation.passed' })),
+      recordVerdict: fromCallback(({ input }) => void verdicts.push(input)),
+    },
+  });
+  const input = {
+    app: 'web',
+    installed: true,
+    attempts: 0,
+    work: true,
+    installAgain: false,
+    failed: false,
+    leftovers: [],
+  };
+  createActor(machine, { input }).start().stop();
+  expect(verdicts).toEqual([{ app: 'web', verdict: 'good' }]);
 });

@@ -122,6 +122,22 @@ describe('what goes wrong with apps is found', () => {
     expect(found(run)).toContain('files-are-good');
   });
 
+  // g[verify apps.phase]
+  it('when a phase is written past the chart', () => {
+    const run = played('apps-follow', {
+      ports: (ports) => {
+        const { apps } = ports.store;
+        const { finishOperation } = apps;
+        apps.finishOperation = (end) => {
+          finishOperation(end);
+          apps.changeSafety(end.app, { phase: { is: 'baking' } });
+        };
+        return ports;
+      },
+    });
+    expect(found(run)).toContain('phases-follow-arrows');
+  });
+
   it('when what a killed node left running is not stopped', () => {
     const run = played('crash-apps-at-every-step', {
       seed: 3,

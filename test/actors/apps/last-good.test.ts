@@ -543,6 +543,15 @@ describe('the phase of an app', () => {
     expect([phase(), state()[0]]).toEqual(['undone', 'good']);
   });
 
+  // g[verify change.remembered]
+  it('gives an undone change another try when a template file has changed', async () => {
+    await publish('reload');
+    const app = actorOfApp(member.system.supervisor.system, 'web');
+    app?.send({ type: 'templates.seen', templates: 'edited' });
+    grove.advance(1_000);
+    expect(ran().filter((run) => run === 'reload reload')).toHaveLength(2);
+  });
+
   it('waits anew for the retry of a first change after a hold', async () => {
     await ask({ what: 'remove' });
     failing.add('health');

@@ -55,9 +55,9 @@ export const toneTitles: { readonly [tone in Tone]: string } = {
 };
 
 const steady =
-  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|connected|outside|passed|promoted)$/;
+  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|routine|connected|outside|passed|promoted)$/;
 const troubled =
-  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|failing|undone|undoing|unrecorded|paused|aborted)$/;
+  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|mending|stopped|undone|undoing|unrecorded|paused|aborted)$/;
 
 /** An actor without states is steady. */
 export function toneOf(value: StateValue | null): Tone {
