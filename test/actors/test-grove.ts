@@ -142,6 +142,11 @@ export class TestGrove {
   async close(): Promise<void> {
     for (const node of this.#nodes) await node.stop();
     for (const directory of this.#directories.splice(0)) rmSync(directory, { recursive: true });
+    // A replaced actor often still reaches the expected state, which would hide an arrow that the app's chart lacks.
+    const failure = [...this.#nodes]
+      .flatMap(({ warnings }) => warnings)
+      .find((text) => text.includes('actor of an app failed'));
+    if (failure !== undefined) throw new Error(failure);
   }
 }
 

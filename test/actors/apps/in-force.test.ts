@@ -580,7 +580,10 @@ describe('the health of an app', () => {
       throw new TypeError('a mistake');
     });
     grove.advance(1_000);
-    expect([health(), member.warnings]).toEqual(['unchecked', [expect.stringContaining('is replaced')]]);
+    expect([health(), member.warnings.splice(0)]).toEqual([
+      'unchecked',
+      [expect.stringContaining('is replaced')],
+    ]);
     grove.advance(5_000);
     expect([health(), machine.ran, member.failures]).toEqual(['healthy', [], []]);
   });

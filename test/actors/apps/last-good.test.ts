@@ -512,7 +512,10 @@ describe('the phase of an app', () => {
   it('is not stored without an arrow: the actor is replaced, and begins in the stored phase', async () => {
     member.store.apps.changeSafety('web', { phase: { is: 'promoted' } });
     await publish('new');
-    expect([state()[0], member.warnings]).toEqual(['good', [expect.stringContaining('started again')]]);
+    expect([state()[0], member.warnings.splice(0)]).toEqual([
+      'good',
+      [expect.stringContaining('started again')],
+    ]);
     grove.advance(10_000);
     expect(state()).toEqual(['new', 'idle']);
   });
