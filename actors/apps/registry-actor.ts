@@ -175,6 +175,7 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
   apps.forgetFilesSeen();
   for (const { app } of apps.followingApps()) mendFollowedValues({ ports, log }, app);
   const fresh = new Set(apps.pending().map(({ app }) => app));
+  const undelivered = new Set(apps.untoldApps());
   const isInTrial = reporter.ownTrial() !== null;
   const seeds = apps.apps().map((row): AppSeed => {
     const name = row.definition.name;
@@ -182,7 +183,7 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
     const seed = { ...seedOf(row, interrupted), work: fresh.has(name) };
     const cut = interrupted.at(-1) ?? null;
     if (isInTrial || isUnfinished(row, cut)) return { ...seed, unfinished: { operation: cut?.id ?? null } };
-    const due = workAtStart(apps, row, cut);
+    const due = workAtStart(apps, row, cut, undelivered.has(name));
     return { ...seed, ...due, work: seed.work || due.work };
   });
   const events = ended.map((row) =>

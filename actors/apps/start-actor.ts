@@ -43,7 +43,11 @@ export function recordStartActor({
         const events: GroveEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
         // The comparison at the start does not count for an app that has changed its phase or become prepared since.
         if (row.phase.is !== before.phase.is || row.prepared !== before.prepared) files.look(app);
-        sendBack({ type: 'start.recorded', ...workAtStart(apps, row, cut), events } satisfies StartRecorded);
+        sendBack({
+          type: 'start.recorded',
+          ...workAtStart(apps, row, cut, apps.untoldApps().includes(app)),
+          events,
+        } satisfies StartRecorded);
       };
       take(before, stepAtStart(apps, before, cut), (row) =>
         take(row, trial && recoverUntried({ ports }, row, trial), finish),
@@ -72,11 +76,15 @@ function stepAtStart(apps: CompleteAppStore, row: AppRow, cut: OperationRow | nu
 
 // g[impl actuation.restart]
 /** An interrupted or failed operation waits for its back-off. Values that have not run yet start an operation at once. */
-export function workAtStart(apps: CompleteAppStore, row: AppRow, cut: OperationRow | null): StartWork {
+export function workAtStart(
+  apps: CompleteAppStore,
+  row: AppRow,
+  cut: OperationRow | null,
+  isUndelivered: boolean,
+): StartWork {
   const { installed, attempts } = row;
   const mayRun = row.phase.is !== 'stopped';
   const installAgain = mayRun && !installed && cut?.kind === 'install';
-  const isUndelivered = installed && (row.toldGeneration < row.generation || row.owed !== null);
   return {
     installed,
     attempts,
