@@ -12,6 +12,7 @@ import type {
   RestartRequest,
 } from '../ports/index.ts';
 import { deliver } from './action-failure.ts';
+import { flushDisks } from './flush-disks.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
@@ -60,11 +61,7 @@ export function createAppActions({
     compareUnit: (request, done) => deliver(() => unitStanding(runner, activeUnits, request), done),
     unitInvocation: (request, done) => deliver(() => unitInvocation(runner, request), done),
     reloadUnits: (request, done) => reloadUnits(runner, request, done),
-    // A program, because the system call cannot be given a time limit.
-    flushDisks: (request, done) =>
-      runSystemProgram(runner, { ...request, command: ['sync'] }, (end) =>
-        done(end.ok ? { ok: true, result: null } : end),
-      ),
+    flushDisks: (request, done) => flushDisks(runner, request, done),
     restartUnit: (request, done) => restartUnit(runner, request, done),
   };
 }

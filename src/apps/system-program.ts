@@ -7,15 +7,17 @@ export interface SystemProgram {
   readonly id: string;
   readonly command: readonly string[];
   readonly timeoutMs: number;
+  /** Stands for the command in a failure. Default: its words without the long options. */
+  readonly name?: string;
 }
 
 /** `ok` when the program exited with 0. Returns a function that stops it. */
 export function runSystemProgram(
   runner: HookRunner,
-  program: SystemProgram,
+  { name, ...program }: SystemProgram,
   done: (outcome: ActionOutcome<HookEnd>) => void,
 ): () => void {
-  const words = program.command.filter((word) => !word.startsWith('--')).join(' ');
+  const words = name ?? program.command.filter((word) => !word.startsWith('--')).join(' ');
   const run = { ...program, environment: {}, stdin: new Uint8Array(), workingDirectory: null, secrets: [] };
   return runner.run(run, {
     started: () => undefined,

@@ -189,7 +189,7 @@ export interface AppActions {
   restartsNode(command: readonly string[]): boolean;
   /** Has systemd read its unit files again. Succeeds on a machine without systemd. A port that was written for 0.3.0 lacks it. */
   reloadUnits?(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
-  /** `ok` when all that programs have written so far is on the disks. A port that was written for 0.3.0 lacks it. */
+  /** `ok` when all that programs have written so far to local disks is on them. A port that was written for 0.3.0 lacks it. */
   flushDisks?(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void;

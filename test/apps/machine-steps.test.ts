@@ -23,7 +23,7 @@ function machine(fields: (at: (name: string) => string) => object) {
       *) echo $2 >>steps ;;
     esac`,
   );
-  script('sync', '! cat refusal 2>/dev/null && echo sync >>steps');
+  script('sync', '! cat refusal 2>/dev/null && test "$1 $2" = "-f /" && echo sync >>steps');
   script('command', 'echo $OPERATION >>steps');
   const environment = { PATH: `${directory}:/usr/bin:/bin` };
   const changes = openAppChanges({
