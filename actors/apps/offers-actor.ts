@@ -9,7 +9,7 @@ import {
   type AppDefinition,
   appValueProblem,
   canFollowGrove,
-  hasSameDigest,
+  hasSameSignedContent,
   localAppWins,
   needsPrepare,
   prepareMark,
@@ -85,7 +85,7 @@ export function offerDefinitionsActor({
       else
         cancels.push(
           ports.verifier.offer(
-            { app, value, local: local?.definition ?? null, keepsLocal },
+            { app, value, local: local?.definition ?? null, keepsLocal, held: row?.definition.signed?.value },
             inbox.callback('offer.answered', answered),
           ),
         );
@@ -148,7 +148,7 @@ function takeAnswer(
     return wake;
   }
   if (row === null) return beginApp(round, assignment, answer.value);
-  if (hasSameDigest(row.definition, answer.value)) replaceEqual(round, row, answer.value);
+  if (hasSameSignedContent(row.definition, answer.value)) replaceEqual(round, row, answer.value);
   else assignments.noteAnswer(assignment, equalsLocal ? 'equal' : answer);
   return wake;
 }

@@ -61,6 +61,7 @@ export function nodeRequestSchema() {
   const news = {
     isCommandDone: z.boolean().optional(),
     reason: z.enum(reasons),
+    skipsSteps: z.boolean().optional(),
     groveSeq: z.int().nonnegative().nullable(),
     changes: z
       .array(z.strictObject({ name: nameField, old_value: z.string().nullable() }))
@@ -74,6 +75,7 @@ export function nodeRequestSchema() {
       signed,
       local: digest.unwrap().nullable(),
       keepsLocal: z.boolean().default(false),
+      held: signed.optional(),
     }),
     z.strictObject({
       method: z.literal('change'),
@@ -109,8 +111,8 @@ export type NodeRequest = z.infer<ReturnType<typeof nodeRequestSchema>>;
 export type AppRequest = Exclude<NodeRequest, { readonly method: 'describe' | 'offer' }>;
 export type OfferRequest = Extract<NodeRequest, { readonly method: 'offer' }>;
 
-export function offerRequestOf({ app, value, local, keepsLocal = false }: Offer): OfferRequest {
-  return { method: 'offer', app, signed: value, local: local && digestOf(local), keepsLocal };
+export function offerRequestOf({ app, value, local, keepsLocal = false, held }: Offer): OfferRequest {
+  return { method: 'offer', app, signed: value, local: local && digestOf(local), keepsLocal, held };
 }
 
 export function digestOf(definition: AppDefinition): string {
@@ -129,8 +131,9 @@ export function requestOf(call: Call): AppRequest {
     ...(filesOfOthers && { filesOfOthers: [...filesOfOthers] }),
   };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
-  const newsOf = ({ reason, groveSeq, changes, isCommandDone }: ChangeNews) => ({
+  const newsOf = ({ reason, groveSeq, changes, isCommandDone, skipsSteps }: ChangeNews) => ({
     isCommandDone,
+    skipsSteps,
     reason,
     groveSeq,
     changes: changes.map(({ name, old_value }) => ({ name, old_value })),
@@ -213,14 +216,9 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     const old_value = old !== null && appValueProblem(param, old) === null ? old : null;
     return [{ name: param.name, old_value, new_value: values[param.name] ?? null }];
   });
-  const news = {
-    ...task,
-    reason: request.reason,
-    groveSeq: request.groveSeq,
-    changes,
-    isCommandDone: request.isCommandDone,
-    stamp: null,
-  };
+  const { reason, groveSeq, isCommandDone } = request;
+  const skipsSteps = request.skipsSteps && request.signed !== undefined;
+  const news = { ...task, reason, groveSeq, changes, isCommandDone, skipsSteps, stamp: null };
   if (request.method === 'undo')
     return {
       method: 'undo',

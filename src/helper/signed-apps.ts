@@ -2,7 +2,7 @@
  * Decides which signed definitions may run on this machine. The helper uses it, and so does a node that needs no helper.
  *
  * The node and its leader may be stolen, so every request brings the signed text, and no text is parsed before it is
- * verified against root's list of signers. Two texts of each app are exempt, because their key may have been removed since
+ * verified against root's list of signers. Two definitions of each app are exempt, because their key may have been removed since
  * they were verified: the running one and the last good one. A record in `directory` has their digests. Nothing else is
  * remembered, so the helper of a new machine serves a restored node like any other.
  */
@@ -18,7 +18,7 @@ import {
   signedDefinitionProblem,
   verifySignedApp,
 } from '../apps/index.ts';
-import { type AppDefinition, localAppWins, templateFileBytesMax } from '../apps/rules/index.ts';
+import { type AppDefinition, isSameParsed, localAppWins, templateFileBytesMax } from '../apps/rules/index.ts';
 import { fileReason, isCode, readTextFile, replaceFileDurably, syncDirectory } from '../files/index.ts';
 import type { OfferRefusal, RunningTask } from '../ports/index.ts';
 import { paramOfApp, printable, readSignedApp, type SignedApp, type Verdict } from '../protocol/index.ts';
@@ -43,7 +43,10 @@ export interface LocalApp {
   readonly definition: AppDefinition;
 }
 
-type Verified = Pick<SignedApp, 'digest' | 'signature'>;
+interface Verified extends Pick<SignedApp, 'digest' | 'signature'> {
+  /** The text that this one has replaced without a run. It parses to the same, and the node may not have stored the replacement. */
+  readonly former?: Verified;
+}
 
 interface SignedRecord {
   readonly user: string;
@@ -128,9 +131,9 @@ export class SignedApps {
     const { text, digest, signature, signer } = read.value;
     const record = this.#read(app);
     // An offer also vouches for the signer that the node will show.
-    const exempt = [record?.running, record?.lastGood].find(
-      (known) => known?.digest === digest && (method !== 'offer' || known.signature === signature),
-    );
+    const exempt = [record?.running, record?.lastGood]
+      .flatMap(textsOf)
+      .find((known) => known.digest === digest && (method !== 'offer' || known.signature === signature));
     const isExempt = exempt !== undefined;
     const doubt = isExempt ? null : await this.#verify(signed);
     if (doubt !== null) return doubt;
@@ -181,7 +184,7 @@ export class SignedApps {
 
   // g[impl signed.local-wins]
   #answer(
-    { app, local: named, keepsLocal }: OfferRequest,
+    { app, local: named, keepsLocal, held }: OfferRequest,
     { definition, verified }: Admitted,
     local: LocalApp | null,
   ): Offered {
@@ -198,8 +201,26 @@ export class SignedApps {
         (role) => record[role]?.digest === verified.digest,
       );
       this.#note({ definition, verified }, roles);
+      if (held !== undefined) this.#passExemption(held, { definition, verified });
     }
     return { ok: true, value: definitionToJson(definition) };
+  }
+
+  // g[impl signed.signed-again] g[impl signed.removed-key]
+  /** No change follows a text that parses like the held one, so it gets its place in the record now. Only a recorded text is parsed. */
+  #passExemption(heldValue: string, { definition, verified }: Omit<Admitted, 'signed'>): void {
+    const record = this.#read(definition.name);
+    const held = readSignedApp(heldValue);
+    if (record === null || !held.ok || held.value.digest === verified.digest) return;
+    const replaced = (['running', 'lastGood'] as const).flatMap((role) =>
+      textsOf(record[role])
+        .filter(({ digest }) => digest === held.value.digest)
+        .map(({ digest, signature }) => [role, { ...verified, former: { digest, signature } }] as const),
+    );
+    if (replaced.length === 0) return;
+    const file = parseDefinitionFile(held.value.text);
+    if (file.ok && isSameParsed(file.definition, definition))
+      this.#write(definition.name, { ...record, ...Object.fromEntries(replaced) });
   }
 
   #setAside({ path, definition }: LocalApp, verified: Verified): void {
@@ -221,7 +242,8 @@ export class SignedApps {
     if (!admitted.ok) return refused(admitted);
     // A local definition that has replaced a signed one may still have to be undone.
     const isWayBack =
-      request.method !== 'change' && this.#read(app)?.lastGood?.digest === admitted.value.verified.digest;
+      request.method !== 'change' &&
+      textsOf(this.#read(app)?.lastGood).some(({ digest }) => digest === admitted.value.verified.digest);
     if (local !== null && !isWayBack) return refused(localAppWins);
     const call = callOf(request, { ...admitted.value.definition, signed: admitted.value.signed });
     if (typeof call === 'string') return this.#refuse(hear, call);
@@ -246,10 +268,12 @@ export class SignedApps {
   }
 
   #note(
-    { definition: { name, user = '' }, verified }: Omit<Admitted, 'signed'>,
+    { definition: { name, user = '' }, verified: named }: Omit<Admitted, 'signed'>,
     roles: readonly ('running' | 'lastGood')[],
   ): void {
     const record = this.#read(name);
+    // A task that began before its text was replaced must not take the exemption from the replacement.
+    const verified = record?.running.former?.signature === named.signature ? record.running : named;
     if (roles.every((role) => record?.[role]?.signature === verified.signature)) return;
     this.#write(name, {
       user,
@@ -293,6 +317,10 @@ type Refused = { readonly ok: false; readonly reason: OfferRefusal };
 
 function refuse(code: OfferRefusal['code'], message: string): Refused {
   return { ok: false, reason: { code, message: printable(message, messageCharactersMax) } };
+}
+
+function textsOf(recorded: Verified | undefined): readonly Verified[] {
+  return [recorded, recorded?.former].filter((text) => text !== undefined);
 }
 
 /** The signature that comes with an exempt text is not verified, so the recorded one says who signed the text. */

@@ -41,6 +41,8 @@ export interface ChangeNews {
    * Null: files are always rendered.
    */
   readonly stamp: string | null;
+  /** The state in force differs only in `confirm`. Nothing is written or run, and the outcome has `isTouched`, so that a probation follows. */
+  readonly skipsSteps?: boolean | undefined;
 }
 
 export interface ChangeRequest extends AppTask, ChangeNews {

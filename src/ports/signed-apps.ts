@@ -27,6 +27,8 @@ export interface Offer {
   readonly local: AppDefinition | null;
   /** The two are only compared, and the local file stays. */
   readonly keepsLocal?: boolean;
+  /** The signed value that the app has now. An offered one that parses to the same takes its place without a run. */
+  readonly held?: string | undefined;
 }
 
 /** The only way from the text in a payload to a definition. No method throws. */

@@ -315,6 +315,29 @@ describe('a signed app', () => {
     await soon(() => row()?.phase).toMatchObject({ is: 'probation', isRepair: false });
   });
 
+  // g[verify signed.signed-again] g[verify signed.removed-key]
+  it('runs nothing for a text that parses to the same, and that text outlives its key', async () => {
+    const { assign, followed, run, row, node } = await start();
+    const first = signed('one');
+    const commented = key.sign(`# for the tills\n${textOf({ on_drift: 'repair', ...web('one') })}`);
+    await assign(first, { size: '1' });
+    await followed();
+    for (const [step, kept] of [
+      [['abort'], first],
+      [['promote', '--force'], commented],
+    ] as const) {
+      await assign(commented, {}, '--try-on', node.fingerprint);
+      await soon(() => run('trial', '--json')).toContain('"baking"');
+      await run('trial', ...step);
+      await soon(row).toMatchObject({ definition: { signed: { value: kept } }, triedParams: [] });
+    }
+    await followed();
+    trust(other);
+    await run('set', 'size', '2');
+    await followed();
+    expect(runs()).toEqual(['one 1', 'one 2']);
+  });
+
   it('takes its default when a new definition follows a param that the grove lacks', async () => {
     const { assign, followed } = await start();
     await assign(signed('one'), { size: '1' });

@@ -62,6 +62,7 @@ export function* prepare(run: TaskRun): Ending {
 
 // i[impl app.all-or-none] i[impl app.journal]
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
+  if (request.skipsSteps === true) return yield* skipSteps(run);
   const { definition, values, operation, reason, stamp } = request;
   const drafts = yield* draftAll(run, definition.render, values, stamp);
   if (!Array.isArray(drafts)) return drafts;
@@ -132,6 +133,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
  * leaves them in place: the files that they replace are known to be bad.
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
+  if (request.skipsSteps === true) return yield* skipSteps(run);
   const { definition, values, reason, stamp } = request;
   const open = readEntry(run);
   const saved = savedFiles(run, open, values);
@@ -179,6 +181,11 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   });
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
+}
+
+function* skipSteps(run: TaskRun): Ending {
+  run.isTouched = true;
+  return yield* nameLeft(run);
 }
 
 // g[impl signed.dropped-files]

@@ -135,7 +135,7 @@ function reasonToRun(
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
   const steps = ['render', 'check', 'on_change', 'signal', 'restart', 'user'] as const;
   return (
-    hasSameDigest(one, other) &&
+    hasSameSignedContent(one, other) &&
     !hasNewPrepare(one, other) &&
     steps.every((field) => isSame(one[field], other[field]))
   );
@@ -149,12 +149,37 @@ function hasNewPrepare(before: AppDefinition, after: AppDefinition): boolean {
 /** Both have the same params, files and `on_change`, so that applying one after the other runs nothing. */
 export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
   return (
-    hasSameDigest(one, other) &&
+    hasSameSignedContent(one, other) &&
     (['params', 'render', 'on_change'] as const).every((field) => isSame(one[field], other[field]))
   );
 }
 
-/** True for two local definitions. Each signed text is a change of its own, which runs and is judged. */
+/** What a signed definition runs on a member on which another one works. These words are stable. */
+export type DefinitionEffect = 'nothing' | 'probation' | 'every-step';
+
+// g[impl signed.signed-again]
+export function definitionEffect(before: AppDefinition, after: AppDefinition): DefinitionEffect {
+  if (!isSameButForConfirm(before, after)) return 'every-step';
+  return after.confirm === undefined || isSame(before.confirm, after.confirm) ? 'nothing' : 'probation';
+}
+
+/** Comments, layout, the order of fields, spelt-out defaults and the signature do not count. */
+export function isSameParsed(one: AppDefinition, other: AppDefinition): boolean {
+  return isSameButForConfirm(one, other) && isSame(one.confirm, other.confirm);
+}
+
+export function isSameButForConfirm(one: AppDefinition, other: AppDefinition): boolean {
+  const textOf = ({ signed: _signed, confirm: _confirm, ...rest }: AppDefinition) => definitionText(rest);
+  return textOf(one) === textOf(other);
+}
+
+/** True for two local definitions. Signed ones must parse to the same, because each other difference is a change that is judged. */
+export function hasSameSignedContent(one: AppDefinition, other: AppDefinition): boolean {
+  if (hasSameDigest(one, other)) return true;
+  return one.signed !== undefined && other.signed !== undefined && isSameParsed(one, other);
+}
+
+/** Both have the same signed text, or both are local. */
 export function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
   return one.signed?.digest === other.signed?.digest;
 }
