@@ -25,7 +25,7 @@ import {
 import { checkImports } from './tidy/rooms.ts';
 import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
 import { checkCommentWords, checkWords } from './tidy/words.ts';
-import { checkXState } from './tidy/xstate.ts';
+import { checkRawTimers, checkXState } from './tidy/xstate.ts';
 
 const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
 
@@ -44,6 +44,7 @@ describe('the project', () => {
     ['takes time, randomness and the environment from ports', checkGlobals],
     ['provides machines in one file', checkProvide],
     ['uses no private field of XState, and makes the actors of every node in one function', checkXState],
+    ['has no raw timer in its actors', checkRawTimers],
     ['never edits a migration', checkMigrations],
     ['has the programs it names', checkPrograms],
     ['lists in machines/README.md exactly the events of its actors', checkMachineEvents],
@@ -110,6 +111,17 @@ describe('the check of XState', () => {
     'createActor(supervisorMachine);',
   ])('finds %s', (text) => {
     expect(checkXState(treeOf({ 'src/daemon/a.ts': text }))).toHaveLength(1);
+  });
+});
+
+describe('the check of raw timers', () => {
+  it.each([
+    'ports.clock.setTimeout(look, 1);',
+    'const { setTimeout: later } = clock;',
+    "import { fromCallback } from 'xstate';",
+    'queueMicrotask(look);',
+  ])('finds %s', (text) => {
+    expect(checkRawTimers(treeOf({ 'actors/apps/a.ts': text }))).toHaveLength(1);
   });
 });
 

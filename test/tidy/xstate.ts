@@ -25,6 +25,28 @@ export function checkXState(tree: Tree): readonly Finding[] {
     });
 }
 
+/** What would run an actor's code outside its steps, and the only files in `actors/` that may name it. */
+const unsupervised = new Map([
+  ['setTimeout', ['actors/timers.ts']],
+  ['fromCallback', ['actors/inbox.ts', 'actors/per-node.ts']],
+  ['queueMicrotask', []],
+  ['nextTick', []],
+]);
+
+export function checkRawTimers(tree: Tree): readonly Finding[] {
+  return codeFiles(tree)
+    .filter(([path]) => path.startsWith('actors/'))
+    .flatMap(([path, text]) => {
+      const findings = new Set<Finding>();
+      walk(parse(path, text), (node) => {
+        const name = nameOf(node) ?? '';
+        if (unsupervised.get(name)?.includes(path) === false)
+          findings.add(`${path}:${lineAt(text, node.start)} uses ${name}: take the inbox of a callbackActor`);
+      });
+      return [...findings];
+    });
+}
+
 function isPrivate(field: string): boolean {
   return undocumented.has(field) || (/^_[a-z]/.test(field) && !publicNames.has(field));
 }
