@@ -169,12 +169,13 @@ export class Checker {
     const { app } = this.#own;
     const record = this.#record;
     const trial = reporter.ownTrial();
-    const isInTrial =
+    const isTried =
       trial !== null &&
-      (confirm.every_ms !== undefined ||
-        trial.apps?.includes(app) === true ||
+      (trial.apps?.includes(app) === true ||
         ports.store.apps.mappingsOf(app).some(({ groveParam }) => trial.names.has(groveParam)));
-    const pauseMs = record && checkPauseMs(record, confirm, { isInTrial, isRetried });
+    const pauseMs =
+      record &&
+      checkPauseMs(record, confirm, { isInTrial: trial !== null, isBystander: !isTried, isRetried });
     if (pauseMs === null) return null;
     const isAsked = this.#begunSeq < (trial?.asked ?? 0);
     const leftMs =

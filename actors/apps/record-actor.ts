@@ -4,10 +4,10 @@ import type { RecordDone, RunInput } from '../../machines/apps/app-context.ts';
 import type { WorldChanged } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { sendFrom, supervisorName } from '../../machines/index.ts';
-import { afterRun } from '../../src/apps/rules/index.ts';
+import { afterRun, isGoingBack } from '../../src/apps/rules/index.ts';
 import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
-import type { Needs } from '../node-resources.ts';
+import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
 import { standingOf, storedApp } from './app-values.ts';
@@ -15,7 +15,9 @@ import { runKindOf } from './operation-actor.ts';
 import { operationFinished, paramsApplied, rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
 
-type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock' | 'transport'>;
+/** A released program passes no `health`. */
+type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock' | 'transport'> &
+  Partial<Pick<NodeResources, 'health'>>;
 
 /** Largest part of an operation's output that is stored, taken from its end. */
 const outputCharactersMax = 4_096;
@@ -91,6 +93,8 @@ function endOf(needs: RecordNeeds, { app, operation }: RunInput, outcome: Operat
     files.noteLeft(app, outcome.leftFiles);
     if (outcome.leftFiles !== undefined) files.lookAtLeftAfter(app);
     if (outcome.isTouched) pace.ran(before.definition, operation.isUndo === true);
+    const isTried = before.triedParams.length > 0 && !isGoingBack(before.phase);
+    if (isTried && failure !== null && outcome.isSuperseded !== true) needs.health?.noteFailure(app, failure);
     pace.of(app).probation = undefined;
     if (run === 'undo' || run === 'prepare') files.look(app);
 

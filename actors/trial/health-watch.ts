@@ -1,16 +1,16 @@
 /**
  * On a member of a trial: tells the apps and their health actors when the trial begins, asks or ends, and notes how
- * the records of health stood when it arrived. It runs no check itself.
+ * the records of health stood when it arrived. It counts the trial's setbacks, and runs no check itself.
  */
 
-import { definitionParam } from '../../src/apps/rules/index.ts';
-import { completed } from '../../src/protocol/index.ts';
+import { type AppFailure, definitionParam } from '../../src/apps/rules/index.ts';
+import { completed, setbacksMax } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { type Inbox, unsupervisedInbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
-import { type OwnTrial, triedMappings } from './own-trial.ts';
+import { isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock'>;
@@ -31,6 +31,10 @@ interface HealthListener {
   readonly trialEnded?: () => void;
 }
 
+interface RetriedFailure extends Pick<AppFailure, 'step'> {
+  readonly app: string;
+}
+
 type CompleteListener = Required<Omit<HealthListener, 'report'>>;
 
 const lookAgainMs = 500;
@@ -47,6 +51,8 @@ export class HealthWatch {
   #known: OwnTrial | null = null;
   /** The failed checks that each app had when that trial arrived. */
   #failedBefore: ReadonlyMap<string, number> = new Map();
+  /** The retried failures in that trial. It fails at `setbacksMax`, so more of one app are not kept. */
+  #retried: RetriedFailure[] = [];
 
   constructor(parts: HealthParts) {
     this.#parts = parts;
@@ -83,6 +89,17 @@ export class HealthWatch {
     return tried.reduce((sum, app) => sum + Math.max(0, since(app)), 0);
   }
 
+  // g[impl trial.retried]
+  /** A run with tried values or a tried definition has failed. */
+  noteFailure(app: string, failure: AppFailure): void {
+    const earlier = this.#retried.filter((one) => one.app === app);
+    if (isSetback(failure) && earlier.length < setbacksMax) this.#retried.push({ app, step: failure.step });
+  }
+
+  retriedIn(trial: number): readonly RetriedFailure[] {
+    return this.#known?.id === trial ? this.#retried : [];
+  }
+
   #lookAfter(listener: CompleteListener, ms: number): void {
     const { log } = this.#parts;
     const look = () =>
@@ -101,6 +118,7 @@ export class HealthWatch {
     const records = [...this.records.all()];
     if (trial?.id !== this.#known?.id) {
       this.#announce(listener, trial);
+      this.#retried = [];
       this.#failedBefore = new Map(records.map(([app, { failedCount }]) => [app, failedCount]));
     }
     this.#known = trial;

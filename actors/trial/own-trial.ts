@@ -1,5 +1,5 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
-import { isUnderWay } from '../../src/apps/rules/index.ts';
+import { isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -47,6 +47,11 @@ export function triedMappings(
     if (names.has(mapping.groveParam) || redefined.includes(mapping.app))
       byApp.set(mapping.app, [...(byApp.get(mapping.app) ?? []), mapping]);
   return byApp;
+}
+
+/** The app tries again by itself after this failure, whose cause is often a mirror or a lock and not the tried change. */
+export function isSetback(failure: { readonly step?: string; readonly exitCode: number | null }): boolean {
+  return failure.step === 'prepare' || isTemporary(failure);
 }
 
 /** The app has run well with its present values, and nothing is left to run. */

@@ -5,12 +5,12 @@
 
 import { type AppSigns, appStatus, recentFailures, storedSigns } from '../../src/apps/rules/index.ts';
 import type { CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
-import type { TriedApps } from '../../src/protocol/index.ts';
+import { setbacksMax, type TriedApps } from '../../src/protocol/index.ts';
 import { failedApps, lacksOwnValue, paramsByApp, refusalOf } from '../apps/app-signs.ts';
 import { isAwaited } from '../apps/assigned-change.ts';
 import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs } from '../node-resources.ts';
-import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
+import { isAtRest, isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
 
 type TriedNeeds = Needs<'health' | 'bystanders', 'store' | 'signer'>;
 
@@ -22,11 +22,13 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const { apps } = needs.ports.store;
   const failures = new Map(failedApps(apps, apps.safety()).map(({ app, ...failure }) => [app, failure]));
   const mappings = triedMappings(apps, trial);
+  const retried = needs.health.retriedIn(trial.id);
   const tried = [...mappings].flatMap(([app, ofApp]) => {
     const seen = { app, mappings: ofApp, failure: failures.get(app) };
     const signs =
       (trial.apps?.includes(app) ? definitionSigns(apps, seen) : null) ?? valueSigns(needs, trial, seen);
-    return signs === null ? [] : [standingOf(app, signs)];
+    const setbacks = retried.filter((one) => one.app === app).length;
+    return signs === null ? [] : [standingOf(app, withSetback(signs, setbacks))];
   });
   // g[impl trial.bystanders]
   const bystanders = (tried.length === 0 ? [] : (needs.bystanders.of(trial) ?? []))
@@ -37,14 +39,28 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const [failing, waiting] = [troublesOf('failing'), troublesOf('waiting')];
   const trouble = failing[0] ?? waiting.find(({ code }) => !passingCodes.includes(code)) ?? waiting[0];
   const failedChecks = needs.health.failuresIn(trial.id);
+  const failedPrepares = retried.filter(({ step }) => step === 'prepare').length;
+  const deferrals = retried.length - failedPrepares;
   return {
     id: trial.id,
     followed: tried.filter(({ is }) => is === 'followed').length,
     waiting: waiting.length,
     failing: failing.length,
     ...(failedChecks === 0 ? {} : { failures: failedChecks }),
+    ...(failedPrepares === 0 ? {} : { failed_prepares: failedPrepares }),
+    ...(deferrals === 0 ? {} : { deferrals }),
     ...(trouble === undefined ? {} : { trouble }),
   };
+}
+
+// g[impl trial.retried]
+/** The last setback is reported as the failure that it is, so that the abort names its cause, also under an older leader. */
+function withSetback(signs: AppSigns, setbacks: number): AppSigns {
+  const { failure } = signs;
+  if (failure === undefined || failure.code === 'app-held' || setbacks >= setbacksMax) return signs;
+  return isSetback({ ...failure, exitCode: failure.exit ?? null })
+    ? { ...signs, failure: undefined, setback: failure }
+    : signs;
 }
 
 function standingOf(app: string, signs: AppSigns) {

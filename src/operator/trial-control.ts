@@ -40,7 +40,7 @@ export interface TrialStatus extends NextSteps {
   }[];
   /** Another leader began the trial, so any further waves of its plan are unknown here. */
   readonly plan_lost?: true;
-  /** The failed checks and restarts that began the bake time of this wave again. Absent without any. */
+  /** The failures and restarts that began the bake time of this wave again. Absent without any. */
   readonly setbacks?: readonly string[];
   /** The version that promoted or aborted the trial. */
   readonly ended_seq: number | null;

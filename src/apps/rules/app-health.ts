@@ -93,6 +93,8 @@ export function recentFailures({ checks }: HealthRecord): number {
 export interface CheckOccasion {
   /** The member tries a change, which may break this app. */
   readonly isInTrial: boolean;
+  /** The trial changes only other apps. This app's check may have a rate limit, so only a failed one is repeated early. */
+  readonly isBystander?: boolean;
   /** The leader has asked for a retry, and waits to hear whether the app has recovered. */
   readonly isRetried: boolean;
 }
@@ -109,14 +111,19 @@ export function probationPauseMs({ within_ms }: Pick<AppConfirm, 'within_ms'>): 
 export function checkPauseMs(
   { verdict, checks }: HealthRecord,
   confirm: AppConfirm,
-  { isInTrial, isRetried }: CheckOccasion,
+  { isInTrial, isBystander = false, isRetried }: CheckOccasion,
 ): number | null {
   const { every_ms: everyMs = Number.POSITIVE_INFINITY, within_ms: withinMs } = confirm;
-  if (confirm.every_ms === undefined && !isInTrial) return null;
+  const isTried = isInTrial && !isBystander;
+  if (confirm.every_ms === undefined && !isTried) return null;
   // After a boot a service gets the time `within` to come up, as after a change, and one that is up need not wait for its verdict.
   if (verdict === 'unchecked' && checks.at(-1) === false) return Math.min(everyMs, withinMs / 2);
   if (verdict === 'unchecked' || isRetried) return Math.min(everyMs, quickPauseMs);
-  return isInTrial ? Math.min(everyMs, Math.max(quickPauseMs, probationPauseMs(confirm))) : everyMs;
+  // g[impl trial.bystanders]
+  const isInDoubt = isInTrial && verdict === 'healthy' && checks.at(-1) === false;
+  return isTried || isInDoubt
+    ? Math.min(everyMs, Math.max(quickPauseMs, probationPauseMs(confirm)))
+    : everyMs;
 }
 
 /** A check of a healthy app may take this long on a busy machine, however fast it was before. */

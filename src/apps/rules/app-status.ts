@@ -43,6 +43,8 @@ export interface AppSigns {
   readonly suspects?: Details | undefined;
   /** In a trial: the newest check has failed. */
   readonly failedCheck?: Details | undefined;
+  /** In a trial, in place of `failure`: the app tries again, and may still pass. */
+  readonly setback?: Details | undefined;
 }
 
 /** The words of each column, gravest first. The last one is that of an app without any condition. */
@@ -105,6 +107,7 @@ const conditions: readonly Condition[] = [
   { when: (s) => s.keyless,                                                                  count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'key-awaited' },
   { when: (s) => s.lacksInstall,              show: 'not-installed',                         count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'not-installed' },
   { when: (s) => s.lacksValue,                                                               count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'value-missing' },
+  { when: (s) => s.setback,                                                                                    tried: 'waiting',                                        code: 'app-failing' },
   { when: (s) => s.isOnProbation,             show: 'probation',                             count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'on-probation' },
   { when: (s) => s.isUndelivered,                                                                 count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'changing' },
   { when: (s) => s.failedCheck,                                                                                tried: 'waiting',                                        code: 'health-failing' },

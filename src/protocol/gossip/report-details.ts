@@ -43,6 +43,10 @@ export interface TriedApps {
   readonly failing: number;
   /** Health checks that have failed in this trial since the process started. Absent: none, or version 0.2.0. */
   readonly failures?: number;
+  /** The same for the `prepare` of tried definitions. Absent: none, or a program that reports such an app as failing. */
+  readonly failed_prepares?: number;
+  /** The same for commands that exited with 75, which means "try later". */
+  readonly deferrals?: number;
   /** Of a failing app, or else of a waiting one. */
   readonly trouble?: AppTrouble;
 }
@@ -264,7 +268,7 @@ export function knowsLevels(report: Pick<ReportFacts, 'seq'>): boolean {
 
 function readTriedApps(value: Json): TriedApps | null {
   if (!isObject(value)) return null;
-  const { id, followed, waiting, failing, failures } = value;
+  const { id, followed, waiting, failing, failures, failed_prepares, deferrals } = value;
   if (!isCount(id) || !isCount(followed) || !isCount(waiting) || !isCount(failing)) return null;
   const [trouble] = readTrouble(value.trouble ?? null);
   return {
@@ -273,6 +277,8 @@ function readTriedApps(value: Json): TriedApps | null {
     waiting,
     failing,
     ...(isCount(failures) ? { failures } : {}),
+    ...(isCount(failed_prepares) ? { failed_prepares } : {}),
+    ...(isCount(deferrals) ? { deferrals } : {}),
     ...(trouble === undefined ? {} : { trouble }),
   };
 }

@@ -3,8 +3,8 @@
  *
  * Each member has a clock of its own, which runs while the leader hears that the member is well. The bake time is over when every
  * clock has run out. One clock for all would hardly ever run in a large fleet, where some link is always down. A failed health
- * check or a restart is a setback, and resets all clocks. The leader need not see a setback happen: each report has the boot number
- * of its process and the total of its failed checks, so the first report after a silence shows what happened meanwhile.
+ * check, a run that is retried or a restart is a setback, and resets all clocks. The leader need not see a setback happen: each report has the boot number
+ * of its process and the totals of its failures, so the first report after a silence shows what happened meanwhile.
  *
  * Times are milliseconds by the leader's monotonic clock.
  */
@@ -18,12 +18,17 @@ export interface Sighting {
   /** Names the tried places that reach the member's apps. Empty for a member without such an app. */
   readonly tries: string;
   /** From the member's last report on this trial; null before the first. */
-  readonly process: { readonly boot: string | null; readonly failedChecks: number } | null;
+  readonly process: {
+    readonly boot: string | null;
+    readonly failedChecks: number;
+    readonly failedPrepares?: number;
+    readonly deferrals?: number;
+  } | null;
 }
 
 export interface Setback {
   readonly fingerprint: string;
-  readonly cause: 'failed-check' | 'restart';
+  readonly cause: 'failed-check' | 'failed-prepare' | 'deferral' | 'restart';
 }
 
 interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
@@ -36,6 +41,8 @@ interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
   readonly hasRun: boolean;
   /** An app may restart the node to apply values. So one restart before the member is healthy is no setback. */
   readonly mayRestart: boolean;
+  /** The member has joined the trial with this wave, so all its failures belong to this wave. */
+  readonly isNew?: boolean;
 }
 
 /** The leader's record of a wave, from its beginning or resumption on. */
@@ -61,7 +68,11 @@ export function advanceBake(
 ): Bake {
   const known = earlier?.id === id ? earlier.clocks : undefined;
   const ofWave = earlier?.id === id && earlier.since === since ? earlier : null;
-  const setbacks = sightings.flatMap((seen) => setbacksOf(seen, known?.get(seen.fingerprint)));
+  const isNew = (fingerprint: string) =>
+    since === id || known?.has(fingerprint) === false || ofWave?.clocks.get(fingerprint)?.isNew === true;
+  const setbacks = sightings.flatMap((seen) =>
+    setbacksOf(seen, known?.get(seen.fingerprint), isNew(seen.fingerprint)),
+  );
   const goesOn = ofWave !== null && setbacks.length === 0;
   const bakeMs = bake_secs * 1_000;
   const clockOf = ({ fingerprint, isWell, isSilent, tries, process }: Sighting): MemberClock => {
@@ -74,6 +85,7 @@ export function advanceBake(
       leftMs: isWell ? time.leftMs : Math.max(0, time.leftMs - (nowMs - (time.runsSinceMs ?? nowMs))),
       runsSinceMs: isWell ? (time.runsSinceMs ?? nowMs) : null,
       silentSinceMs: isSilent ? (ofWave?.clocks.get(fingerprint)?.silentSinceMs ?? nowMs) : null,
+      isNew: isNew(fingerprint),
       hasRun: isWell || before?.hasRun === true,
       mayRestart:
         !isWell && (before === undefined || (before.mayRestart && !isRestart(before.process, process))),
@@ -88,19 +100,27 @@ export function advanceBake(
   };
 }
 
-/** The first report only sets the mark: for a leader that has just started, its failures may be those of earlier waves. */
+/**
+ * The first report only sets the mark: for a leader that has just started, its failures may be those of earlier waves. The
+ * exception is the first run on a new member, which often fails before that report.
+ */
 function setbacksOf(
   { fingerprint, tries, process }: Sighting,
   before: MemberClock | undefined,
+  isNew: boolean,
 ): readonly Setback[] {
-  if (tries === '' || process === null || before === undefined || before.process === null) return [];
-  const hasRestarted = isRestart(before.process, process);
-  const failedChecks = process.failedChecks - (hasRestarted ? 0 : before.process.failedChecks);
+  if (tries === '' || process === null) return [];
+  const mark = before?.process ?? (isNew ? { ...process, failedPrepares: 0, deferrals: 0 } : process);
+  const hasRestarted = isRestart(mark, process);
+  const added = (total: 'failedChecks' | 'failedPrepares' | 'deferrals') =>
+    (process[total] ?? 0) - (hasRestarted ? 0 : (mark[total] ?? 0));
   const times = (count: number, cause: Setback['cause']) =>
     Array.from({ length: Math.min(setbacksMax, Math.max(0, count)) }, () => ({ fingerprint, cause }));
   return [
-    ...times(Number(hasRestarted && !before.mayRestart), 'restart'),
-    ...times(failedChecks, 'failed-check'),
+    ...times(Number(hasRestarted && !before?.mayRestart), 'restart'),
+    ...times(added('failedPrepares'), 'failed-prepare'),
+    ...times(added('deferrals'), 'deferral'),
+    ...times(added('failedChecks'), 'failed-check'),
   ];
 }
 

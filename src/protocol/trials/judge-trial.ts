@@ -54,7 +54,7 @@ export interface TrialJudgement {
   readonly reason: string | null;
   readonly members: readonly TrialMember[];
   readonly bake?: BakeProgress;
-  /** Each failed check and restart of this wave, in words. */
+  /** Each setback of this wave, in words. */
   readonly setbacks?: readonly string[];
   /** Of a failure: the tried places that are to blame. */
   readonly failed?: readonly Place[];
@@ -236,7 +236,12 @@ function sightingOf(tester: Tester, changed: ChangedPlaces): Sighting {
     process:
       report === null || apps === null
         ? null
-        : { boot: detailsOf(report).boot, failedChecks: apps.failures ?? inRow },
+        : {
+            boot: detailsOf(report).boot,
+            failedChecks: apps.failures ?? inRow,
+            failedPrepares: apps.failed_prepares ?? 0,
+            deferrals: apps.deferrals ?? 0,
+          },
   };
 }
 
@@ -256,7 +261,9 @@ function silentMs({ fp }: Tester, { bake, nowMs }: Facts): number {
 function setbackTexts({ bake, testers }: Facts): readonly string[] {
   return bake.setbacks.map(({ fingerprint, cause }) => {
     const label = testers.find(({ fp }) => fp === fingerprint)?.label ?? 'a revoked member';
-    return cause === 'restart' ? `${label} restarted` : `a health check failed on ${label}`;
+    if (cause === 'restart') return `${label} restarted`;
+    if (cause === 'deferral') return `a command exited with 75 (try later) on ${label}`;
+    return `${cause === 'failed-prepare' ? 'prepare' : 'a health check'} failed on ${label}`;
   });
 }
 

@@ -1148,6 +1148,23 @@ describe('two apps that follow one param', () => {
   });
 });
 
+// g[verify trial.retried]
+it.each([
+  [2, 'promoted'],
+  [3, 'aborted'],
+])('a trial in which a command exits %i times with 75 is %s', async (times, state) => {
+  await install();
+  let tries = 0;
+  one.hooks.manner = ({ environment: { OPERATION, PARAM_RELEASE } }) => ({
+    exitCode: OPERATION === 'on_change' && PARAM_RELEASE === '1.6' && tries++ < times ? 75 : 0,
+  });
+  await tryRelease('1.6');
+  grove.advance(2_000);
+  expect((await status()).setbacks).toEqual(['a command exited with 75 (try later) on node-2']);
+  grove.advance(3 * bakeMs);
+  expect((await status()).state).toBe(state);
+});
+
 describe('a member with a second app', () => {
   const watched = { ...confirm, every_ms: 10 * bakeMs };
   /** The check of `till` fails whenever `fails` says so. */
@@ -1163,6 +1180,20 @@ describe('a member with a second app', () => {
       [one],
     );
   });
+
+  // g[verify trial.bystanders]
+  it.each([0, 1])(
+    'checks that app once after the bake time, and again for each of %i failures',
+    async (failures) => {
+      let checks = 0;
+      failTill(one, () => checks++ < failures);
+      await tryRelease('1.6');
+      grove.advance(bakeMs);
+      expect(checks).toBe(0);
+      grove.advance(bakeMs);
+      expect([(await status()).state, checks]).toEqual(['promoted', 1 + failures]);
+    },
+  );
 
   // g[verify trial.bystanders]
   it.each([false, true])(
