@@ -50,7 +50,7 @@ import {
 } from './assigned-change.ts';
 import { mendFollowedValues } from './followed-values.ts';
 import { awaitedSecrets, groveValueOf, pendingValues } from './grove-value.ts';
-import { copyLastGood, isLastGood, lastGoodOf } from './last-good.ts';
+import { copyLastGood, isLastGood, lastGoodOf, withInForce } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type AppWrite, proposeStep } from './phase-writer.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
@@ -372,7 +372,14 @@ function proposalOf(
   const values = sealValues(parts, definition, plan.values);
   if (!values.ok) return unusable(parts, app, values.reason, failed);
   const operation = operationOf(parts, decided);
-  const step = stepOf(parts, decided);
+  const next = { ...decision, brought: redefinition && definition, isRunAsked: decided.isRunAsked };
+  const step = withInForce(
+    parts,
+    row,
+    withValues(wanted, plan.values, plan.generation),
+    next,
+    stepOf(parts, decided),
+  );
   // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
   const isRunDue = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
   const owed = redefinition?.owed ?? (isRunDue ? 'run' : null);

@@ -12,7 +12,10 @@ import {
   type LastGoodCopy,
   lastGoodDefinition,
   missingValues,
+  type NextRun,
+  type PhaseChange,
   resumed,
+  skipsSteps,
   undoneIn,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
@@ -132,6 +135,25 @@ export function copyLastGood(
     return verdict.ok ? verdict.value : null;
   });
   return { ...copy, values, sealed: [...sealed] };
+}
+
+// g[impl signed.only-confirm]
+/** Adds to a decision's `step` whether the last good state stays in force, so that its run needs no steps. `wanted` has the run's values. */
+export function withInForce(
+  needs: GoodNeeds,
+  row: AppRow,
+  wanted: HeldApp,
+  next: Omit<NextRun, 'hasSameValues'>,
+  step: PhaseChange | null,
+): PhaseChange | null {
+  const copy = step?.lastGood === undefined ? row.lastGood : step.lastGood;
+  if (copy === null || (next.run === null && next.brought === null)) return step;
+  const good = lastGoodOf(needs, row);
+  const values = effectiveValues(wanted.definition, wanted.values);
+  const isInForce =
+    good !== null && skipsSteps(row, { ...next, hasSameValues: hasSameValues(good.values, values) });
+  if (isInForce === (copy.isInForce ?? false)) return step;
+  return { phase: next.phase, ...step, lastGood: { ...copy, isInForce } };
 }
 
 /** Decrypts the last good values. A secret that was sealed with a lost key is replaced by the param's current value. */

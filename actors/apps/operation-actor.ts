@@ -16,7 +16,7 @@ import {
   beforeChange,
   cancelledDetail,
   definitionText,
-  hasSameDigest,
+  hasSameSignedContent,
   isAbout,
   isGoingBack,
   type LinkTarget,
@@ -193,7 +193,8 @@ function supersedes({ ports, asks }: RunNeeds, app: string, { requestId }: Opera
     if (row.isRetryDue === true) return true;
     const assignment = assignmentOf(ports.store.apps, row);
     // The grove often takes a bad definition back while the undo is installing the good program, which must go on.
-    if (assignment?.is === 'accepted') return !hasSameDigest(assignment.definition, targetDefinition(row));
+    if (assignment?.is === 'accepted')
+      return !hasSameSignedContent(assignment.definition, targetDefinition(row));
     return assignment?.is === 'withdrawn' && !isGoingBack(row.phase);
   };
   return whenStoreFails(look, () => false);
@@ -389,7 +390,8 @@ function askPort(
     runKindOf(before) === runKindOf(newest) &&
     newest.reason !== 'run' &&
     pace.of(definition.name).interruptedStamp === stampOf(row);
-  const news = { ...newsOf(held, newest), ...task, ...(isCommandDone && { isCommandDone }) };
+  const skipsSteps = row.lastGood?.isInForce;
+  const news = { ...newsOf(held, newest), ...task, skipsSteps, ...(isCommandDone && { isCommandDone }) };
   if (newest.reason !== 'undo') {
     // g[impl signed.every-step]
     const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';

@@ -47,6 +47,18 @@ describe('apps sign', () => {
     expect((await sign()).stdout).toMatch(/\+app: shop\n.*\+ +debug: on/s);
   });
 
+  // i[verify signing.effect]
+  it.each([
+    ['app: shop', '# for the tills\napp: shop', 'nothing', 'runs nothing'],
+    ['confirm: false', 'confirm: {command: [id]}', 'probation', 'runs only the probation'],
+    ['/etc/shop.conf', '/etc/store.conf', 'every-step', 'runs every step'],
+  ])('says what members run when %j becomes %j', async (from, to, runs, words) => {
+    await sign();
+    write('apps/shop.yaml', definition.replace(from, to));
+    expect((await sign('--dry-run')).stdout).toContain(words);
+    expect(JSON.parse((await sign('--json')).stdout).apps).toMatchObject([{ changed: true, runs }]);
+  });
+
   // i[verify signing.dropped-files]
   it('names the files that a definition drops, and the app to which one moves', async () => {
     await sign();

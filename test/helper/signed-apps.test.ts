@@ -288,7 +288,7 @@ describe('a signed app', () => {
     const secret = 'correct-Horse-battery-9';
     await run('apps', 'param', 'set', 'web', 'size', secret);
     await followed();
-    await assign(signed('one', { ...own, ...neverHealthy }));
+    await assign(signed('one', { ...own, ...neverHealthy, on_drift: 'report' }));
     await soon(() => row()?.phase).toMatchObject({ is: 'probation', isRepair: false });
     await assign('');
     await soon(row).toBeNull();
@@ -311,7 +311,7 @@ describe('a signed app', () => {
     const { assign, followed, row } = await start();
     await assign(signed('one', steps));
     await followed();
-    await assign(signed('one', { ...steps, ...neverHealthy }));
+    await assign(signed('one', { ...steps, ...neverHealthy, on_drift: 'report' }));
     await soon(() => row()?.phase).toMatchObject({ is: 'probation', isRepair: false });
   });
 
@@ -336,6 +336,67 @@ describe('a signed app', () => {
     await run('set', 'size', '2');
     await followed();
     expect(runs()).toEqual(['one 1', 'one 2']);
+  });
+
+  const checking = (script: string, within = '1m') => ({
+    confirm: { command: shell(script), for: '0s', within },
+  });
+
+  // g[verify signed.only-confirm]
+  it('runs only the probation for another confirm, also when that is undone, taken back or aborted', async () => {
+    const { assign, followed, fails, run, row, node } = await start();
+    const good = signed('one', checking('touch checked'));
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    await assign(good);
+    await followed();
+    expect(existsSync(path('checked'))).toBe(true);
+    await assign(signed('one', checking('false', '1s')));
+    await fails('app-rolled-back');
+    await assign(good);
+    await followed();
+    await assign(signed('one', checking('true')), {}, '--try-on', node.fingerprint);
+    await soon(() => row()?.phase.is).toBe('baking');
+    await run('trial', 'abort');
+    await followed();
+    expect(runs()).toEqual(['one 1']);
+    await assign(signed('one'), { size: '2' });
+    await followed();
+    expect(runs()).toEqual(['one 1', 'one 2']);
+  });
+
+  // g[verify signed.only-confirm]
+  it('runs the steps of the way back when a value has run during the probation of another confirm', async () => {
+    const { assign, followed, run, row } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    await assign(signed('one', neverHealthy));
+    await soon(() => row()?.phase.is).toBe('probation');
+    await run('set', 'size', '2');
+    await soon(runs).toContain('one 2');
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    expect(runs()).toEqual(['one 1', 'one 2', 'one 1']);
+  });
+
+  // g[verify trial.retried] g[verify trial.bake]
+  it.each([
+    [
+      'once has a setback',
+      'test -e tried || ! touch tried',
+      { state: 'baking', setbacks: [expect.stringMatching(/^prepare failed on/)] },
+    ],
+    [
+      'always is aborted',
+      'exit 100',
+      { state: 'aborted', reason: expect.stringMatching(/3 times.*prepare exited with 100/) },
+    ],
+  ])('on trial whose prepare fails %s', async (_, script, trial) => {
+    const { assign, followed, run, node } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    await assign(signed('two', { prepare: shell(script) }), {}, '--try-on', node.fingerprint);
+    await soon(async () => JSON.parse(await run('trial', '--json'))).toMatchObject({ trial });
   });
 
   it('takes its default when a new definition follows a param that the grove lacks', async () => {

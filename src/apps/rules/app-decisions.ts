@@ -52,7 +52,7 @@ import {
 } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
-import { hasSameDigest } from './definition-change.ts';
+import { hasSameSignedContent } from './definition-change.ts';
 import { endingsAfterBegin } from './node-endings.ts';
 
 /** Failed undos of its first change after which a withdrawn app ends all the same. */
@@ -340,7 +340,7 @@ export function beforeEnd(app: AppFacts): Decision | null {
 // g[impl signed.tried]
 /** The grove goes back to the last good definition. Only an undo takes away the files that an unconfirmed one has added. */
 export function beforeReturn(app: AppFacts, next: AppDefinition): Decision | null {
-  const isReturn = app.lastGood !== null && hasSameDigest(app.lastGood.definition, next);
+  const isReturn = app.lastGood !== null && hasSameSignedContent(app.lastGood.definition, next);
   const leavesFile = app.definition.render.some(
     ({ target }) => !next.render.some((file) => file.target === target),
   );

@@ -131,6 +131,8 @@ export interface LastGoodCopy extends ChangeSubject {
   readonly values: AppValues;
   /** The names of the values that are encrypted: those that this definition or a later one calls secret. */
   readonly sealed: readonly string[];
+  /** No step has run since this state was left: see `confirm-only.ts`. */
+  readonly isInForce?: boolean;
 }
 
 /** A step of an app, stored in one transaction. What is absent stays as it is. */

@@ -3,7 +3,12 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { SignableApp } from '../../apps/index.ts';
-import { type AppDefinition, lineDiff } from '../../apps/rules/index.ts';
+import {
+  type AppDefinition,
+  type DefinitionEffect,
+  definitionEffect,
+  lineDiff,
+} from '../../apps/rules/index.ts';
 import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
 import {
   paramOfApp,
@@ -30,6 +35,12 @@ interface SignOptions {
 }
 
 type Source = SignableApp & { readonly path: string };
+
+const effectWords: { readonly [Effect in DefinitionEffect]: string } = {
+  nothing: 'runs nothing',
+  probation: 'runs only the probation, because only confirm differs',
+  'every-step': 'runs every step',
+};
 
 export function addSignCommand(apps: Command, run: Run): void {
   const command = apps
@@ -64,8 +75,15 @@ async function signApps(
     const { text } = last !== null && isUnchangedSince(last.text, source) ? last : source;
     const reviewed = review(context, { ...source, text }, last);
     const definitions = sources.map(({ definition }) => definition);
-    const dropped = await tellDroppedFiles(context, reviewed.file, source.definition, definitions);
-    reviews.push({ ...reviewed, dropped_files: dropped });
+    const earlier = await earlierDefinition(context, reviewed.file);
+    const dropped = tellDroppedFiles(context, earlier, source.definition, definitions);
+    // i[impl signing.effect]
+    const runs = earlier === null ? 'every-step' : definitionEffect(earlier, source.definition);
+    if (reviewed.changed)
+      output.line(
+        `${earlier === null ? 'on members' : 'on members with the earlier text'}: ${effectWords[runs]}`,
+      );
+    reviews.push({ ...reviewed, dropped_files: dropped, runs });
   }
   const warnings = sources.flatMap((source) => source.warnings);
   showWarnings(output, warnings);
@@ -171,23 +189,29 @@ async function confirm({ io, output }: CommandContext, amount: number): Promise<
   if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was signed');
 }
 
+/** The definition in a signed file. It may be of any signer, because the members run it all the same. */
+async function earlierDefinition({ io }: CommandContext, signedFile: string): Promise<AppDefinition | null> {
+  const { parseDefinitionFile } = await import('../../apps/index.ts');
+  const signed = existsSync(signedFile)
+    ? readSignedApp(plainValue('app', await readInput(io, signedFile)))
+    : null;
+  const file = signed?.ok ? parseDefinitionFile(signed.value.text) : null;
+  return file?.ok ? file.definition : null;
+}
+
 // i[impl signing.dropped-files]
 /**
  * Prints a line for each file that a definition had when it was last signed and has no longer, and returns these files.
- * The earlier text may be of any signer, because the members run it
- * all the same. `signedTogether`: the definitions to which a file may have moved.
+ * `signedTogether`: the definitions to which a file may have moved.
  */
-async function tellDroppedFiles(
-  { io, output }: CommandContext,
-  signedFile: string,
+function tellDroppedFiles(
+  { output }: CommandContext,
+  earlier: AppDefinition | null,
   definition: AppDefinition,
   signedTogether: readonly AppDefinition[],
-): Promise<readonly string[]> {
-  const { parseDefinitionFile } = await import('../../apps/index.ts');
-  const signed = existsSync(signedFile) ? readSignedApp(await readInput(io, signedFile)) : null;
-  const earlier = signed?.ok ? parseDefinitionFile(signed.value.text) : null;
+): readonly string[] {
   const writes = ({ render }: AppDefinition, path: string) => render.some(({ target }) => target === path);
-  const targets = earlier?.ok ? earlier.definition.render.map(({ target }) => target) : [];
+  const targets = earlier?.render.map(({ target }) => target) ?? [];
   const dropped = targets.filter((path) => !writes(definition, path));
   for (const path of dropped) {
     const heir = signedTogether.find((other) => writes(other, path));
