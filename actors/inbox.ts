@@ -56,7 +56,9 @@ export function callbackActor<Event extends EventObject, Input = NonReducibleUnk
         else for (const receiver of receivers) receiver(event);
       }),
     );
-    const cleanUp = step(() => start({ ...scope, inbox, receive: (receiver) => receivers.push(receiver) }));
+    const cleanUp = step(() =>
+      start({ ...scope, inbox, receive: (receiver) => void receivers.push(receiver) }),
+    );
     return () => {
       inbox.clearTimers();
       cleanUp?.();

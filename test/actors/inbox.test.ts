@@ -69,3 +69,8 @@ it('the timer of a lasting inbox reaches the replacement of its actor', () => {
   clock.advance(1);
   expect(present.errors).toEqual([mistake]);
 });
+
+it('an actor that returns its call of `receive` stops without an error', () => {
+  const actor = createActor(callbackActor(({ receive }) => receive(() => {})));
+  expect(actor.start().stop().getSnapshot().status).toBe('stopped');
+});
