@@ -32,12 +32,15 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   if (concerns(/^(dial|address|bookkeeper|checker)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
   if (
-    /^(hello|peers|link\.(heard|drained)|slot\.|(standing|node|links)\.changed|app\.happened|operation\.began|worker\.rested|step\.|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
+    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|operation\.began|worker\.rested|step\.|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
       label,
     )
   ) {
     return 'routine';
   }
+  // The answer of a port says no more than the events that its actor sends next.
+  if (isOwn && concerns(/^(wire|endpoint|introduction|probes|registry|offers|operation|record|stop|await)/))
+    return 'routine';
   if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
   // The answers of an app's helpers say no more than the states that they lead to.
   if (concerns(/^(app|worker|health|paramActuator)$/) && label !== 'params.changed')
