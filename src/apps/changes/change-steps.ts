@@ -62,6 +62,7 @@ export function* prepare(run: TaskRun): Ending {
 
 // i[impl app.all-or-none] i[impl app.journal]
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
+  if (request.skipsSteps === true) return yield* skipSteps(run);
   const { definition, values, operation, reason, stamp } = request;
   const drafts = yield* draftAll(run, definition.render, values, stamp);
   if (!Array.isArray(drafts)) return drafts;
@@ -71,6 +72,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   run.hasNewFiles = goodFiles(open, values).some((good) => !files.some((file) => isSameFile(file, good)));
   const { removable } = yield* droppedFiles(run);
   const differing = [...drafts.filter(({ isSame }) => !isSame), ...removable];
+  run.isCommandDone = request.isCommandDone === true && differing.length === 0;
   const progress = {
     reason,
     anyRendered: drafts.length > 0,
@@ -131,6 +133,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
  * leaves them in place: the files that they replace are known to be bad.
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
+  if (request.skipsSteps === true) return yield* skipSteps(run);
   const { definition, values, reason, stamp } = request;
   const open = readEntry(run);
   const saved = savedFiles(run, open, values);
@@ -159,6 +162,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (unwritten !== null) run.remarks.push(unwritten.message);
   const restored = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= restored.anyChanged;
+  run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
   if (restored.failure !== null) return restored.failure;
   const progress = {
     reason,
@@ -177,6 +181,11 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   });
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
+}
+
+function* skipSteps(run: TaskRun): Ending {
+  run.isTouched = true;
+  return yield* nameLeft(run);
 }
 
 // g[impl signed.dropped-files]

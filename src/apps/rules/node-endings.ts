@@ -12,10 +12,11 @@ import {
   type AppRunKind,
   causeIn,
   isFirstWayBack,
+  isTemporary,
   type NodeEndings,
   type PhaseChange,
-  stopped,
   targetDefinition,
+  thenStopped,
 } from './app-phase.ts';
 
 const endingsMax = 3;
@@ -41,9 +42,10 @@ export function endingsAfterBegin(app: Counted, run: AppRunKind): NodeEndings | 
   return endings.includesNewest || isSameTry ? { ...endings, includesNewest: false } : null;
 }
 
-/** An app that has never worked takes turns between its change and the undo, and either may end the node. */
+/** An app that has never worked, or is to try later, takes turns between its change and the undo, and either may end the node. */
 export function isPartOfChange({ hasGoodValues, phase }: Counted, run: AppRunKind): boolean {
-  return run === 'undo' && !hasGoodValues && causeIn(phase)?.isFinal !== true;
+  const cause = causeIn(phase);
+  return run === 'undo' && (!hasGoodValues || isTemporary(cause)) && cause?.isFinal !== true;
 }
 
 // g[impl actuation.held]
@@ -60,5 +62,8 @@ export function withinEndings(
   const name = run === 'undo' ? 'the undo' : step;
   const what = command === undefined ? name : `${name} (${printable(command, commandCharactersMax)})`;
   const message = `the node ended ${endingsMax} times while ${what} ran, or after it had failed`;
-  return { ...next, phase: stopped(next.phase, message), failure: { step: null, message, exitCode: null } };
+  return {
+    ...thenStopped(next, 'node.kept-ending', message),
+    failure: { step: null, message, exitCode: null },
+  };
 }

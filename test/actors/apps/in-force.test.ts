@@ -1,6 +1,8 @@
 /** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storedApp } from '../../../actors/apps/app-values.ts';
+import type { HealthRecords } from '../../../actors/apps/health-records.ts';
 import { actuatorName } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
@@ -109,7 +111,7 @@ describe('an undo', () => {
     await begin();
     machine.isUp = () => false;
     await publish('converts the data', 10_500);
-    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['failing', ['app-failing'], []]);
+    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['undoing', ['app-failing'], []]);
     grove.advance(minuteMs);
     expect(machine.ran.slice(0, 4)).toEqual(['one converts the data', 'one good', 'one good', 'one good']);
     await publish('good', 2 * minuteMs);
@@ -134,7 +136,7 @@ describe('an undo', () => {
   it('is reported before its probation ends, and the good value waits for that without a restart', async () => {
     await apply({ confirm: { ...confirm, for_ms: 20_000, within_ms: 30_000 } }, 25_000);
     await publish('bad', 35_000);
-    expect([phase(), stateOfMember()]).toEqual(['probation', 'failing']);
+    expect([phase(), stateOfMember()]).toEqual(['undoing', 'failing']);
     machine.ran = [];
     await publish('good', 5_000);
     expect(stateOfMember()).not.toBe('up-to-date');
@@ -200,7 +202,11 @@ describe('the last good prepare', () => {
     machine.manners['apt one'] = { exitCode: 100 };
     await apply({ prepare: commandOf('apt', 'bad') }, minuteMs);
     await apply({}, 10 * minuteMs);
-    expect([new Set(machine.ran.slice(3)), phase()]).toEqual([new Set(['apt one']), 'failing']);
+    expect([new Set(machine.ran.slice(3)), phase(), stateOfMember()]).toEqual([
+      new Set(['apt one']),
+      'settled',
+      'failing',
+    ]);
   });
 
   it('runs when the definition goes back after a prepare that failed halfway', async () => {
@@ -347,7 +353,7 @@ describe('a command that reboots the machine', () => {
     machine.manners.restart = manner;
     machine.isUp = () => false;
     await publish('reboots', 0);
-    expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'held', 'failing']);
+    expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'stopped', 'failing']);
     expect(problemsOf(member)).toMatchObject([
       { code: 'app-held', message: expect.stringContaining('3 times while the undo (restart) ran') },
     ]);
@@ -363,7 +369,7 @@ describe('a command that reboots the machine', () => {
     await ask({ what: 'run' }, 0);
     await boots();
     await apply({}, minuteMs);
-    expect([machine.ran, phase()]).toEqual([[], 'held']);
+    expect([machine.ran, phase()]).toEqual([[], 'stopped']);
   });
 
   const { confirm: _confirm, ...unjudged } = web();
@@ -396,6 +402,125 @@ describe('a command that reboots the machine', () => {
     machine.manners = {};
     grove.advance(6 * minuteMs);
     expect(phase()).toBe('undone');
+  });
+});
+
+// g[verify change.try-later]
+describe('a command that exits with 75', () => {
+  const failDownload = () => {
+    behave(member.hooks);
+    const { manner } = member.hooks;
+    member.hooks.manner = (run) => ({
+      ...manner(run),
+      ...(run.environment.PARAM_RELEASE === 'new' && { exitCode: 75 }),
+    });
+  };
+  const tries = () => machine.ran.filter((run) => run === 'one new').length;
+
+  it('is tried again with growing pauses, also with a link probe and over a reboot, while the last good state runs', async () => {
+    await begin({ confirm: { ...confirm, link: true } });
+    failDownload();
+    await publish('new', 5 * minuteMs);
+    expect([tries(), machine.runs, member.hooks.files.text(target), stateOfMember()]).toEqual([
+      7,
+      'one good',
+      'good',
+      'failing',
+    ]);
+    await reboot();
+    grove.advance(6 * minuteMs);
+    expect([machine.runs, stateOfMember()]).toEqual(['one new', 'up-to-date']);
+  });
+
+  it('is not tried again once the grove has gone back', async () => {
+    await begin();
+    failDownload();
+    await publish('new');
+    await publish('good', 10 * minuteMs);
+    expect([tries(), stateOfMember()]).toEqual([1, 'up-to-date']);
+  });
+
+  it('stops the app when it also reboots the machine each time', async () => {
+    await begin();
+    failDownload();
+    await publish('new', 0);
+    for (let seconds = 0, boots = 0; seconds < 300; seconds += 1) {
+      grove.advance(1_000);
+      if (tries() === boots) continue;
+      boots += 1;
+      await reboot();
+      failDownload();
+    }
+    expect([tries(), machine.runs, problems()]).toEqual([3, 'one good', ['app-held']]);
+  });
+
+  it('makes the change bad when it is the health check', async () => {
+    await begin();
+    machine.manners.health = { exitCode: 75 };
+    await publish('new', 6_000);
+    machine.manners = {};
+    grove.advance(10 * minuteMs);
+    expect([tries(), machine.runs]).toEqual([1, 'one good']);
+  });
+});
+
+// g[verify actuation.exited]
+describe('a stop during the flush after a command', () => {
+  const user = 'root';
+  const slowDisk = () => vi.spyOn(member.hooks, 'flushDisks').mockReturnValue(() => {});
+  const start = async () => {
+    await reboot();
+    grove.advance(minuteMs);
+  };
+
+  it.each([
+    ['new', ['one new'], 'up-to-date'],
+    ['bad', ['one bad', 'one good'], 'failing'],
+  ])(
+    'does not repeat the change to a %s value, whose probation follows the start',
+    async (value, ran, state) => {
+      await begin({ user });
+      slowDisk();
+      await publish(value);
+      await start();
+      expect([machine.ran, stateOfMember()]).toEqual([ran, state]);
+    },
+  );
+
+  it('does not repeat an undo', async () => {
+    await begin({ user });
+    await publish('bad');
+    slowDisk();
+    grove.advance(10_000);
+    await start();
+    expect([machine.ran, phase()]).toEqual([['one bad', 'one good'], 'undone']);
+  });
+
+  it('does not repeat prepare, also when the shutdown has ended the flush first', async () => {
+    await begin();
+    slowDisk().mockImplementation((_request, done) => {
+      done({ ok: false, failure: { kind: 'file', message: 'sync was ended by SIGTERM' } });
+      return () => {};
+    });
+    await apply({ prepare: commandOf('apt', 'two') });
+    await start();
+    expect([machine.ran, stateOfMember()]).toEqual([['apt two', 'two good'], 'up-to-date']);
+  });
+
+  it('still restarts the unit, and runs the command for the next value', async () => {
+    await begin({ user, restart: { unit: 'web', action: 'restart', timeout_ms: 1_000 } });
+    slowDisk();
+    await publish('new');
+    await reboot();
+    const restarts = vi.spyOn(member.hooks, 'restartUnit');
+    grove.advance(minuteMs);
+    expect([machine.ran, restarts.mock.calls.length, stateOfMember()]).toEqual([
+      ['one new'],
+      1,
+      'up-to-date',
+    ]);
+    await publish('newer');
+    expect(machine.runs).toBe('one newer');
   });
 });
 
@@ -446,6 +571,21 @@ describe('the health of an app', () => {
     expect(health()).toBe('unchecked');
     grove.advance(2_000);
     expect(health()).toBe('unhealthy');
+  });
+
+  // g[verify actuation.isolated]
+  it('is checked again after a mistake in its actor, and nothing else runs', async () => {
+    await begin(watched(1_000));
+    vi.spyOn(member.system.healthRecords as HealthRecords, 'post').mockImplementationOnce(() => {
+      throw new TypeError('a mistake');
+    });
+    grove.advance(1_000);
+    expect([health(), member.warnings.splice(0)]).toEqual([
+      'unchecked',
+      [expect.stringContaining('is replaced')],
+    ]);
+    grove.advance(5_000);
+    expect([health(), machine.ran, member.failures]).toEqual(['healthy', [], []]);
   });
 
   it('lapses while a hold keeps the checks from running', async () => {

@@ -29,15 +29,18 @@ export function subjectOf({ label, actors, isOwn }: Happening): Subject {
   const concerns = (names: RegExp) => actors.some((name) => names.test(name));
   if (label.startsWith('xstate.after.') || (isOwn && /\.(due|over)$/.test(label))) return 'timer';
   // Failed dials repeat all day while a member is off, so they are routine and no failures.
-  if (concerns(/^(dial|address|bookkeeper)/)) return 'routine';
+  if (concerns(/^(dial|address|bookkeeper|checker)/)) return 'routine';
   if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
   if (
-    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|phase\.reached|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
+    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|operation\.began|worker\.rested|step\.|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
       label,
     )
   ) {
     return 'routine';
   }
+  // The answer of a port says no more than the events that its actor sends next.
+  if (isOwn && concerns(/^(wire|endpoint|introduction|probes|registry|offers|operation|record|stop|await)/))
+    return 'routine';
   if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
   // The answers of an app's helpers say no more than the states that they lead to.
   if (concerns(/^(app|worker|health|paramActuator)$/) && label !== 'params.changed')
@@ -55,9 +58,9 @@ export const toneTitles: { readonly [tone in Tone]: string } = {
 };
 
 const steady =
-  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|connected|outside|passed|promoted)$/;
+  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|routine|connected|outside|passed|promoted)$/;
 const troubled =
-  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|failing|undone|undoing|unrecorded|paused|aborted)$/;
+  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|mending|stopped|undone|undoing|unrecorded|paused|aborted)$/;
 
 /** An actor without states is steady. */
 export function toneOf(value: StateValue | null): Tone {
