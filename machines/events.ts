@@ -201,6 +201,7 @@ export type Found = {
     readonly members: readonly Member[];
     readonly params: readonly Param[];
     readonly secrets: readonly SecretEntry[];
+    readonly capacityBytes?: number;
   } & Pick<Levels, 'groups' | 'values'>;
   readonly actor: RequestActor;
 };

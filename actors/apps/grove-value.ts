@@ -5,14 +5,16 @@ import type { PendingMapping } from '../../src/ports/index.ts';
 import {
   awaitsKey,
   describePlace,
+  isFingerprint,
   isParamKind,
   isSealed,
   isSecretKind,
   levelSecrets,
+  memoized,
   openValue,
-  payloadView,
   secretsOf,
   valuesOf,
+  wrappedFor,
 } from '../../src/protocol/index.ts';
 import type { Param, Payload, SealedValue } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
@@ -26,10 +28,9 @@ export function groveValueOf<Row extends Param>(
   row: Row,
 ): Row & GroveValue {
   if (!isParamKind(row.kind) || !isSecretKind(row.kind)) return row;
-  const signed = ports.store.membership()?.signed;
-  if (signed === undefined)
+  const payload = ports.store.inForce()?.payload;
+  if (payload === undefined)
     return { ...row, value: '', unreadable: 'is a secret of a grove that this node left' };
-  const payload = payloadView(signed.payload);
   const own = ownKeyOf(ports);
   const secret = valuesOf(payload, own.fingerprint).find(({ name }) => name === row.name);
   if (secret === undefined || !isSealed(secret))
@@ -40,11 +41,22 @@ export function groveValueOf<Row extends Param>(
   return { ...row, value: '', unreadable: opened.reason, isKeyAwaited: isAwaited };
 }
 
+/** The secrets that a node has opened, each with the wrapped key that opened it. */
+const openedBy = memoized((_signer: object) => new WeakMap<SealedValue, string>());
+
 // g[impl secret.unreadable]
 /** The secrets that this node cannot open: `db-token`, `tls-key on north`. */
 export function unreadableSecrets(ports: Pick<NodePorts, 'signer'>, payload: Payload): readonly string[] {
+  const opened = openedBy(ports.signer);
+  const isReadable = (secret: SealedValue) => {
+    const key = wrappedFor(payload, secret, ports.signer.fingerprint);
+    // Opening the secrets of 2,000 sites takes seconds. A leader that came without them has no key there.
+    if (key === null || isFingerprint(secret.on ?? '')) return key !== null;
+    if (opened.get(secret) !== key && secretText(ports, payload, secret) !== null) opened.set(secret, key);
+    return opened.get(secret) === key;
+  };
   const unreadable = [...secretsOf(payload), ...levelSecrets(payload)].filter(
-    (secret) => secretText(ports, payload, secret) === null,
+    (secret) => !isReadable(secret),
   );
   return [...new Set(unreadable.map((secret) => describePlace(payload, secret)))];
 }

@@ -3,6 +3,7 @@ import type { AppDefinition, AppPlan } from '../../src/apps/rules/index.ts';
 import type { PendingMapping } from '../../src/ports/index.ts';
 import { paramOfApp, parseTimestamp, payloadView } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
+import { storedVersions } from '../payloads/last-listing.ts';
 import { isSecret } from './app-values.ts';
 import { untriedText } from './grove-value.ts';
 import type { BegunChange } from './redefine-app.ts';
@@ -56,13 +57,15 @@ export function takesDefinitionBack(
   { ports }: HistoryNeeds,
   { name, signed, spread_ms = 0 }: AppDefinition,
 ): boolean {
-  const versions = ports.store.history({ limit: versionsLookedMax }).map((row) => {
+  const later: { readonly hasIt: boolean; readonly atMs: number }[] = [];
+  // One version at a time, and only the recent ones: each may have megabytes.
+  for (const row of storedVersions(ports.store)) {
     const payload = payloadView(row.signed.payload);
-    return {
-      hasIt: untriedText(ports, payload, paramOfApp(name)) === signed?.value,
-      atMs: parseTimestamp(payload.created_at) ?? 0,
-    };
-  });
-  const replacing = versions.find(({ hasIt }, index) => !hasIt && versions[index + 1]?.hasIt);
-  return replacing !== undefined && (versions[0]?.atMs ?? 0) - replacing.atMs <= 2 * spread_ms;
+    const hasIt = untriedText(ports, payload, paramOfApp(name)) === signed?.value;
+    if (hasIt && later.at(-1)?.hasIt === false) return true;
+    const atMs = parseTimestamp(payload.created_at) ?? 0;
+    later.push({ hasIt, atMs });
+    if ((later[0]?.atMs ?? atMs) - atMs > 2 * spread_ms || later.length === versionsLookedMax) break;
+  }
+  return false;
 }

@@ -21,7 +21,7 @@ export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'
     const first = countOf(link, clock);
     const look = () => {
       const count = countOf(link, clock);
-      if (count.bytes > arrivalBytesMax) return;
+      if (isBeyondPayload(link, count.bytes)) return;
       const isProgress = part === 'start' ? count.bytes >= arrivalStartBytes : keepsLeastRate(first, count);
       if (isProgress) sendBack({ type: 'link.receiving' } satisfies LinkReceiving);
       else timer = clock.setTimeout(look, arrivalLookMs);
@@ -38,7 +38,7 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
   let progress = first;
   return () => {
     const count = countOf(link, clock);
-    if (count.bytes - first.bytes > arrivalBytesMax) return 0;
+    if (isBeyondPayload(link, count.bytes - first.bytes)) return 0;
     if (keepsLeastRate(progress, count)) progress = count;
     const isAlive = progress !== first && count.atMs - progress.atMs < arrivalSilenceMsMax;
     return isAlive ? arrivalLookMs : 0;
@@ -58,6 +58,10 @@ export function whilePushing(link: Link, clock: Clock): () => number {
     const waitedMs = clock.monotonicMs() - sinceMs;
     return waitedMs < arrivalLookMs ? Math.ceil(waitedMs) : answering();
   };
+}
+
+function isBeyondPayload({ arrivingBytesMax = 0 }: Link, receivedBytes: number): boolean {
+  return receivedBytes > Math.max(arrivalBytesMax, 2 * arrivingBytesMax);
 }
 
 function countOf({ receivedBytes = 0 }: Link, clock: Clock): ByteCount {

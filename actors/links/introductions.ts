@@ -1,10 +1,17 @@
 /** Both ends of an introduction, in which a member shows its version to a node that does not know its key. */
-import { fromCallback } from 'xstate';
+import { type AnyActorRef, fromCallback } from 'xstate';
 import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
 import { applierName, sendFrom } from '../../machines/index.ts';
 import type { Candidate } from '../../machines/peer/peer-events.ts';
-import { isListed, listsBoth, memberFingerprints } from '../../src/protocol/index.ts';
+import {
+  isListed,
+  listsBoth,
+  memberFingerprints,
+  provesMember,
+  type RosterMessage,
+} from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
+import { noticesOf } from '../notice-board.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl dial.introduction]
@@ -12,10 +19,9 @@ import { whenStoreFails } from '../store-failure.ts';
  * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust here: it becomes a
  * member only when its version is in force.
  */
-export function introductionActor({
-  ports: { transport, signer },
-  work,
-}: Needs<'work', 'transport' | 'signer'>) {
+export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | 'signer'>) {
+  const { work } = needs;
+  const { transport, signer } = needs.ports;
   return fromCallback<{ type: string }, { readonly address: string }>(
     ({ input: { address }, sendBack, self, system }) => {
       const end = (fingerprint: string | null, bytes: number) =>
@@ -29,12 +35,34 @@ export function introductionActor({
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
-      return transport.askIntroduction(address, ({ fingerprint, line, bytes }) => {
-        if (fingerprint !== null && line !== null) submit(fingerprint, line);
-        end(fingerprint, bytes);
-      });
+      const isMember = (fingerprint: string, line: Uint8Array) => {
+        const read = work.parseMessage(line);
+        return (
+          read.ok && read.value.type === 'roster' && isProvedMember(needs, system, fingerprint, read.value)
+        );
+      };
+      return transport.askIntroduction(
+        address,
+        ({ fingerprint, line, bytes }) => {
+          if (fingerprint !== null && line !== null) submit(fingerprint, line);
+          end(fingerprint, bytes);
+        },
+        isMember,
+      );
     },
   );
+}
+
+/** Judges the roster of a node that wants to send a payload above the default size. */
+export function isProvedMember(
+  { shelf, ports: { signer } }: Needs<'shelf', 'signer'>,
+  system: AnyActorRef['system'],
+  fingerprint: string,
+  roster: RosterMessage,
+): boolean {
+  const { standing } = noticesOf(system).supervisor;
+  const held = standing && shelf.get(standing.version);
+  return held !== null && provesMember(roster, fingerprint, held.payload, signer.verify);
 }
 
 // g[impl dial.introduction]
@@ -44,18 +72,22 @@ export function offerIntroductions({
   shelf,
   log,
 }: Needs<'shelf' | 'log', 'transport' | 'store'>): () => void {
-  const lineFor = (fingerprint: string) => {
-    const membership = store.membership();
-    const held = membership?.revokedAtSeq === null ? shelf.get(membership.current) : null;
-    return held !== null && isListed(memberFingerprints(held.payload), fingerprint) ? held.line : null;
-  };
-  return transport.offerIntroductions((fingerprint) =>
+  const held = () =>
     whenStoreFails(
-      () => lineFor(fingerprint),
+      () => {
+        const inForce = store.inForce();
+        return inForce?.revokedAtSeq === null ? shelf.get(inForce.current) : null;
+      },
       (detail) => {
         log.warn('a member gets no introduction: the version could not be read', { detail });
         return null;
       },
-    ),
-  );
+    );
+  const lineFor = (fingerprint: string) => {
+    const version = held();
+    return version !== null && isListed(memberFingerprints(version.payload), fingerprint)
+      ? version.line
+      : null;
+  };
+  return transport.offerIntroductions(lineFor, () => held()?.roster ?? null);
 }

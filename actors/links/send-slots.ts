@@ -3,7 +3,13 @@
  * once would hold a copy for each of them.
  */
 import type { Clock, Link } from '../../src/ports/index.ts';
-import { assert, closeCodes, keepsLeastRate, versionLineBytesMax } from '../../src/protocol/index.ts';
+import {
+  assert,
+  closeCodes,
+  highestLimits,
+  keepsLeastRate,
+  versionLineBytesMax,
+} from '../../src/protocol/index.ts';
 
 export const waitingPayloadsMax = 32;
 export const waitingBytesMax = 64 * 1_048_576;
@@ -11,6 +17,7 @@ export const waitingBytesMax = 64 * 1_048_576;
 export const slotLookMs = 30_000;
 
 assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
+assert(2 * highestLimits.lineBytesMax <= waitingBytesMax, 'payloads of the highest capacity get slots');
 
 /** The line of a payload, whole or as a patch. */
 export interface LineSize {
@@ -20,11 +27,18 @@ export interface LineSize {
 
 type Holder = Pick<Link, 'id' | 'waitingBytes' | 'close'>;
 
+interface Slot {
+  readonly link: Holder;
+  readonly size: LineSize;
+  /** How often the holder's progress was measured. */
+  looks: number;
+}
+
 // g[impl gossip.send-slots]
 export class SendSlots {
   readonly #clock: Clock;
   /** Links whose carrier has not taken their payload yet. */
-  readonly #taken = new Map<string, { readonly link: Holder; readonly size: LineSize }>();
+  readonly #taken = new Map<string, Slot>();
   /** The links that wait for a slot, by link id, oldest request first. */
   readonly #queue = new Map<string, { readonly size: LineSize; readonly retry: () => void }>();
   #wholeCount = 0;
@@ -45,7 +59,7 @@ export class SendSlots {
 
   take(link: Holder, size: LineSize): void {
     if (this.#taken.has(link.id)) return;
-    this.#taken.set(link.id, { link, size });
+    this.#taken.set(link.id, { link, size, looks: 0 });
     this.#count(size, 1);
   }
 
@@ -83,8 +97,13 @@ export class SendSlots {
     this.#timer = this.#clock.setTimeout(() => {
       this.#watchHolders();
       for (const { taken, before } of holders) {
-        const { link } = taken;
-        const read = { bytes: before - link.waitingBytes, atMs: slotLookMs };
+        const { link, size } = taken;
+        taken.looks += 1;
+        // Flow control takes a longer line in steps of half a window, which lie minutes apart on a slow line. So its mean rate counts.
+        const read =
+          size.bytes > versionLineBytesMax
+            ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }
+            : { bytes: before - link.waitingBytes, atMs: slotLookMs };
         if (this.#taken.get(link.id) === taken && !keepsLeastRate({ bytes: 0, atMs: 0 }, read))
           link.close(closeCodes.busy, 'the peer does not read');
       }

@@ -18,11 +18,18 @@ import type { Link } from '../../src/ports/index.ts';
 import {
   announceFirstBytesMax,
   closeCodes,
+  countedValues,
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
   isListed,
+  jsonValuesMax,
+  lineBytesMax,
   type ProbeMessage,
+  payloadBytesMax,
+  type RosterMessage,
+  readCapacity,
+  tooOldForCapacity,
   utf8Bytes,
 } from '../../src/protocol/index.ts';
 import type {
@@ -34,14 +41,21 @@ import type {
 } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { patchBaseOf } from '../payloads/payload-shelf.ts';
+import { patchBaseOf, type ShelvedPayload } from '../payloads/payload-shelf.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
+import { isProvedMember } from './introductions.ts';
 import { SendSlots } from './send-slots.ts';
 
-type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock'>;
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock' | 'signer'>;
 
 /** Messages that bypass the peer actor. */
-type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage | EnrolmentMessage;
+type SideMessage =
+  | ReportsMessage
+  | ProbeMessage
+  | ReplacedMessage
+  | SetAsideMessage
+  | EnrolmentMessage
+  | RosterMessage;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
@@ -56,7 +70,9 @@ export function wireActor(needs: WireNeeds) {
       return;
     }
     let over = false;
-    let hasGreeted = false;
+    /** The peer's first hello. */
+    let greeting: HelloMessage | null = null;
+    let hasShownRoster = false;
     let isClosing = false;
     let hasThrown = false;
     /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
@@ -72,8 +88,15 @@ export function wireActor(needs: WireNeeds) {
       const payload = shelf.get(wanted);
       // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
       if (payload === null) return;
+      const [isOlder, joins] = [greeting?.large !== true, greeting?.our_seq === 0];
+      // g[impl capacity.older-programs]
+      if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
+        if (joins) return link.close(closeCodes.aborted, tooOldForCapacity);
+        // The peer would close the link, over which its report tells the leader of its program.
+        if (!fitsDefault(payload)) return;
+      }
       const { base, baseSeq = 0 } = wanted;
-      const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
+      const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
       const line = patch ?? payload.line;
       // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
       const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
@@ -82,6 +105,7 @@ export function wireActor(needs: WireNeeds) {
         held = wanted;
         return;
       }
+      if (line.length > lineBytesMax && !joins && payload.roster !== null) link.send(payload.roster);
       link.send(line);
       if (!over && link.waitingBytes > 0) slots.take(link, size);
     };
@@ -98,8 +122,8 @@ export function wireActor(needs: WireNeeds) {
       else sendPayload(wanted);
     };
     const pass = (event: WireToPeer) => {
+      if (event.type === 'hello') greeting ??= event;
       tell(event);
-      if (event.type === 'hello') hasGreeted = true;
     };
 
     link.open({
@@ -107,6 +131,8 @@ export function wireActor(needs: WireNeeds) {
         const event = eventOf(bytes, needs, now);
         if (event === null) return;
         if (event.type === 'version') tell(withLeaderKey(event, link));
+        else if (event.type === 'roster')
+          hasShownRoster ||= isProvedMember(needs, system, link.fingerprint, event);
         else if (event.type === 'probe')
           sendFrom<ProbeHeard>(self, system.get(probesName), {
             type: 'probe.heard',
@@ -121,10 +147,11 @@ export function wireActor(needs: WireNeeds) {
           });
         else if (event.type === 'replaced' || event.type === 'set-aside') {
           const heard = { type: 'replaced.heard', linkId: link.id, message: event };
-          if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
+          if (greeting !== null) sendFrom(self, system.get(replacedName), heard);
         } else if (event.type !== 'reports') pass(event);
-        else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
+        else if (greeting !== null) toReports({ type: 'reports.heard', linkId: link.id, message: event });
       },
+      isMember: () => hasShownRoster || isKnownMember(system, link),
       malformed: (detail) => {
         counters.malformedLines += 1;
         tell({ type: 'wire.malformed', detail });
@@ -179,6 +206,16 @@ export function wireActor(needs: WireNeeds) {
       link.close(closeCodes.ok, 'nobody uses this link any more');
     };
   });
+}
+
+/** A node without a payload has links only to the nodes that its invite or its record names. */
+function isKnownMember(system: AnyActorRef['system'], { fingerprint }: Link): boolean {
+  const { standing } = noticesOf(system).supervisor;
+  return standing === null || isListed(standing.members, fingerprint);
+}
+
+function fitsDefault({ canonical, payload }: ShelvedPayload): boolean {
+  return canonical.length <= payloadBytesMax && countedValues(payload) <= jsonValuesMax;
 }
 
 function isRemoved(system: AnyActorRef['system'], { fingerprint }: Link): boolean {

@@ -2,8 +2,10 @@
 import type { PublishRequest } from '../../machines/publisher-machine.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import {
+  capacityOf,
   describeUnknownParts,
   unknownParts,
+  withCapacity,
   withLevels,
   withoutUnknownParts,
 } from '../../src/protocol/index.ts';
@@ -60,10 +62,12 @@ export function baseOfChange(
   return { ok: true, value: { payload, after: { seq: listing.version.seq, hash: listing.version.hash } } };
 }
 
-/** The terms of `held` with the members and values of an earlier payload. */
+/** The terms of `held` with the members, values and capacity of an earlier payload. */
 function withContentOf(held: Payload, earlier: Payload): Payload {
   const { members, params, secrets } = earlier;
-  return withLevels({ ...held, members, params, secrets }, withoutEndedTrial(earlier, held));
+  // The capacity may have been lowered since, below what the earlier content needs.
+  const terms = withCapacity(held, capacityOf(earlier));
+  return withLevels({ ...terms, members, params, secrets }, withoutEndedTrial(earlier, held));
 }
 
 // g[impl levels.carried]

@@ -1,6 +1,12 @@
 /** Carries members, groups, values and the secrets that this node can open from a grove without a leader into a new grove. */
 import type { Found } from '../../machines/events.ts';
-import { carrySecrets, carryValues, draftPayload, type SecretToSet } from '../../src/protocol/index.ts';
+import {
+  capacityOf,
+  carrySecrets,
+  carryValues,
+  draftPayload,
+  type SecretToSet,
+} from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { createSealer } from './secret-sealer.ts';
@@ -28,8 +34,20 @@ export function carryGrove(
   const ofLevels = carryValues(from, next, sealer);
   const toSet = [...ofGrove.toSet, ...ofLevels.toSet];
   const { members, params, groups = [] } = from;
-  const like = { groveId, members, params, secrets: ofGrove.secrets, groups, values: ofLevels.values };
+  const like = {
+    groveId,
+    members,
+    params,
+    secrets: ofGrove.secrets,
+    groups,
+    values: ofLevels.values,
+    capacityBytes: capacityOf(from),
+  };
   const { limits } = work;
-  const draft = draftPayload(null, { kind: 'init', leader, ...like }, { now: ports.clock.now(), limits });
+  const draft = draftPayload(
+    null,
+    { kind: 'init', leader, ...like },
+    { now: ports.clock.now(), limits, signer: ports.signer },
+  );
   return draft.ok ? { ok: true, value: { like, toSet } } : draft;
 }

@@ -33,6 +33,8 @@ export function summaryOf(change: PublishRequest['change']): string {
       return `set ${change.name}`;
     case 'share-keys':
       return 'give the keys of secrets to members';
+    case 'capacity':
+      return `set the capacity to ${change.bytes} bytes`;
     case 'retry':
       return `retry ${describeRetry(change.scope, { members: [] })}`;
     case 'params':

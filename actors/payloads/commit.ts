@@ -88,6 +88,7 @@ function prepare(
     leaderKey,
     version: standing.version,
     canonical: shelved.canonical,
+    payload,
     signature: shelved.signed.signature,
     members: payload.members,
     removedFingerprints: membersRemoved,

@@ -2,13 +2,18 @@
 import type { PublishRequest } from '../../machines/publisher-machine.ts';
 import type { GroveNotes } from '../../src/ports/index.ts';
 import {
+  capacityOf,
   guarded,
   isLater,
+  lacksCapacity,
   newSecrets,
   type Objections,
+  type Refused,
+  refuse,
   refuseUnaskedReaders,
+  someOf,
 } from '../../src/protocol/index.ts';
-import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Member, Payload, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { judgeByRollCall, rollCallOfTakeover } from './roll-call.ts';
@@ -49,10 +54,33 @@ export function guardDraft(
     objections: [
       lacking,
       takesBack ? guarded('told-removed', undefined, { removed: true }) : null,
+      request.change.kind === 'capacity' ? refuseRaise(needs, before, drafted) : null,
       ...objections,
     ],
     notes,
   };
+}
+
+// g[impl capacity.raised]
+/** No option lifts this refusal: a member that reads no version any more cannot be upgraded from the leader. */
+function refuseRaise({ reportOf }: GuardNeeds, before: Payload, drafted: Payload): Refused | null {
+  if (capacityOf(drafted) <= capacityOf(before)) return null;
+  const others = before.members.filter(({ fp }) => fp !== before.leader_fp);
+  const older = others.filter(({ fp }) => lacksCapacity(reportOf(fp)?.report));
+  // Since the first raise, no older program has been let in.
+  const unheard = before.capacity === undefined ? others.filter(({ fp }) => reportOf(fp) === undefined) : [];
+  if (older.length + unheard.length === 0) return null;
+  const named = (what: string, members: readonly Member[]) =>
+    members.length === 0 ? [] : [`${what}: ${someOf(members.map(({ label }) => label))}`];
+  const sentences = [
+    'a higher capacity needs version 0.5.0 or later on every member',
+    ...named('Upgrade the older program on these', older),
+    ...named('These have not reported their program, so wait for them or revoke them', unheard),
+  ];
+  return refuse('requirements_invalid', sentences.join('. '), {
+    outdated: older.map(({ fp }) => fp),
+    unheard: unheard.map(({ fp }) => fp),
+  });
 }
 
 /** Objects to a draft that gives a secret to a member by accident. */

@@ -4,7 +4,7 @@ import { payloadView, unknownParts } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
 
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
-const readAtOnce = 8;
+const readAtOnce = 2;
 
 export interface LastListing {
   readonly version: Version;

@@ -3,14 +3,28 @@
  * Each payload is encoded as a line once for all links.
  */
 import type { GroveStore, HeldPayload, Signer } from '../../src/ports/index.ts';
-import { type PayloadDigest, payloadView, versionLineBytes } from '../../src/protocol/index.ts';
+import {
+  encodeRoster,
+  lineBytesMax,
+  type PayloadDigest,
+  payloadBytesLeaderMax,
+  payloadView,
+  peekCapacity,
+  readCapacity,
+  splicesMaxOf,
+  versionLineBytes,
+} from '../../src/protocol/index.ts';
 import type { Payload, Version } from '../../src/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const shelvedMax = 8;
+/** Of large payloads fewer are kept, but always the one in force, its predecessor and a candidate. */
+const shelvedMin = 3;
+const shelvedBytesMax = 8 * 1_048_576;
 /** Members that reconnect after one outage have missed the same few versions. */
 const catchUpsMax = 16;
+const catchUpBytesMax = 8 * 1_048_576;
 
 export interface ShelvedPayload {
   readonly hash: string;
@@ -22,6 +36,8 @@ export interface ShelvedPayload {
   /** The `version` line without its newline. */
   readonly line: Uint8Array;
   readonly lineBytes: number;
+  /** The `roster` line, for a node that does not know this one as a member; null when the payload has the default size. */
+  readonly roster: Uint8Array | null;
   /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
   readonly patch: PatchLine | null;
 }
@@ -46,8 +62,9 @@ export interface PayloadShelf {
   patch(payload: ShelvedPayload, previous: Version, received?: PatchLine): PatchLine | null;
   /**
    * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
+   * `isForOlder`: the peer reads no line that names a capacity.
    */
-  patchFrom(base: Version, payload: ShelvedPayload): Uint8Array | null;
+  patchFrom(base: Version, payload: ShelvedPayload, isForOlder?: boolean): Uint8Array | null;
 }
 
 /** A leader uses its own key, even if an old store lacks it. */
@@ -59,7 +76,7 @@ export function createPayloadShelf(
   const shelf = new Map<string, ShelvedPayload>();
   /** The last entry of the shelf. */
   let latest: ShelvedPayload | null = null;
-  /** The results of `patchFrom` for one payload, by the hash of their base. */
+  /** The results of `patchFrom` for one payload, by their base and their reader. */
   let catchUps = { payload: latest as ShelvedPayload | null, lines: new Map<string, Uint8Array | null>() };
 
   function keep(payload: ShelvedPayload): ShelvedPayload {
@@ -68,7 +85,8 @@ export function createPayloadShelf(
     shelf.delete(payload.hash);
     shelf.set(payload.hash, payload);
     for (const hash of shelf.keys()) {
-      if (shelf.size <= shelvedMax) break;
+      const bytes = bytesOf([...shelf.values()].map(({ canonical }) => canonical));
+      if (shelf.size <= (bytes > shelvedBytesMax ? shelvedMin : shelvedMax)) break;
       shelf.delete(hash);
     }
     return payload;
@@ -104,17 +122,21 @@ export function createPayloadShelf(
   }
 
   // g[impl gossip.patch]
-  function patchFrom(version: Version, payload: ShelvedPayload): Uint8Array | null {
-    if (payload.patch?.base === version.hash) return payload.patch.line;
-    if (catchUps.payload !== payload || catchUps.lines.size >= catchUpsMax)
-      catchUps = { payload, lines: new Map() };
-    const known = catchUps.lines.get(version.hash);
+  function patchFrom(version: Version, payload: ShelvedPayload, isForOlder = false): Uint8Array | null {
+    const { patch } = payload;
+    if (patch?.base === version.hash && !(isForOlder && peekCapacity(patch.line) !== undefined))
+      return patch.line;
+    const isFull =
+      catchUps.lines.size >= catchUpsMax || bytesOf([...catchUps.lines.values()]) > catchUpBytesMax;
+    if (catchUps.payload !== payload || isFull) catchUps = { payload, lines: new Map() };
+    const key = `${version.hash} ${isForOlder}`;
+    const known = catchUps.lines.get(key);
     if (known !== undefined) return known;
     const base = findBase(version);
     if (base === null) return null;
-    const line = encodePatch(base, payload);
+    const line = encodePatch(base, payload, isForOlder);
     const shorter = line.length < payload.lineBytes ? line : null;
-    catchUps.lines.set(version.hash, shorter);
+    catchUps.lines.set(key, shorter);
     return shorter;
   }
 
@@ -129,8 +151,14 @@ export function createPayloadShelf(
     return { hash, payload, canonical: work.digestPayload(payload).canonical };
   }
 
-  function encodePatch(base: PatchBase, { canonical, signed }: ShelvedPayload): Uint8Array {
-    return work.encodePatch(base, canonical, signed.signature);
+  function encodePatch(
+    base: PatchBase,
+    { canonical, signed }: ShelvedPayload,
+    isForOlder = false,
+  ): Uint8Array {
+    const capacityBytes = readCapacity(signed.payload)?.bytes;
+    const bounds = { capacityBytes, splicesMax: splicesMaxOf(capacityBytes ?? payloadBytesLeaderMax) };
+    return work.encodePatch(base, canonical, signed.signature, isForOlder ? undefined : bounds);
   }
 
   return {
@@ -148,6 +176,10 @@ export function createPayloadShelf(
   };
 }
 
+function bytesOf(lines: readonly (Uint8Array | null)[]): number {
+  return lines.reduce((sum, line) => sum + (line?.length ?? 0), 0);
+}
+
 export function patchBaseOf({ hash, canonical, signed }: ShelvedPayload): PatchBase {
   return { hash, canonical, payload: signed.payload };
 }
@@ -162,6 +194,7 @@ class Shelved implements ShelvedPayload {
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;
   #line: Uint8Array | null = null;
+  #roster: Uint8Array | null = null;
   #payload: Payload | null = null;
 
   constructor(hash: string, signed: HeldPayload, canonical: Uint8Array, work: PayloadWork) {
@@ -172,14 +205,30 @@ class Shelved implements ShelvedPayload {
   }
 
   get lineBytes(): number {
-    return versionLineBytes(this.canonical, this.signed.leader_key !== null);
+    return versionLineBytes(
+      this.canonical,
+      this.signed.leader_key !== null,
+      readCapacity(this.signed.payload)?.bytes,
+    );
   }
 
   // g[impl gossip.version-line]
   get line(): Uint8Array {
-    const { signature, leader_key } = this.signed;
-    this.#line ??= this.#work.encodeVersionLine(this.canonical, signature, leader_key ?? undefined);
+    const { payload, signature, leader_key } = this.signed;
+    this.#line ??= this.#work.encodeVersionLine(
+      this.canonical,
+      signature,
+      leader_key ?? undefined,
+      readCapacity(payload)?.bytes,
+    );
     return this.#line;
+  }
+
+  get roster(): Uint8Array | null {
+    const { leader_key } = this.signed;
+    if (this.lineBytes <= lineBytesMax || leader_key === null) return null;
+    this.#roster ??= encodeRoster(this.payload, leader_key);
+    return this.#roster;
   }
 
   get payload(): Payload {

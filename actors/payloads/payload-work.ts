@@ -37,15 +37,27 @@ export interface PayloadWork {
     payload: { readonly [key: string]: Json },
     sha256?: (bytes: Uint8Array) => string,
   ): PayloadDigest;
-  encodeVersionLine(canonical: Uint8Array, signature: string, leaderKey?: string): Uint8Array;
+  encodeVersionLine(
+    canonical: Uint8Array,
+    signature: string,
+    leaderKey?: string,
+    capacityBytes?: number,
+  ): Uint8Array;
   diffPayloads(previous: Payload | null, next: Payload): PayloadDiff;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
-  encodePatch(base: PatchBase, next: Uint8Array, signature: string): Uint8Array;
+  encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds?: PatchBounds): Uint8Array;
   /** The message that a patch stands for; null when it does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
   reportSignedBytes(report: Report): Uint8Array;
   /** The fingerprint of a report's key. */
   authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
+}
+
+/** Absent: the patch is one that programs up to version 0.4.0 read. */
+export interface PatchBounds {
+  readonly splicesMax: number;
+  /** Undefined at the default capacity. */
+  readonly capacityBytes: number | undefined;
 }
 
 /** The payload that a patch applies to. */
@@ -66,8 +78,13 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
     diffPayloads,
     reportSignedBytes,
     authorOf: cachedAuthors(2 * limits.membersMax),
-    encodePatch: (base, next, signature) =>
-      encodePatchLine(base.hash, diffCanonical(base.canonical, next), signature),
+    encodePatch: (base, next, signature, bounds) =>
+      encodePatchLine(
+        base.hash,
+        diffCanonical(base.canonical, next, bounds?.splicesMax),
+        signature,
+        bounds?.capacityBytes,
+      ),
     applyPatch: (patch, base) => patchedVersion(patch, base, limits),
   };
 }

@@ -1,7 +1,6 @@
 /** For a node that is upgraded during a trial: version 0.2.0 took a tried value for a good one once its probation had passed. */
 import type { PhaseChange } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
-import { payloadView } from '../../src/protocol/index.ts';
 import { untriedText } from '../apps/grove-value.ts';
 import { copyLastGood } from '../apps/last-good.ts';
 import type { Needs } from '../node-resources.ts';
@@ -22,9 +21,8 @@ export function recoverUntried(
     .filter(
       ({ groveParam, pendingSeq, misfit }) => names.has(groveParam) && pendingSeq === null && misfit === null,
     );
-  const signed = tried.length === 0 ? undefined : store.membership()?.signed;
-  if (signed === undefined) return null;
-  const payload = payloadView(signed.payload);
+  const payload = tried.length === 0 ? undefined : store.inForce()?.payload;
+  if (payload === undefined) return null;
   const untried = tried.map(
     ({ appParam, groveParam }) => [appParam, untriedText(needs.ports, payload, groveParam)] as const,
   );

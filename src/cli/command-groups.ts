@@ -50,6 +50,11 @@ export const commandGroups: readonly CommandGroup[] = [
   },
   {
     below: 'grove',
+    names: ['capacity'],
+    load: async () => (await import('./commands/capacity.ts')).addCapacityCommand,
+  },
+  {
+    below: 'grove',
     names: ['rollout'],
     load: async () => (await import('./commands/rollout.ts')).addRolloutCommand,
   },

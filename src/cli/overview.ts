@@ -53,6 +53,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['join', 'join a grove with a token or an invite'],
       ['rename', 'give a member another label'],
       ['revoke', 'revoke a member'],
+      ['capacity', 'show what takes the room in the grove, or raise the limit'],
       ['leave', 'take this node out of its grove'],
       ['fingerprint', "print this node's fingerprint"],
     ],

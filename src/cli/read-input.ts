@@ -1,5 +1,6 @@
 /** Reads a command's additional input from a file or from standard input. */
 import { expandHome, readTextFile } from '../files/index.ts';
+import { capacityBytesMax } from '../protocol/index.ts';
 import { decodeText } from '../text/index.ts';
 import type { CtlIo } from './context.ts';
 import { usageError } from './exit.ts';
@@ -13,8 +14,18 @@ export const binaryRemedy =
   '. A value is text of at most 64 KiB. For a binary file of up to 48 KiB, set the output of `base64 -w0 FILE`, and write `{{name | from-base64}}` in the template';
 
 /** The text of a file, or of standard input for `-`. Throws a usage error that says what is wrong with it. */
-export async function readInput(io: CtlIo, path: string, remedy = ''): Promise<string> {
-  return path === '-' ? readStdin(io.stdin, remedy) : readFile(io, path, remedy);
+export async function readInput(
+  io: CtlIo,
+  path: string,
+  remedy = '',
+  bytesMax = inputBytesMax,
+): Promise<string> {
+  return path === '-' ? readStdin(io.stdin, remedy, bytesMax) : readFile(io, path, remedy, bytesMax);
+}
+
+/** A params file may hold all values of the largest grove. */
+export function readParamsFile(io: CtlIo, path: string): Promise<string> {
+  return readInput(io, path, '', capacityBytesMax);
 }
 
 // i[impl ctl.param-input]
@@ -27,7 +38,7 @@ export async function readValue(
   if (given !== undefined && file !== undefined) throw usageError('give a value or --file, not both');
   if (file !== undefined) return readInput(io, file, binaryRemedy);
   if (given === undefined) throw usageError('give a value, - for standard input, or --file FILE');
-  return given === '-' ? readStdin(io.stdin, binaryRemedy) : given;
+  return given === '-' ? readInput(io, given, binaryRemedy) : given;
 }
 
 /** What an input is called in messages about its lines. */
@@ -35,23 +46,22 @@ export function inputName(path: string): string {
   return path === '-' ? 'standard input' : path;
 }
 
-function readFile(io: CtlIo, path: string, remedy: string): string {
+function readFile(io: CtlIo, path: string, remedy: string, bytesMax: number): string {
   if (path === '') throw usageError('the name of the file is empty');
   try {
-    return readTextFile(expandHome(path, io.env), inputBytesMax, remedy);
+    return readTextFile(expandHome(path, io.env), bytesMax, remedy);
   } catch (cause) {
     throw usageError((cause as Error).message, { cause });
   }
 }
 
-async function readStdin(stdin: CtlIo['stdin'], remedy: string): Promise<string> {
+async function readStdin(stdin: CtlIo['stdin'], remedy: string, bytesMax: number): Promise<string> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of stdin) {
     chunks.push(Buffer.from(chunk));
     size += chunk.length;
-    if (size > inputBytesMax)
-      throw usageError(`standard input is longer than ${inputBytesMax} bytes${remedy}`);
+    if (size > bytesMax) throw usageError(`standard input is longer than ${bytesMax} bytes${remedy}`);
   }
   const decoded = decodeText(Buffer.concat(chunks));
   if (!decoded.ok) throw usageError(`standard input ${decoded.problem}${remedy}`);

@@ -1,7 +1,7 @@
 /** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
 
 import type { LinkClosed } from '../ports/transport.ts';
-import { arrivalMsMax, closeCodes, isObject, refusalOf } from '../protocol/index.ts';
+import { closeCodes, isObject, longestArrivalMs, refusalOf } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
@@ -189,7 +189,7 @@ async function requestOn(
   whyOver: WhyOver,
 ): Promise<Verdict<Json, Refusal>> {
   // A join goes on while its payload arrives, which takes minutes on a slow line.
-  const slowMs = request.method === '/grove/join' ? arrivalMsMax : 0;
+  const slowMs = request.method === '/grove/join' ? longestArrivalMs : 0;
   const deadlineMs = options.answerTimeoutMs ?? answerTimeoutMsDefault + slowMs;
   const stream = connection.openStream('bidirectional');
   if (stream === null) throw await lateReason(whyOver, options);

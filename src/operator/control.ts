@@ -279,6 +279,8 @@ export interface HistoryEntry {
   readonly next_leader?: NamedMember;
   /** This version names the recovery key of the grove for the first time. */
   readonly names_recovery_key?: true;
+  /** This version sets the grove's capacity. */
+  readonly capacity_bytes?: number;
   /** What this version asks members to try again, such as `shop on clinic-7`. */
   readonly retry?: string;
   /** The version before is not stored here, so `changes` is empty. */
@@ -390,7 +392,7 @@ export interface NodeControl extends TrialControl, SignersControl {
    * linked member. With `app-kind`: those whose program knows no signed apps. With `records`: those whose
    * program reads definitions as 0.3.0 does.
    */
-  olderMembers(feature?: 'levels' | 'app-kind' | 'records'): Promise<readonly NamedMember[]>;
+  olderMembers(feature?: 'levels' | 'app-kind' | 'records' | 'capacity'): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

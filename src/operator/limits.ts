@@ -1,6 +1,8 @@
 /** Every bound of the operator interface, in one place. */
+import { capacityBytesMax, scaledBound } from '../protocol/index.ts';
+
 export interface OperatorLimits {
-  /** Bytes of one request. */
+  /** Bytes of one request, at the default capacity. */
   readonly requestBytesMax: number;
   /** Bytes of one answer, as a client accepts it. */
   readonly answerBytesMax: number;
@@ -29,6 +31,14 @@ export const operatorLimits: OperatorLimits = {
   streamsPerConnectionMax: 80,
 };
 
+// g[impl capacity.bounds]
+/** The limits in a grove with this capacity: one request can set all that fits into a version. */
+export function operatorLimitsOf(capacityBytes = 0, limits = operatorLimits): OperatorLimits {
+  const requestBytesMax = Math.max(limits.requestBytesMax, 2 * capacityBytes);
+  const requestDeadlineMs = Math.ceil((limits.requestDeadlineMs * requestBytesMax) / limits.requestBytesMax);
+  return { ...limits, requestBytesMax, requestDeadlineMs };
+}
+
 /** Keys a node authorises at once, from the database and from the file. */
 export const operatorKeysMax = 1_000;
 /** Bytes of `authorized_keys`; a longer file is not read. */
@@ -36,7 +46,7 @@ export const keysFileBytesMax = 262_144;
 /** Bytes handed to a stream in one piece. */
 export const writeChunkBytesMax = 16_384;
 /** Entries of one list in a change of params: more than the values of all levels that a payload has room for. */
-export const applyChangesMax = 8_192;
+export const applyChangesMax = scaledBound(8_192, capacityBytesMax);
 /** Groups that one invite or one token names. */
 export const newcomerGroupsMax = 16;
 /** The message that is kept with a version. */

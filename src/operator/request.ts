@@ -1,6 +1,6 @@
 /** Reads a request: strict JSON, then the envelope. Each method checks its own `params`. */
 import * as z from 'zod';
-import { parseStrictJson, printable } from '../protocol/index.ts';
+import { limitsOf, parseStrictJson, printable } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { ownWords } from './schema-words.ts';
@@ -21,8 +21,8 @@ const envelopeSchema = z.strictObject({
 });
 
 // i[impl request.strict]
-export function parseRequest(bytes: Uint8Array): Verdict<OperatorRequest, Refusal> {
-  const json = parseStrictJson(bytes);
+export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Verdict<OperatorRequest, Refusal> {
+  const json = parseStrictJson(bytes, limitsOf(capacityBytes));
   if (!json.ok) return refuse('invalid_request', `the request is not strict JSON: ${json.reason.message}`);
   const envelope = envelopeSchema.safeParse(json.value, { error: ownWords });
   if (!envelope.success) return refuseShape(envelope.error, 'the request');

@@ -18,7 +18,7 @@ import { refuse } from './errors.ts';
 import { type EventsWanted, streamEvents } from './event-stream.ts';
 import { buildInvite } from './invite-builder.ts';
 import type { AuthorisedKey, AuthorisedKeys } from './keys.ts';
-import { type OperatorLimits, operatorLimits } from './limits.ts';
+import { type OperatorLimits, operatorLimits, operatorLimitsOf } from './limits.ts';
 import { LineStream } from './line-stream.ts';
 import type { MethodNode, MethodOutcome, Surroundings } from './method.ts';
 import { runMethod } from './methods.ts';
@@ -179,7 +179,8 @@ async function serveStream(session: Session, client: Client, stream: Stream): Pr
 }
 
 async function serveRequest(session: Session, client: Client, stream: Stream): Promise<void> {
-  const { limits, timers } = session;
+  const { timers } = session;
+  const limits = operatorLimitsOf(raisedCapacity(session), session.limits);
   const body = openBody(stream, {
     bytesMax: limits.requestBytesMax,
     deadlineMs: limits.requestDeadlineMs,
@@ -213,7 +214,7 @@ async function answerElsewhere(
   role: Role,
 ): Promise<MethodOutcome> {
   if (session.inFlight >= session.limits.requestsInFlightMax) return refuseBusy(session.limits);
-  const request = parseRequest(bytes);
+  const request = parseRequest(bytes, raisedCapacity(session));
   if (!request.ok) return request;
   session.inFlight += 1;
   const afterAnswer: (() => void)[] = [];
@@ -230,6 +231,11 @@ async function answerElsewhere(
     session.inFlight -= 1;
     for (const action of afterAnswer) action();
   }
+}
+
+function raisedCapacity({ control }: Session): number | undefined {
+  const held = control.version();
+  return held.ok ? held.value.capacity?.bytes : undefined;
 }
 
 function refuseBusy({ requestsInFlightMax }: OperatorLimits): MethodOutcome {
@@ -252,7 +258,7 @@ async function respond(
   bytes: Uint8Array,
   afterAnswer: (() => void)[],
 ): Promise<MethodOutcome> {
-  const request = parseRequest(bytes);
+  const request = parseRequest(bytes, raisedCapacity(session));
   if (!request.ok) return request;
   const key = session.options.keys.find(client.connection.fingerprint);
   // The key may have been revoked after the request was sent.

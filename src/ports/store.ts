@@ -8,6 +8,7 @@ import type {
   Json,
   Member,
   Param,
+  Payload,
   Report,
   RequestActor,
   Role,
@@ -68,6 +69,8 @@ export interface PayloadCommit extends FollowedRows {
   readonly version: Version;
   /** The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to `version.hash`. */
   readonly canonical: Uint8Array;
+  /** The typed view of `canonical`. */
+  readonly payload?: Payload;
   readonly signature: string;
   /** The members of the payload, for the projections. */
   readonly members: readonly Member[];
@@ -242,6 +245,8 @@ export interface LeadingKeyRow {
 /** The optional methods are those that a store written for 0.2.0 lacks. */
 export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   membership(): Membership | null;
+  /** The payload of the membership, which is read and verified only once. All callers share it. */
+  inForce?(): PayloadInForce | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;
   /** The same without waiting for the disk: it survives a killed process at once, and a power failure a second later. */
@@ -326,3 +331,7 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
 
 /** A store as the inside of a node sees it. */
 export type CompleteStore = Omit<Required<GroveStore>, 'apps'> & { readonly apps: CompleteAppStore };
+
+export interface PayloadInForce extends Pick<Membership, 'current' | 'leaderKey' | 'revokedAtSeq'> {
+  readonly payload: Payload;
+}

@@ -21,6 +21,8 @@ export interface LinkHandler {
   line(bytes: Uint8Array): void;
   /** The peer broke the framing: too long a line, a second stream, bytes after the end. The link is already being closed with `protocol_error`. */
   malformed(detail: string): void;
+  /** Whether the peer may send a line above the default size. Absent: it may not. */
+  isMember?(): boolean;
   /** The peer has read all waiting bytes. Called only after `send` had to queue some. */
   drained?(): void;
   closed(end: LinkClosed): void;
@@ -42,9 +44,11 @@ export interface Link {
   readonly waitingBytes: number;
   /** Bytes received of a line that is not complete yet. Absent where lines arrive in one piece. */
   readonly arrivingBytes?: number;
+  /** What that line may grow to. Above the default size in a grove with a raised capacity. */
+  readonly arrivingBytesMax?: number;
   /** `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives. */
   readonly receivedBytes?: number;
-  /** Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not read `linkBufferedBytesMax` bytes. */
+  /** Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not read `bufferedBytesMaxFor` the longest waiting line. The line must not be changed afterwards. */
   send(line: Uint8Array): boolean;
   /** Finishes the stream, gives the peer up to a second to read it, then closes with code and reason. Idempotent. */
   close(code: number, reason: string): void;
@@ -107,10 +111,18 @@ export interface LinkTransport {
   /**
    * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is no link. `done` is
    * called once, unless the request is cancelled first. Absent, with `offerIntroductions`: the transport has no introductions.
+   * A `roster` line may come first. If `provesMember` accepts it, the line may be above the default size.
    */
-  askIntroduction?(address: string, done: (introduction: Introduction) => void): () => void;
-  /** Sends a line to each node that asks and passes the trust gate; null refuses it. One offer at a time. Returns how to stop. */
-  offerIntroductions?(lineFor: (fingerprint: string) => Uint8Array | null): () => void;
+  askIntroduction?(
+    address: string,
+    done: (introduction: Introduction) => void,
+    provesMember?: (fingerprint: string, roster: Uint8Array) => boolean,
+  ): () => void;
+  /** Sends a line, after the roster if there is one, to each node that asks and passes the trust gate; null refuses it. One offer at a time. Returns how to stop. */
+  offerIntroductions?(
+    lineFor: (fingerprint: string) => Uint8Array | null,
+    roster?: () => Uint8Array | null,
+  ): () => void;
   /** Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. */
   setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }

@@ -4,14 +4,16 @@
  */
 import { assert } from './assert.ts';
 
-// The payload (shared).
+// The payload (shared), at the default capacity. `limitsOf` has the bounds of a grove that has raised it.
 /** Canonical JSON of a payload; more is refused by every receiver. */
 export const payloadBytesMax = 262_144;
 /** Where a leader stops growing its payload, so that a payload it signs always has room to shrink. */
 export const payloadBytesLeaderMax = 245_760;
+/** The highest capacity that an operator can set in place of `payloadBytesLeaderMax`. */
+export const capacityBytesMax = 8 * 1_048_576;
 export const membersMax = 2_000;
 export const paramsMax = 1_024;
-/** Most places in which a payload may differ from the base of its patch. */
+/** Most splices of a patch whose line names no capacity. Programs up to version 0.4.0 read no more. */
 export const payloadSplicesMax = 32;
 export const paramValueBytesMax = 65_536;
 export const labelCharactersMax = 64;
@@ -166,7 +168,7 @@ export interface PayloadLimits {
   readonly jsonValuesMax: number;
 }
 
-/** What every node on a network accepts. A simulation of larger groves passes its own limits. */
+/** What every node accepts at the default capacity. A simulation of larger groves passes its own limits. */
 export const payloadLimits: PayloadLimits = {
   membersMax,
   payloadBytesMax,
@@ -174,3 +176,46 @@ export const payloadLimits: PayloadLimits = {
   lineBytesMax,
   jsonValuesMax,
 };
+
+export function isCapacity(bytes: unknown): bytes is number {
+  return (
+    typeof bytes === 'number' &&
+    Number.isInteger(bytes) &&
+    bytes >= payloadBytesLeaderMax &&
+    bytes <= capacityBytesMax
+  );
+}
+
+/** A bound of the default capacity, raised in proportion to this capacity. */
+export function scaledBound(bound: number, capacityBytes = payloadBytesLeaderMax): number {
+  return Math.ceil((bound * capacityBytes) / payloadBytesLeaderMax);
+}
+
+// g[impl capacity.bounds]
+/** The bounds of a grove with this capacity. The headroom is a quarter, because a hand-over adds a key to every site's secret. */
+export function limitsOf(capacityBytes: number | undefined, base = payloadLimits): PayloadLimits {
+  if (capacityBytes === undefined || capacityBytes <= base.payloadBytesLeaderMax) return base;
+  const withHeadroom = Math.ceil(capacityBytes * 1.25);
+  return {
+    membersMax: base.membersMax,
+    payloadBytesMax: withHeadroom,
+    payloadBytesLeaderMax: capacityBytes,
+    lineBytesMax: withHeadroom + (lineBytesMax - payloadBytesMax),
+    jsonValuesMax: scaledBound(jsonValuesMax, capacityBytes),
+  };
+}
+
+/** For code that cannot know the capacity of its grove. */
+export const highestLimits = limitsOf(capacityBytesMax);
+
+/** Most splices of a patch whose line names this capacity, or none. A splice is four JSON values. */
+export function splicesMaxOf(capacityBytes: number | undefined): number {
+  return capacityBytes === undefined
+    ? payloadSplicesMax
+    : Math.floor(limitsOf(capacityBytes).jsonValuesMax / 5);
+}
+
+/** What a link may buffer while it sends a line of this length: that line and the next one, and the usual room for others. */
+export function bufferedBytesMaxFor(lineBytes: number): number {
+  return linkBufferedBytesMax + (lineBytes > lineBytesMax ? 2 * lineBytes : 0);
+}

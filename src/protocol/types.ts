@@ -166,7 +166,16 @@ export interface Payload extends Succession, Levels {
   readonly secrets: readonly SecretEntry[];
   /** Oldest first. Absent until the leader has asked for a retry. */
   readonly retries?: readonly Retry[];
+  /** Absent at the default capacity. */
+  readonly capacity?: Capacity;
 }
+
+/** A raised limit on the size of a grove's payloads. */
+export type Capacity = {
+  readonly bytes: number;
+  /** The leader's signature of this payload's roster, 128 hex digits. */
+  readonly roster: string;
+};
 
 /** Which failures members are asked to try again. An empty scope means all failures. */
 export type RetryScope = {
@@ -213,6 +222,8 @@ export interface HelloMessage {
   readonly reports?: boolean;
   /** The sender has just started after a crash, and may have lost a newer payload than the one it claims. */
   readonly recovering?: boolean;
+  /** The sender reads lines that name a capacity. Absent up to version 0.4.0. */
+  readonly large?: true;
 }
 
 export interface VersionMessage {
@@ -231,6 +242,8 @@ export interface PatchMessage {
   /** Hash of the payload to patch. */
   readonly base: string;
   readonly splices: readonly Splice[];
+  /** The capacity that the line names, which bounds the patched payload. */
+  readonly capacity?: number;
   /** Of the patched payload, by the key of the base. */
   readonly signature: string;
 }
@@ -506,6 +519,7 @@ type ChangeOfKind =
   /** Wraps the keys of secrets for members whose public keys are known by now. */
   | { readonly kind: 'share-keys' }
   | { readonly kind: 'retry'; readonly scope: RetryScope }
+  | { readonly kind: 'capacity'; readonly bytes: number }
   /** The same content under the next number: how a leader ends a fork. */
   | {
       readonly kind: 'republish';

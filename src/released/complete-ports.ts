@@ -19,7 +19,7 @@ import type {
   GroveStore,
   OfferRefusal,
 } from '../ports/index.ts';
-import { appOfParam, completed } from '../protocol/index.ts';
+import { appOfParam, completed, payloadView } from '../protocol/index.ts';
 
 const nothing = () => {};
 
@@ -76,9 +76,13 @@ const withoutCare: CompleteStore['care'] = {
 };
 
 export function completeStore(store: GroveStore): CompleteStore {
+  const inForce = () => {
+    const membership = store.membership();
+    return membership && { ...membership, payload: payloadView(membership.signed.payload) };
+  };
   return completed(
     store,
-    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [], care: withoutCare },
+    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [], care: withoutCare, inForce },
     { apps: completeApps(store) },
   );
 }

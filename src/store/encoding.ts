@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import {
   assert,
   payloadHash as hashWith,
+  highestLimits,
   isHex,
   isObject,
   isUuid,
@@ -67,7 +68,10 @@ export function payloadHash(canonical: Uint8Array): string {
 
 /** The canonical bytes as JSON. It was read strictly before it was stored, so damage is the only way this fails. */
 export function parsePayload(canonical: Uint8Array, path: string): { readonly [key: string]: Json } {
-  return parseJson<{ readonly [key: string]: Json }>(Buffer.from(canonical).toString('utf8'), path);
+  return parseJson<{ readonly [key: string]: Json }>(
+    Buffer.from(canonical.buffer, canonical.byteOffset, canonical.length).toString('utf8'),
+    path,
+  );
 }
 
 export function parseJson<Shape>(text: string, path: string): Shape {
@@ -97,7 +101,7 @@ export function signedToColumns(signed: SignedPayload): { [column in keyof Signe
 
 /** Reads a stored payload as strictly as one from a peer, because a damaged disk may return anything. */
 export function columnsToSigned(columns: SignedColumns, path: string): SignedPayload {
-  const read = parseStrictJson(columns.payload);
+  const read = parseStrictJson(columns.payload, highestLimits);
   if (!read.ok || !isObject(read.value)) throw damagedRow(path, read.ok ? undefined : read.reason);
   return {
     payload: read.value,

@@ -13,7 +13,7 @@ import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { bytesToHex, damagedRow, hexToBytes, type PayloadCells, parsePayload } from './encoding.ts';
-import { boundedLimit, historyBytesMax, historyVersionsMax, limitSql, setAsideMax } from './limits.ts';
+import { boundedLimit, historyBytesMaxOf, historyVersionsMax, limitSql, setAsideMax } from './limits.ts';
 
 interface VersionColumns {
   readonly seq: number;
@@ -142,7 +142,11 @@ export function historyTable(
       if (loser !== undefined) aside.keep([{ ...loser, leaderKey: commit.leaderKey }], seq);
       statement.run(commit.version.seq, cell, signature, commit.receivedAt);
       if (commit.replacesSameSeq) pruner.recount();
-      pruner.added(commit.canonical.length, commit.receivedAt);
+      pruner.added(
+        commit.canonical.length,
+        commit.receivedAt,
+        historyBytesMaxOf(commit.payload?.capacity?.bytes),
+      );
     },
     endTerm: (sharedUpTo, untilSeq) => {
       const signedBy = (seq: number) => formerLeaders.keyAt(seq) ?? leaderKey();
@@ -297,7 +301,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
 }
 
 interface Pruner {
-  added(bytes: number, receivedAt: string): void;
+  added(bytes: number, receivedAt: string, bytesMax: number): void;
   recount(): void;
 }
 
@@ -305,6 +309,7 @@ interface DatedVersion {
   readonly seq: number;
   /** `YYYY-MM-DD`, in UTC. */
   readonly day: string;
+  readonly bytes: number;
 }
 
 // g[impl store.history-bound] g[impl recovery.daily-versions]
@@ -314,15 +319,11 @@ function historyPruner(connection: Connection): Pruner {
     'SELECT count(*) AS versions, sum(length(payload)) AS bytes FROM grove_versions',
   );
   const next = connection.prepare<DatedVersion>(
-    'SELECT seq, substr(received_at, 1, 10) AS day FROM grove_versions WHERE seq > ? ORDER BY seq LIMIT 1',
+    'SELECT seq, substr(received_at, 1, 10) AS day, length(payload) AS bytes FROM grove_versions WHERE seq > ? ORDER BY seq LIMIT 1',
   );
   const drop = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
-  const sizes = connection.prepare<{ readonly seq: number; readonly bytes: number }>(
-    'SELECT seq, length(payload) AS bytes FROM grove_versions ORDER BY seq DESC',
-  );
-  const dropUpTo = connection.prepare('DELETE FROM grove_versions WHERE seq <= ?');
 
-  /** `daily` are the oldest rows, and `versions` counts the others. `bytes` is an upper bound. Null: not known. */
+  /** `daily` are the oldest rows, and `versions` and `bytes` count the others. Null: not known. */
   let kept: { versions: number; bytes: number; daily: DatedVersion[] } | null = null;
 
   function count(): NonNullable<typeof kept> {
@@ -332,41 +333,29 @@ function historyPruner(connection: Connection): Pruner {
 
   /**
    * The oldest of the newest versions becomes a daily one or goes. Of the time before `firstDay` the last version stays:
-   * it was in force on that day, and in a quiet grove it is the only one from before a theft.
+   * it was in force on that day, and in a quiet grove it is the only one from before a theft. Returns the bytes of that oldest version.
    */
-  function retire(daily: DatedVersion[], firstDay: string): void {
+  function retire(daily: DatedVersion[], firstDay: string): number {
     const leaving = next.get(daily.at(-1)?.seq ?? 0);
-    if (leaving === undefined) return;
+    if (leaving === undefined) return 0;
     if (leaving.day >= firstDay && leaving.day === daily.at(-1)?.day) drop.run(leaving.seq);
     else daily.push(leaving);
     const old = daily.filter(({ day }) => day < firstDay).length;
     for (const { seq } of daily.splice(0, Math.max(old - 1, daily.length - historyDays - 1, 0)))
       drop.run(seq);
-  }
-
-  function dropBeyondBytes(): void {
-    let bytes = 0;
-    for (const version of sizes.all()) {
-      bytes += version.bytes;
-      if (bytes <= historyBytesMax) continue;
-      dropUpTo.run(version.seq);
-      return;
-    }
+    return leaving.bytes;
   }
 
   return {
-    added: (bytes, receivedAt) => {
+    added: (bytes, receivedAt, bytesMax) => {
       kept =
         kept === null
           ? count()
           : { daily: kept.daily, versions: kept.versions + 1, bytes: kept.bytes + bytes };
-      for (; kept.versions > historyVersionsMax; kept.versions -= 1) {
+      for (; kept.versions > (kept.bytes > bytesMax ? 1 : historyVersionsMax); kept.versions -= 1) {
         const firstDay = formatTimestamp((parseTimestamp(receivedAt) ?? 0) - (historyDays - 1) * dayMs);
-        retire(kept.daily, firstDay.slice(0, 10));
+        kept.bytes -= retire(kept.daily, firstDay.slice(0, 10));
       }
-      if (kept.bytes <= historyBytesMax) return;
-      dropBeyondBytes();
-      kept = count();
     },
     recount: () => {
       kept = null;

@@ -7,6 +7,12 @@
 export const historyVersionsMax = 200;
 export const historyBytesMax = 64 * 1024 * 1024;
 
+// g[impl capacity.bounds]
+/** A patch needs its base in the history, so a larger grove keeps more. With the daily versions, it still has to fit a backup. */
+export function historyBytesMaxOf(capacityBytes = 0): number {
+  return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
+}
+
 /** Payloads kept although a new leader's history leaves them out. */
 export const setAsideMax = 200;
 

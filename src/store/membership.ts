@@ -1,5 +1,6 @@
 /** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
-import type { Membership, PayloadCommit } from '../ports/store.ts';
+import type { Membership, PayloadCommit, PayloadInForce } from '../ports/store.ts';
+import { payloadView } from '../protocol/index.ts';
 import type { Role, Version } from '../protocol/types.ts';
 import type { Authentic } from './authentic.ts';
 import type { Connection } from './database.ts';
@@ -36,6 +37,7 @@ export interface CurrentVersion extends Version {
 export interface MembershipTable {
   /** Throws `corrupt` when the payload is not what its leader signed. */
   membership(): Membership | null;
+  inForce(): PayloadInForce | null;
   current(): CurrentVersion | null;
   /** Null without a membership, and for one written before the key was kept. */
   leaderKey(): string | null;
@@ -88,12 +90,20 @@ export function membershipTable(
   /** Caches the bytes of the grove's id, which every commit writes. */
   let grove: { readonly id: string; readonly bytes: Uint8Array } | null = null;
 
+  let inForce: PayloadInForce | null = null;
+
+  function membership(): Membership | null {
+    const columns = select.get();
+    return columns === undefined
+      ? null
+      : toMembership(columns, { cells, isAuthentic, path: connection.path });
+  }
+
   return {
-    membership: () => {
-      const columns = select.get();
-      return columns === undefined
-        ? null
-        : toMembership(columns, { cells, isAuthentic, path: connection.path });
+    membership,
+    inForce: () => {
+      inForce ??= inForceOf(membership());
+      return inForce;
     },
     current: () => {
       if (current !== undefined) return current;
@@ -118,6 +128,7 @@ export function membershipTable(
     },
     forgetKey: () => {
       forgetKey.run();
+      inForce = null;
       details.reread();
     },
     put: (commit, cell, signature) => {
@@ -132,19 +143,29 @@ export function membershipTable(
         joinedAt: commit.receivedAt,
       });
       details.put(commit);
-      const { groveId, leaderFingerprint, version } = commit;
+      const { groveId, leaderFingerprint, version, leaderKey, payload, revokesUs } = commit;
       current = { groveId, leaderFingerprint, ...version };
+      const revokedAtSeq = revokesUs ? version.seq : null;
+      inForce = payload === undefined ? null : { current: version, leaderKey, revokedAtSeq, payload };
     },
     reread: () => {
       current = undefined;
+      inForce = null;
       details.reread();
     },
     clear: () => {
       remove.run();
       current = undefined;
+      inForce = null;
       details.reread();
     },
   };
+}
+
+function inForceOf(membership: Membership | null): PayloadInForce | null {
+  if (membership === null) return null;
+  const { current, leaderKey, revokedAtSeq, signed } = membership;
+  return { current, leaderKey, revokedAtSeq, payload: payloadView(signed.payload) };
 }
 
 /** The row beside it, written when it changes. It goes with the membership. */

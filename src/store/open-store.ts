@@ -226,6 +226,7 @@ function assemble(
   };
   return {
     membership: membership.membership,
+    inForce: membership.inForce,
     leadingKeys: tables.leadingKeys.leadingKeys,
     markDestroyed: tables.leadingKeys.markDestroyed,
     ...notes,

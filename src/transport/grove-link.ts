@@ -1,6 +1,13 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import { closeCodes, completed, LineSplitter, linkBufferedBytesMax, peekType } from '../protocol/index.ts';
+import {
+  bufferedBytesMaxFor,
+  closeCodes,
+  completed,
+  LineSplitter,
+  lineBytesMax,
+  peekType,
+} from '../protocol/index.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -40,7 +47,7 @@ export class GroveLink implements Link {
   readonly #connection: Required<Connection>;
   readonly #stream: Stream;
   readonly #settings: LinkSettings;
-  readonly #lines = new LineSplitter();
+  readonly #lines = new LineSplitter(() => this.#handler?.isMember?.() === true);
   readonly #bytesMax: number;
   readonly #renewalTimer: unknown;
   readonly #over: () => void;
@@ -48,6 +55,8 @@ export class GroveLink implements Link {
   #bytes = 0;
   #readBytes = 0;
   #longLineBytes = 0;
+  /** Of the lines that were sent since the stream's buffer was empty. */
+  #longestLineBytes = 0;
   #malformed: string | null = null;
   #end: LinkClosed | null = null;
   #closing = false;
@@ -101,6 +110,10 @@ export class GroveLink implements Link {
     return this.#lines.pendingBytes + this.#connection.heldBytes;
   }
 
+  get arrivingBytesMax(): number {
+    return this.#lines.pendingBytesMax;
+  }
+
   get receivedBytes(): number {
     return this.#longLineBytes + this.arrivingBytes;
   }
@@ -108,18 +121,17 @@ export class GroveLink implements Link {
   // t[impl link.send]
   send(line: Uint8Array): boolean {
     if (this.#closing || this.#end !== null) return false;
-    const bytes = Buffer.concat([line, newline]);
-    const fits = this.#stream.bufferedBytes + bytes.length <= linkBufferedBytesMax;
+    this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
     // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a time-out.
     if (line.length <= repeatedLineBytesMax && peekType(line) === 'version')
       this.#connection.repeatNextDatagram();
     // A flush to disk may follow in the same turn of the event loop.
-    if (!fits || !this.#stream.writeNow(bytes)) {
+    if (!writeLine(this.#stream, line, bufferedBytesMaxFor(this.#longestLineBytes))) {
       this.#closing = true;
       this.#connection.close(closeCodes.busy, 'the peer does not read');
       return false;
     }
-    this.#count(bytes.length);
+    this.#count(line.length + 1);
     return true;
   }
 
@@ -245,4 +257,10 @@ export class GroveLink implements Link {
     const end = this.#end;
     if (end !== null && this.#handler !== null) this.#handler.closed(end);
   }
+}
+
+/** False when more than `bufferedBytesMax` would wait. A line above the default size is not copied, so that all streams share it. */
+export function writeLine(stream: Stream, line: Uint8Array, bufferedBytesMax: number): boolean {
+  const pieces = line.length > lineBytesMax ? [line, newline] : [Buffer.concat([line, newline])];
+  return pieces.every((piece) => stream.writeNow(piece, bufferedBytesMax));
 }

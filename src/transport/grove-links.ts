@@ -102,9 +102,10 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         () => done(false),
       );
     },
-    askIntroduction: (address, done) => askIntroduction(endpoint, timers, address, done),
-    offerIntroductions: (lineFor) =>
-      serveIntroductions(endpoint, timers, { trust: (fingerprint) => judge(fingerprint), lineFor }),
+    askIntroduction: (address, done, provesMember) =>
+      askIntroduction(endpoint, timers, address, done, provesMember),
+    offerIntroductions: (lineFor, roster) =>
+      serveIntroductions(endpoint, timers, { trust: (fingerprint) => judge(fingerprint), lineFor, roster }),
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;

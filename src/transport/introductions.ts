@@ -6,11 +6,14 @@ import type { Introduction, TrustVerdict } from '../ports/transport.ts';
 import {
   arrivalMsMax,
   type ByteCount,
+  bufferedBytesMaxFor,
   closeCodes,
-  joinBytes,
   keepsLeastRate,
   LineSplitter,
+  longestArrivalMs,
+  peekType,
 } from '../protocol/index.ts';
+import { writeLine } from './grove-link.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Endpoint } from './types.ts';
 
@@ -20,18 +23,20 @@ export const introductionAlpn = 'bes.introduce/1';
 const connectionsMax = 32;
 /** The interval over which an arriving introduction must keep the minimum transfer rate. */
 const lookMs = 15_000;
-const newline = Uint8Array.of(0x0a);
+
+type ProvesMember = (fingerprint: string, roster: Uint8Array) => boolean;
 
 export interface IntroductionOffer {
   trust(fingerprint: string): TrustVerdict;
   lineFor(fingerprint: string): Uint8Array | null;
+  readonly roster?: (() => Uint8Array | null) | undefined;
 }
 
 // t[impl link.introduction]
 export function serveIntroductions(
   endpoint: Endpoint,
   timers: TransportTimers,
-  { trust, lineFor }: IntroductionOffer,
+  { trust, lineFor, roster = () => null }: IntroductionOffer,
 ): () => void {
   return endpoint.register({
     alpn: introductionAlpn,
@@ -45,11 +50,13 @@ export function serveIntroductions(
       const stream = line === null ? null : connection.openStream('unidirectional');
       if (line === null || stream === null)
         return connection.close(closeCodes.unauthorised, 'no version lists both nodes');
-      stream.write(joinBytes([line, newline]));
+      const first = roster();
+      for (const one of first === null ? [line] : [first, line])
+        writeLine(stream, one, bufferedBytesMaxFor(line.length));
       stream.end();
       const timer = timers.setTimeout(
         () => connection.close(closeCodes.busy, 'the peer does not read'),
-        arrivalMsMax,
+        first === null ? arrivalMsMax : longestArrivalMs,
       );
       connection.onClosed(() => timers.clearTimeout(timer));
     },
@@ -62,12 +69,13 @@ export function askIntroduction(
   timers: TransportTimers,
   address: string,
   done: (introduction: Introduction) => void,
+  provesMember: ProvesMember = () => false,
 ): () => void {
   let cancel = endpoint.dial(
     { alpn: introductionAlpn, address, fingerprint: null },
     {
       connected: (connection) => {
-        cancel = readLine(connection, timers, done);
+        cancel = readLine(connection, timers, done, provesMember);
       },
       failed: () => done({ fingerprint: null, line: null, bytes: 0 }),
     },
@@ -75,13 +83,15 @@ export function askIntroduction(
   return () => cancel();
 }
 
-/** Reads the first line that the server sends, and closes. Returns how to close without calling `done`. */
+/** Reads the version that the server sends, and closes. Returns how to close without calling `done`. */
 function readLine(
   connection: Connection,
   timers: TransportTimers,
   done: (introduction: Introduction) => void,
+  provesMember: ProvesMember,
 ): () => void {
-  const splitter = new LineSplitter();
+  let isMember = false;
+  const splitter = new LineSplitter(() => isMember);
   let bytes = 0;
   let isOver = false;
   let timer: unknown = null;
@@ -95,11 +105,17 @@ function readLine(
     close();
     done({ fingerprint: connection.fingerprint, line, bytes });
   };
+  const take = (line: Uint8Array) => {
+    if (isMember || peekType(line) !== 'roster') end(line);
+    else if (provesMember(connection.fingerprint, line)) isMember = true;
+    else end(null);
+  };
   const count = (): ByteCount => ({ bytes: bytes + connection.heldBytes, atMs: timers.monotonicMs() });
-  const deadlineMs = timers.monotonicMs() + arrivalMsMax;
+  const startMs = timers.monotonicMs();
   const watchRate = (earlier: ByteCount) => {
     timer = timers.setTimeout(() => {
       const later = count();
+      const deadlineMs = startMs + (isMember ? longestArrivalMs : arrivalMsMax);
       if (keepsLeastRate(earlier, later) && later.atMs < deadlineMs) watchRate(later);
       else end(null);
     }, lookMs);
@@ -112,7 +128,8 @@ function readLine(
         if (isOver) return false;
         bytes += part.length;
         const { lines, refusal } = splitter.push(part);
-        if (lines.length > 0 || refusal !== null) end(lines[0] ?? null);
+        for (const line of lines) if (!isOver) take(line);
+        if (refusal !== null) end(null);
         return !isOver;
       },
       end: () => end(null),

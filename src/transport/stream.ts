@@ -79,15 +79,19 @@ export class CarriedStream implements Stream {
     return this.#write(bytes, 'this-turn');
   }
 
-  writeNow(bytes: Uint8Array): boolean {
-    return this.#write(bytes, 'now');
+  writeNow(bytes: Uint8Array, bufferedBytesMax?: number): boolean {
+    return this.#write(bytes, 'now', bufferedBytesMax);
   }
 
-  #write(bytes: Uint8Array, when: 'now' | 'this-turn'): boolean {
+  #write(
+    bytes: Uint8Array,
+    when: 'now' | 'this-turn',
+    bufferedBytesMax = this.#owner.bufferedBytesMax,
+  ): boolean {
     const wire = this.#owner.wire();
     if (!this.#writeOpen || wire === null) return false;
     if (bytes.length === 0) return true;
-    if (this.#queuedBytes + bytes.length > this.#owner.bufferedBytesMax) {
+    if (this.#queuedBytes + bytes.length > bufferedBytesMax) {
       this.#wantsDrain = true;
       return false;
     }

@@ -102,8 +102,8 @@ export interface Stream {
   open(handler: StreamHandler): void;
   /** Queues bytes; takes all or nothing. False: more than `streamBufferedBytesMax` would wait; try again at `drain`. */
   write(bytes: Uint8Array): boolean;
-  /** As `write`, and the packets leave before it returns, instead of at the end of the turn: slow work may follow. */
-  writeNow(bytes: Uint8Array): boolean;
+  /** As `write`, and the packets leave before it returns, instead of at the end of the turn: slow work may follow. `bufferedBytesMax` replaces the stream's bound. */
+  writeNow(bytes: Uint8Array, bufferedBytesMax?: number): boolean;
   /** Closes our side after the queued data. Idempotent. */
   end(): void;
   /** Reads again after `data` returned false. */

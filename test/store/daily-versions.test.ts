@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
-import { fingerprint, payloadCommit } from './payload-fixture.ts';
+import { fingerprint, payloadCommit, text } from './payload-fixture.ts';
 
 let store: NodeStore;
 let seq: number;
@@ -45,5 +45,16 @@ it('keeps the first of each day when the whole history is set aside', () => {
     undefined,
     6,
     undefined,
+  ]);
+});
+
+// g[verify store.history-bound]
+it('keeps the daily versions when large ones pass the bytes of the history', () => {
+  for (let day = 1; day <= 3; day += 1) receive(day, 2);
+  const params = [text('bulk', 'x'.repeat(4 * 1_048_576))];
+  const receivedAt = formatTimestamp(Date.UTC(2026, 0, 3, 13));
+  while (seq < 26) store.commitPayload(payloadCommit(++seq, { params }, { receivedAt }));
+  expect(store.historyHeads({ limit: 200, beforeSeq: 14 }).map((head) => head.seq)).toEqual([
+    13, 12, 5, 3, 1,
   ]);
 });

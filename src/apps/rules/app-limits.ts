@@ -64,10 +64,11 @@ const variableNameBytesMax = 'PARAM_='.length + nameCharactersMax + 1;
 /** The scrubbed environment, `CHANGED_PARAMS`, `OLD_VALUE`, `NEW_VALUE` and the short ones; 16 bytes of pointer for each. */
 const otherBytesMax = 65_536 + appParamsMax * (nameCharactersMax + 1) + 2 * (hookVariableBytesMax + 16);
 
+// The kernel's bound does not grow with a grove's capacity: an app whose own values pass it fails as `too_big`.
 assert(
   commandBytesMax + otherBytesMax + appParamsMax * (variableNameBytesMax + 16) + payloadBytesMax <=
     hookStartBytesMax,
-  'a command can be given all values of a payload',
+  'a command can be given all values of a payload of the default size',
 );
 assert(variableNameBytesMax + hookVariableBytesMax < hookStartStringBytesMax, 'a variable is one string');
 assert(2 * definitionBytesMax < definitionFileBytesMax, 'what is shown of an app can be read again');

@@ -30,7 +30,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
-import { inputName, readInput } from '../read-input.ts';
+import { inputName, readParamsFile } from '../read-input.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../released.ts';
 import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
@@ -99,7 +99,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const parsed = await withAppFiles(
     context.io,
     path,
-    parseFile(inputName(path), await readInput(context.io, path), options),
+    parseFile(inputName(path), await readParamsFile(context.io, path), options),
     (param, file) => readSignedFile(context.io, param, file, doubts),
   );
   const params = await publishParams(context, options);

@@ -14,7 +14,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showNotes, showWarnings, terminalText } from '../output.ts';
 import { withName } from '../publish-options.ts';
-import { inputName, readInput } from '../read-input.ts';
+import { inputName, readParamsFile } from '../read-input.ts';
 import { withAppFiles } from '../signed-files.ts';
 
 interface CheckOptions {
@@ -47,7 +47,7 @@ export function addCheckCommand(program: Command, run: Run): void {
 async function check(context: CommandContext, given: string, options: CheckOptions): Promise<void> {
   const { io, output } = context;
   const path = expandHome(given, io.env);
-  const text = await readInput(io, path);
+  const text = await readParamsFile(io, path);
   const checked = isDefinition(text)
     ? checkDefinition(context, path, text, options)
     : await checkSettings(context, path, text, options);

@@ -70,7 +70,7 @@ export function showVersion(output: Output, version: Version): void {
 }
 
 function describeSuccession(version: Version): readonly string[] {
-  const { leader, standbys, next_leader, names_recovery_key, is_first_stored } = version;
+  const { leader, standbys, next_leader, names_recovery_key, capacity_bytes, is_first_stored } = version;
   const names = standbys?.map(({ label }) => safe(label)).join(', ');
   return [
     ...(is_first_stored === true ? ['the oldest version that this node has'] : []),
@@ -80,6 +80,7 @@ function describeSuccession(version: Version): readonly string[] {
     ...(names === undefined ? [] : [`may take over: ${names === '' ? 'nobody' : names}`]),
     ...(next_leader === undefined ? [] : [`handed over to ${safe(next_leader.label)}`]),
     ...(names_recovery_key === true ? ['the grove has a recovery key from here on'] : []),
+    ...(capacity_bytes === undefined ? [] : [`capacity set to ${capacity_bytes} bytes`]),
   ];
 }
 

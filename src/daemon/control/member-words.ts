@@ -258,6 +258,12 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
       next: say`stop the copies, give each its own key with ${at(machine, programStep('seedlingd', '--new-identity'))}, and let them join again`,
     });
   }
+  if (cause === 'no-capacity') {
+    return described('went back to an older program:', {
+      reason: 'its older program does not support the raised capacity, and takes no version above 256 KiB',
+      next: say`${onIt(machine, say`upgrade the program`)}, or make room and ${run(ctlStep('grove capacity', '--max', '240KiB'))}`,
+    });
+  }
   const head = 'has the new version, but';
   if (cause === 'lost-data' && healing !== null) {
     const reason = `it healed its damaged database at ${healing.at}, and lost ${describeLostParts(healing)}`;

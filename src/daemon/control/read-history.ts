@@ -4,7 +4,14 @@
  */
 import type { HistoryEntry } from '../../operator/index.ts';
 import type { Clock, GroveStore, StoredVersion } from '../../ports/index.ts';
-import { describeRetry, diffPayloads, listChanges, payloadView, retryOf } from '../../protocol/index.ts';
+import {
+  capacityOf,
+  describeRetry,
+  diffPayloads,
+  listChanges,
+  payloadView,
+  retryOf,
+} from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { entryReader, setAsideEntry } from './history-cache.ts';
 import { turnsOn } from './turns.ts';
@@ -81,6 +88,8 @@ function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<Hist
     received_at: stored.receivedAt,
     changes: known ? listChanges(diffPayloads(previous, payload)) : [],
     ...(retry && { retry: describeRetry(retry, payload) }),
+    ...(previous !== null &&
+      capacityOf(previous) !== capacityOf(payload) && { capacity_bytes: capacityOf(payload) }),
     ...(known ? {} : { is_first_stored: true as const }),
     ...(previous === null ? {} : successionChanges(previous, payload)),
   };

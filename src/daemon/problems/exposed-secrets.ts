@@ -80,9 +80,12 @@ function atRemoval(
   recorded: Exposure | undefined,
   isNamed: boolean,
 ): readonly Exposure[] {
-  const older = [...sources.secrets.keys()].filter(unchangedSince(sources, seq, isNamed));
+  const isUnchanged = unchangedSince(sources, seq, isNamed);
+  // Only the secrets of this member are opened, and not those of all sites.
+  if (recorded !== undefined) return narrowed(recorded, isUnchanged);
+  const older = [...sources.secrets.keys()].filter(isUnchanged);
   if (older.length === 0) return [];
-  const exposure = recorded ?? (isNamed ? fromHistory(sources.store, fingerprint, seq) : undefined);
+  const exposure = isNamed ? fromHistory(sources.store, fingerprint, seq) : undefined;
   if (exposure === undefined)
     return [{ fingerprint, label: shortFingerprint(fingerprint), couldRead: [], mayHaveRead: older }];
   const isOlder = new Set(older);
@@ -96,7 +99,8 @@ function inRole(sources: Sources, recorded: Exposure | undefined, isNamed: boole
   const { heldAtSeq, endedAtSeq } = recorded.role;
   const keys = [...sources.secrets.keys()];
   const couldRead = keys.filter((key) => sources.secrets.get(key)?.some(({ seq }) => seq <= heldAtSeq));
-  const mayHaveRead = keys.filter((key) => !couldRead.includes(key));
+  const certain = new Set(couldRead);
+  const mayHaveRead = keys.filter((key) => !certain.has(key));
   return narrowed({ ...recorded, couldRead, mayHaveRead }, unchangedSince(sources, endedAtSeq, isNamed));
 }
 

@@ -50,6 +50,7 @@ function summaryOf({
   standbys,
   next_leader,
   names_recovery_key,
+  capacity_bytes,
   retry,
   is_first_stored,
 }: HistoryEntry): string {
@@ -78,6 +79,7 @@ function summaryOf({
     next_leader === undefined ? '' : `Handed over to ${next_leader.label}`,
     standbys === undefined ? '' : `Standbys: ${standbys.map(({ label }) => label).join(', ') || 'none'}`,
     names_recovery_key === undefined ? '' : 'Recovery key created',
+    capacity_bytes === undefined ? '' : 'Capacity changed',
     retry === undefined ? '' : `Retry of ${retry}`,
   ];
   return (

@@ -9,7 +9,14 @@ import * as z from 'zod';
 import { appDefinitionSchema } from '../../apps/definition-schema.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
 import type { ChangeProgress } from '../../protocol/gossip/change-progress.ts';
-import { membersMax, paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
+import {
+  capacityBytesMax,
+  membersMax,
+  paramsMax,
+  pastedCharactersMax,
+  payloadBytesLeaderMax,
+  type RoomUse,
+} from '../../protocol/index.ts';
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
@@ -272,6 +279,15 @@ export const contract = {
     role: 'admin',
     params: () => z.strictObject({ seq: seqSchema }),
     result: result<Changed>(),
+  },
+  /** The room in a version, and what takes it. */
+  '/grove/capacity': { role: 'read', params: none, result: result<RoomUse>() },
+  /** Raises or lowers the limit on the size of a version, in a new version. */
+  '/grove/capacity/set': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({ bytes_max: countSchema(payloadBytesLeaderMax, capacityBytesMax), ...changeOptions }),
+    result: result<Changed & { readonly bytes_max: number }>(),
   },
 
   // Members

@@ -236,7 +236,14 @@ export type ListedToken = {
 export type RefusedMachine = {
   readonly fingerprint: string;
   /** `gate-shut`: no token was valid, so the machine could show none. `unknown-token`: this leader has no such token. */
-  readonly cause: 'withdrawn' | 'expired' | 'used-up' | 'revoked' | 'unknown-token' | 'gate-shut';
+  readonly cause:
+    | 'withdrawn'
+    | 'expired'
+    | 'used-up'
+    | 'revoked'
+    | 'unknown-token'
+    | 'gate-shut'
+    | 'older-program';
   /** The id of the token that it showed. Null: it has proved nothing but its key, and may be anybody's. */
   readonly token: string | null;
   /** The groups that this token would have put it into. */

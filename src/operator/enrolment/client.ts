@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Signer } from '../../ports/signer.ts';
 import {
+  capacityFeature,
   decodeInvite,
   type EnrolmentToken,
   type Invite,
@@ -179,7 +180,12 @@ async function askThrough(address: string, options: AskOptions): Promise<Answere
 
 function paramsOf({ token, host, machineId }: AskOptions): { readonly [key: string]: Json } {
   const machine = machineId === undefined ? {} : { machine: machineId() };
-  return { secret: token.secret, host: printable(host, enrolmentLimits.hostCharactersMax), ...machine };
+  return {
+    secret: token.secret,
+    host: printable(host, enrolmentLimits.hostCharactersMax),
+    features: [capacityFeature],
+    ...machine,
+  };
 }
 
 function enrolledBy(answer: Json, asked: Invite['inviters'][number], { grove_id }: Invite): Enrolled {

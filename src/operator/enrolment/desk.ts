@@ -16,6 +16,7 @@ import {
   printable,
   refusalOf,
   shortFingerprint,
+  tooOldForCapacity,
 } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
 import type { ListedToken, RefusedMachine } from '../contract/results.ts';
@@ -103,6 +104,8 @@ export interface Machine {
   readonly machineId?: string | undefined;
   /** As `RefusedMachine.from`. */
   readonly from?: string | undefined;
+  /** Its program knows no raised capacity. */
+  readonly isOlder?: boolean;
 }
 
 interface Applicant extends Machine {
@@ -312,7 +315,7 @@ export class EnrolmentDesk {
   }
 
   /** The token with which a machine that is no member may come. Notes a refusal. */
-  #judgeToken(hash: string, groveId: string, { fingerprint, host, from }: Machine): TokenVerdict {
+  #judgeToken(hash: string, groveId: string, { fingerprint, host, from, isOlder }: Machine): TokenVerdict {
     const { now, wasRevoked } = this.#options;
     const known = this.#ends.tokens().find((one) => one.hash === hash);
     const token = known?.groveId === groveId ? known : undefined;
@@ -330,8 +333,13 @@ export class EnrolmentDesk {
     }
     const use = this.#useOf(token);
     const [reason, state] = [refusalOfToken(use, fingerprint, now()), stateOfToken(use, now())];
-    if (reason === null) return { token };
-    return refused(reason === refuseRevoked || state === 'valid' ? 'revoked' : state, reason);
+    if (reason !== null)
+      return refused(reason === refuseRevoked || state === 'valid' ? 'revoked' : state, reason);
+    // g[impl capacity.older-programs]
+    const held = isOlder === true ? this.#options.control.version() : undefined;
+    return held?.ok === true && held.value.capacity !== undefined
+      ? refused('older-program', { code: 'unauthorized', message: tooOldForCapacity })
+      : { token };
   }
 
   // g[impl enrolment.together]

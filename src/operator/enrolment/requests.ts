@@ -1,6 +1,7 @@
 /** One request for enrolment and its answer: on a stranger's connection, and at the leader's desk. */
 import * as z from 'zod';
 import {
+  capacityFeature,
   closeCodes,
   encodeInvite,
   type Invite,
@@ -85,6 +86,7 @@ export function answerText(outcome: Outcome): string {
 const paramsSchema = z.object({
   secret: z.string().refine((text) => isHex(text, 32)),
   host: z.string(),
+  features: z.array(z.string()).default([]),
   machine: z
     .string()
     .refine((text) => isHex(text, machineIdBytes))
@@ -108,10 +110,14 @@ export async function askDesk(
 ): Promise<Outcome> {
   const request = paramsSchema.safeParse(params);
   if (!request.success) return malformed;
-  const { secret, host, machine } = request.data;
+  const { secret, host, machine, features } = request.data;
   const name = printable(host, enrolmentLimits.hostCharactersMax) || shortFingerprint(fingerprint);
   const admitted = await new Promise<Verdict<Admission, Refusal>>((answer) =>
-    desk.enrol(secret, { fingerprint, host: name, machineId: machine, from }, answer),
+    desk.enrol(
+      secret,
+      { fingerprint, host: name, machineId: machine, from, isOlder: !features.includes(capacityFeature) },
+      answer,
+    ),
   );
   if (!admitted.ok) return admitted;
   const { label, invite } = admitted.value;

@@ -1,16 +1,18 @@
 /** `/grove/…`: founding, joining and leaving a grove, and how it stands. */
 
 import {
+  capacityFeature,
   decodeEnrolmentToken,
   decodeInvite,
   hasEnrolmentToken,
   type Invite,
   inviteFromParts,
   refuseField,
+  roomUseOf,
 } from '../../protocol/index.ts';
 import type { Refusal, Verdict } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
-import { execute, joined, membership, numbered } from '../change.ts';
+import { change, execute, joined, membership, numbered } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
@@ -77,6 +79,16 @@ export const groveMethods = [
     ok: true,
     value: call.control.status(),
   })),
+  implement('/grove/capacity', ({ control }) => {
+    const held = control.version();
+    return held.ok ? { ok: true, value: roomUseOf(held.value) } : held;
+  }),
+  implement('/grove/capacity/set', async (call, { bytes_max, ...options }) => {
+    // Waits for the first reports of members that have just joined, by which the publisher decides.
+    await call.control.olderMembers(capacityFeature);
+    const changed = await change(call, { kind: 'capacity', bytes: bytes_max }, options, numbered);
+    return changed.ok ? { ok: true, value: { ...changed.value, bytes_max } } : changed;
+  }),
   implement('/grove/members', (call) => readMembers(call.control)),
   implement('/grove/peers', (call) => call.control.peers()),
   implement('/grove/peers/add', async (call, { fingerprint, address }) => {

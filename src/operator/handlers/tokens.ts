@@ -6,9 +6,12 @@ import {
   enrolmentTokenId,
   hashOfSecret,
   joinLine,
+  membersMax,
+  moreRoom,
   newcomerProblem,
   parseAppSigners,
   refuseField,
+  roomOf,
   standing,
   usesApps,
   usesLevels,
@@ -41,6 +44,7 @@ export const tokenMethods = [
       const { groups } = checked.value;
       const notes = [
         ...checked.value.notes,
+        ...roomNotes(call, uses),
         ...tokenNotes(call.control, groups),
         ...(list.keys.length === 0 ? signerNotes(call) : olderListNotes(call.control, list)),
       ];
@@ -112,6 +116,26 @@ async function checkGroups(
     ...(usesLevels(held.value) ? [] : olderProgramNotes(older)),
   ];
   return { ok: true, value: { groups, notes } };
+}
+
+// g[impl capacity.token]
+/** Warns now, because no operator is there when the machine comes that does not fit. */
+function roomNotes({ control, enrolment }: MethodCall, uses: number): readonly string[] {
+  const held = control.version();
+  if (!held.ok) return [];
+  const { members_left, bytes_max } = roomOf(held.value);
+  const promised = enrolment.desk
+    .list()
+    .reduce((sum, token) => sum + (token.state === 'valid' ? token.uses - token.used : 0), 0);
+  if (uses + promised <= members_left) return [];
+  const others = promised === 0 ? '' : `, and other tokens for ${promised}`;
+  const remedy =
+    held.value.members.length + members_left < membersMax
+      ? moreRoom(bytes_max).text
+      : `a grove has at most ${membersMax} members`;
+  return [
+    `The grove has room for about ${members_left} more members, but this token is for ${uses}${others}: ${remedy}.`,
+  ];
 }
 
 /** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */

@@ -4,6 +4,7 @@ import {
   isFingerprint,
   isSealed,
   likenessIn,
+  memoized,
   placeKey,
   readersOf,
   readSignedApp,
@@ -102,12 +103,12 @@ export function namedMember(payload: Payload, fingerprint: string): NamedMember 
   return { fingerprint, label: labelsOf(payload.members).get(fingerprint) ?? shortFingerprint(fingerprint) };
 }
 
-const labelsOf = remembered(
+const labelsOf = memoized(
   (members: Payload['members']) => new Map(members.map(({ fp, label }) => [fp, label])),
 );
 
 /** Counts the members that have a value. */
-const holdersOf = remembered((payload: Payload) => {
+const holdersOf = memoized((payload: Payload) => {
   const { values = [], trial } = payload;
   const keyOf = (value: Place & MaybeTried) => `${value.isTried === true} ${placeKey(value)}`;
   // A param of the grove's level alone is the same for all members, and is left out of the count.
@@ -126,7 +127,7 @@ const holdersOf = remembered((payload: Payload) => {
     isVaried(value) ? (counts.get(keyOf(value)) ?? 0) : payload.members.length;
 });
 
-const holdersWithoutTrial = remembered(({ trial: _trial, ...payload }: Payload) => holdersOf(payload));
+const holdersWithoutTrial = memoized(({ trial: _trial, ...payload }: Payload) => holdersOf(payload));
 
 /** One member for each set of members that have the same values because they have the same levels, and the size of the set. */
 function alikeMembers(payload: Payload): Iterable<{ readonly fp: string; readonly count: number }> {
@@ -137,16 +138,6 @@ function alikeMembers(payload: Payload): Iterable<{ readonly fp: string; readonl
     sets.set(key, { fp, count: (sets.get(key)?.count ?? 0) + 1 });
   }
   return sets.values();
-}
-
-/** Payloads and their lists are immutable, so results are cached by object. */
-function remembered<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
-  const results = new WeakMap<Key, Result>();
-  return (key) => {
-    const result = results.get(key) ?? compute(key);
-    results.set(key, result);
-    return result;
-  };
 }
 
 const levelOrder = { grove: 0, group: 1, member: 2 };

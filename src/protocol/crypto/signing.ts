@@ -14,6 +14,7 @@ export const signatureDomains = {
   term: 'bes.grove/term/v1\0',
   recovery: 'bes.grove/recovery/v1\0',
   replaced: 'bes.grove/replaced/v1\0',
+  roster: 'bes.grove/roster/v1\0',
   enrolRequest: 'bes.grove/enrol-request/v1\0',
   enrolAnswer: 'bes.grove/enrol-answer/v1\0',
 } as const;

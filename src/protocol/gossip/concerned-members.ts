@@ -1,6 +1,6 @@
 /** Whom a change concerns: of the members that get another value of a param, how many have an app that follows it. */
 import { changedNames, likenessIn } from '../levels/member-values.ts';
-import { narrowedTo } from '../levels/narrowed.ts';
+import { withOnly } from '../levels/narrowed.ts';
 import type { HistoryChange, Payload } from '../types.ts';
 
 /** Each member whose value of the param changes is counted once. */
@@ -27,13 +27,13 @@ export function concernsOf(
 ): readonly Concern[] {
   const names = new Set([...touchedNames([before, after], changes)].slice(0, concernsMax));
   if (names.size === 0) return [];
-  const [earlier, later] = [narrowedTo(before, names), narrowedTo(after, names)];
-  const [likenessBefore, likenessAfter] = [likenessIn(before), likenessIn(after)];
+  const [earlier, later] = [withOnly(before, names), withOnly(after, names)];
+  const [likenessBefore, likenessAfter] = [likenessIn(earlier), likenessIn(later)];
   const namesByLikeness = new Map<string, readonly string[]>();
   const counts = new Map<string, { following: number; not_following: number; unknown: number }>();
   for (const { fp } of after.members) {
     const likeness = likenessBefore(fp) + likenessAfter(fp);
-    const changed = namesByLikeness.get(likeness) ?? changedNames(earlier(fp), later(fp), fp);
+    const changed = namesByLikeness.get(likeness) ?? changedNames(earlier, later, fp);
     namesByLikeness.set(likeness, changed);
     for (const name of changed) {
       const count = counts.get(name) ?? { following: 0, not_following: 0, unknown: 0 };

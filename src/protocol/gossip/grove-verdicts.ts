@@ -86,6 +86,7 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
       ...(hasUnseenLoss(grove, fp, presence) && { hasUnseenLoss: true }),
       lacksKey: keys?.[index] === null || ofLevels?.keyless.has(fp) === true,
       ...presence,
+      ...(payload.capacity !== undefined && { needsCapacity: true }),
       ...(hasApps && { assigned: [...assignedApps(payload, fp).keys()] }),
       ...(hasApps && !wanted.needsFeatures && { heard: withoutKindComplaint(presence.heard) }),
       ...(ofLevels !== null && { levels: ofLevels.concerned.has(fp) ? 'concerned' : 'unconcerned' }),

@@ -15,7 +15,7 @@ import { problemEntry } from '../problems/problem.ts';
 import type { ReportFacts, Version } from '../types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { type Loss, timestampStepMs } from './member-losses.ts';
-import { detailsOf, knowsLevels } from './report-details.ts';
+import { detailsOf, knowsLevels, lacksCapacity } from './report-details.ts';
 import { isFailing, type ReportHistory } from './report-history.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
@@ -52,6 +52,8 @@ export type VerdictCause =
   | 'upgrade-needed'
   /** The member's program takes the grove's values where a group, the member itself or a trial has others. */
   | 'no-levels'
+  /** The grove has a raised capacity, and the member has gone back to a program that knows none. */
+  | 'no-capacity'
   /** A signed app is assigned to the member, whose program knows none, or whose machine trusts no signer. */
   | 'no-app-kind'
   | 'no-signers'
@@ -106,6 +108,8 @@ export interface MemberEvidence {
   readonly hasConflict: boolean;
   readonly lacksKey: boolean;
   readonly hasUnseenLoss?: boolean;
+  /** The grove has a raised capacity. */
+  readonly needsCapacity?: boolean;
   /** Absent in a grove without groups, own values and a trial. `concerned`: the member needs a program that knows them. */
   readonly levels?: 'concerned' | 'unconcerned';
   /** The params of the signed apps that are assigned to the member. Absent in a grove without signed apps. */
@@ -153,6 +157,9 @@ export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: numbe
   }
   const boot = heard === null ? null : detailsOf(heard.report).boot;
   const isRestarted = link !== null && boot !== null && link.boot !== boot;
+  // g[impl capacity.older-programs]
+  if (member.needsCapacity === true && !isRestarted && lacksCapacity(heard?.report))
+    return verdict('failing', heard?.sinceMs ?? null, 'no-capacity');
   const claims = link?.holds.hash === newest.hash;
   const isOwnWord = heard === null ? claims && !link.sendsReports : heard.report.hash === newest.hash;
   if (isOwnWord && !isRestarted) return judgeHolder(member, wanted, nowMs);

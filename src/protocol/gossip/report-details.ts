@@ -14,7 +14,14 @@ import { dismissedNamedMax, type Healing, healedField } from './report-healing.t
 import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
 
 /** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
-export const programFeatures: readonly string[] = ['details', 'levels', 'app-kind', 'retry', 'records'];
+export const programFeatures: readonly string[] = [
+  'details',
+  'levels',
+  'app-kind',
+  'retry',
+  'records',
+  'capacity',
+];
 
 /** Why one app does not run with the grove's values. */
 export interface AppTrouble {
@@ -260,6 +267,11 @@ function readDetails(fields: DetailFields): ReportDetails {
 /** Whether the author's program knows groups, values on levels, and trials. */
 export function knowsLevels(report: Pick<ReportFacts, 'seq'>): boolean {
   return detailsOf(report).features?.includes('levels') === true;
+}
+
+/** Whether a report shows a program that reads no payload above the default size. */
+export function lacksCapacity(report: Pick<ReportFacts, 'seq'> | undefined): boolean {
+  return report !== undefined && detailsOf(report).features?.includes('capacity') !== true;
 }
 
 function readTriedApps(value: Json): TriedApps | null {

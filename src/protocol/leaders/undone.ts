@@ -15,7 +15,8 @@ import { sha256Hex } from '../crypto/hash.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
-import { allValues, byPlace, isSealed, placeKey, placeOf } from '../levels/places.ts';
+import { levelSecrets } from '../levels/level-secrets.ts';
+import { allValues, byPlace, isSealed, placeKey, placeOf, valueAt, withoutTrial } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { diffPayloads } from '../payload/payload-diff.ts';
 import { leaderAndStandbys } from '../secrets/exposure.ts';
@@ -269,8 +270,10 @@ export function exposesGroveKey(undone: UndoneChanges | null, payload: Payload):
 
 /** The secrets that `next` sets, tries or promotes. */
 export function newSecrets(previous: Payload, next: Payload): readonly Value[] {
-  const before = valuesIn(previous);
-  const set = allValues(next).filter((value) => markOf(before.get(placeKey(value))) !== markOf(value));
+  const kept = new Set<Value>(levelSecrets(withoutTrial(previous)));
+  const set = allValues(next).filter(
+    (value) => isSealed(value) && !kept.has(value) && markOf(valueAt(previous, value)) !== markOf(value),
+  );
   const tried = next.trial?.id === previous.trial?.id ? [] : (next.trial?.set ?? []);
   return [...set, ...tried].filter(isSealed);
 }

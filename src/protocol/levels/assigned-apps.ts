@@ -1,7 +1,7 @@
 /** Which signed apps a payload assigns to which member. */
 import type { Payload, Value } from '../types.ts';
 import { likenessIn, valuesOf } from './member-values.ts';
-import { narrowedTo } from './narrowed.ts';
+import { withOnly } from './narrowed.ts';
 
 const isApp = ({ kind }: Value) => kind === 'app';
 
@@ -32,11 +32,10 @@ const noApps: AssignedApps = new Map();
 
 function lookupIn(payload: Payload): (fingerprint: string) => AssignedApps {
   if (!usesApps(payload)) return () => noApps;
-  const narrowed = narrowedTo(payload, new Set(appValues(payload).map(({ name }) => name)));
-  const likenessOf = likenessIn(payload);
+  const narrowed = withOnly(payload, new Set(appValues(payload).map(({ name }) => name)));
+  const likenessOf = likenessIn(narrowed);
   const byLikeness = new Map<string, AssignedApps>();
-  const appsOf = (fp: string) =>
-    valuesOf(narrowed(fp), fp).filter((value) => isApp(value) && value.value !== '');
+  const appsOf = (fp: string) => valuesOf(narrowed, fp).filter((value) => isApp(value) && value.value !== '');
   return (fp) => {
     const likeness = likenessOf(fp);
     const apps = byLikeness.get(likeness) ?? new Map(appsOf(fp).map(({ name, value }) => [name, value]));

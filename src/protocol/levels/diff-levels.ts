@@ -1,7 +1,15 @@
 /** The lines of a grove's history about groups, the values of groups and members, and trials. */
 import { isFingerprint } from '../payload/names.ts';
 import type { Group, HistoryChange, Payload, Place, Trial, Value } from '../types.ts';
-import { allValues, byPlace, differenceOf, isSameValue, isSealed, placeKey } from './places.ts';
+import {
+  allValues,
+  byPlace,
+  differenceOf,
+  isSameValue,
+  isSealed,
+  placeKey,
+  withoutSameEnds,
+} from './places.ts';
 
 type Namer = (fingerprint: string) => { readonly fingerprint: string; readonly label: string };
 
@@ -18,22 +26,6 @@ export function diffLevels(previous: Payload | null, next: Payload): readonly Hi
     ...valueChanges(before, differenceOf(before, after), named),
     ...trialChanges(previous?.trial, next, named),
   ];
-}
-
-/** Both lists ascend and most versions change one value or none, so few values are left to compare by their places. */
-function withoutSameEnds(
-  before: readonly Value[],
-  after: readonly Value[],
-): readonly [readonly Value[], readonly Value[]] {
-  const isSameAt = (index: number) => {
-    const [was, is] = [before.at(index), after.at(index)];
-    return was?.name === is?.name && was?.on === is?.on && isSameValue(was, is);
-  };
-  const shorter = Math.min(before.length, after.length);
-  let [head, tail] = [0, 0];
-  while (head < shorter && isSameAt(head)) head += 1;
-  while (head + tail < shorter && isSameAt(-1 - tail)) tail += 1;
-  return [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
 }
 
 function groupChanges(

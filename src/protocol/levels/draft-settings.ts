@@ -3,7 +3,9 @@
 import { assert } from '../assert.ts';
 import { exceedsBytes, utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
-import { paramsMax, paramValueBytesMax } from '../limits.ts';
+import { paramsMax, paramValueBytesMax, scaledBound } from '../limits.ts';
+import { capacityOf, moreRoom } from '../payload/capacity.ts';
+import { isListed, memberFingerprints } from '../payload/member-list.ts';
 import {
   isFingerprint,
   isName,
@@ -44,10 +46,11 @@ import {
   allValues,
   byPlace,
   differenceOf,
-  inPlaceOrder,
+  editedList,
   isSealed,
   placeKey,
   placeOf,
+  valueAt,
   withLevels,
 } from './places.ts';
 
@@ -65,10 +68,11 @@ export type EditVerdict = Verdict<Payload | null, Refusal>;
 export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Drafting): EditVerdict {
   // More never fit a payload, and sealing thousands would hold up the node for seconds.
   const { length: secretsCount } = edit.secrets ?? [];
-  if (secretsCount > paramsMax)
+  const secretsMax = scaledBound(paramsMax, current.capacity?.bytes);
+  if (secretsCount > secretsMax)
     return refuse(
       'requirements_invalid',
-      `that would set ${secretsCount} secrets, at most ${paramsMax} are allowed`,
+      `that would set ${secretsCount} secrets, at most ${secretsMax} are allowed. ${moreRoom(capacityOf(current)).text}`,
     );
   const grouped = editGroups(current, edit);
   if (!grouped.ok) return grouped;
@@ -78,11 +82,9 @@ export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Dr
   const plain = editPlainValues(next, edit, drafting);
   if (!plain.ok) return plain;
   next = plain.value ?? next;
-  for (const [index, secret] of (edit.secrets ?? []).entries()) {
-    const sealed = setSecret(next, secret, drafting.secretValues[index], drafting);
-    if (!sealed.ok) return sealed;
-    next = sealed.value ?? next;
-  }
+  const sealed = setSecrets(next, edit, drafting);
+  if (!sealed.ok) return sealed;
+  next = sealed.value;
   next = withoutGroups(next, edit.dropGroups ?? []);
   if (next === current) return { ok: true, value: null };
   return triedProblem(current, next) ?? levelsProblem(next) ?? { ok: true, value: next };
@@ -106,8 +108,8 @@ function withoutGroups(payload: Payload, names: readonly string[]): Payload {
 /** Refuses the first fingerprint that is no member's. */
 export function strangerAmong({ members }: Payload, fingerprints: readonly string[]): Refused | null {
   if (fingerprints.length === 0) return null;
-  const known = new Set(members.map(({ fp }) => fp));
-  const stranger = fingerprints.find((fp) => !known.has(fp));
+  const known = memberFingerprints({ members });
+  const stranger = fingerprints.find((fp) => !isListed(known, fp));
   if (stranger === undefined) return null;
   return refusalOf('no-member', stranger);
 }
@@ -119,9 +121,10 @@ function placesProblem(
 ): Refused | null {
   // One change may unset a secret and set a plain value in its place.
   const plain = byPlace(set);
-  const isReplaced = (place: Place) =>
-    plain.has(placeKey(place)) &&
-    allValues(payload).some((old) => isSealed(old) && placeKey(old) === placeKey(place));
+  const isReplaced = (place: Place) => {
+    const old = plain.has(placeKey(place)) ? valueAt(payload, place) : undefined;
+    return old !== undefined && isSealed(old);
+  };
   const places: readonly Place[] = [...set, ...secrets, ...unset.filter((place) => !isReplaced(place))];
   const named = new Set<string>();
   for (const place of places) {
@@ -147,34 +150,34 @@ function editPlainValues(
   { set = [], unset = [] }: SettingsEdit,
   drafting: Drafting,
 ): EditVerdict {
-  const values = byPlace(allValues(current));
-  let isChanged = unset.length > 0;
-  const [missing] = unset.filter((place) => !values.delete(placeKey(place)));
+  const removed = byPlace(unset);
+  const changed: Value[] = [];
+  const missing = unset.find((place) => valueAt(current, place) === undefined);
   for (const given of set) {
     const { kind } = given;
     const param = { ...placeOf(given), kind, value: plainValue(kind, given.value) };
     const problem = paramProblem(param);
     if (problem !== null) return problem;
-    const before = values.get(placeKey(param));
+    const before = removed.has(placeKey(param)) ? undefined : valueAt(current, param);
     if (before !== undefined && isSealed(before)) return isSecretAlready(param.name);
     if (before?.kind === kind && before.value === param.value) continue;
     const misfit = unfit(param);
     if (misfit !== null) return misfit;
-    values.set(placeKey(param), param);
-    isChanged = true;
+    changed.push(param);
   }
   // A change that also has a wrong value is refused for that, with the code that scripts know.
   if (missing !== undefined) {
     const message = `the grove has no param ${describePlace(current, missing)}: see \`params\``;
     return refuse('not_found', message, { name: printable(missing.name, 64) });
   }
-  if (!isChanged) return { ok: true, value: null };
-  const sorted = inPlaceOrder(values.values());
-  const params = sorted.filter((value) => value.on === undefined && !isSealed(value));
+  if (changed.length + unset.length === 0) return { ok: true, value: null };
+  const edited = (list: readonly Value[], isOfList: (place: Place) => boolean) =>
+    editedList(list, changed.filter(isOfList), unset.filter(isOfList));
+  const params = edited(current.params, ({ on }) => on === undefined);
   if (params.length > paramsMax) return tooManyParams(params.length);
   const unsetNames = unset.flatMap(({ name, on }) => (on === undefined ? [name] : []));
   const secrets = draftSecrets(current, readersIn(current, drafting), drafting.sealer, unsetNames);
-  const ofLevels = sorted.filter(({ on }) => on !== undefined);
+  const ofLevels = edited(current.values ?? [], ({ on }) => on !== undefined);
   return { ok: true, value: withLevels({ ...current, params, secrets }, { ...current, values: ofLevels }) };
 }
 
@@ -183,44 +186,58 @@ function readersIn({ members, leader_fp, standby = [] }: Payload, { seq }: Draft
 }
 
 /** A secret replaces a plain value of its place. */
-function setSecret(
+function setSecrets(
   current: Payload,
-  edit: SecretEdit,
-  given: string | undefined,
+  { secrets = [] }: SettingsEdit,
   drafting: Drafting,
-): EditVerdict {
-  const { seq, sealer } = drafting;
-  assert(given !== undefined, 'a secret comes with its value');
-  assert(sealer !== undefined, 'a secret is set with a key');
-  const { name, kind, on } = edit;
-  if (on === undefined) {
-    const change = {
-      kind: 'secret',
-      name,
-      secretKind: kind,
-      for: edit.for ?? null,
-      keepsReaders: edit.for === undefined,
-    } as const;
-    const secrets = draftSecret(current, readersIn(current, drafting), sealer, change, given);
-    if (!secrets.ok) return secrets;
-    const params = current.params.filter((param) => param.name !== name);
-    return {
-      ok: true,
-      value: secrets.value === null ? null : { ...current, params, secrets: secrets.value },
-    };
+): Verdict<Payload, Refusal> {
+  const { seq, sealer, secretValues } = drafting;
+  let next = current;
+  const ofLevels: Value[] = [];
+  for (const [index, edit] of secrets.entries()) {
+    const given = secretValues[index];
+    assert(given !== undefined, 'a secret comes with its value');
+    assert(sealer !== undefined, 'a secret is set with a key');
+    const { name, kind, on } = edit;
+    if (on === undefined) {
+      const sealed = setGroveSecret(next, edit, given, drafting);
+      if (!sealed.ok) return sealed;
+      next = sealed.value ?? next;
+      continue;
+    }
+    const text = plainValue(kind, given);
+    const problem = readersProblem(current, edit) ?? secretProblem(edit, text);
+    if (problem !== null) return problem;
+    if (!hasText(current, valueAt(current, edit), { kind, text }, sealer))
+      ofLevels.push(sealValue(current.grove_id, { name, on, kind, seq }, text, sealer));
   }
-  if (edit.for !== undefined)
-    return refuse(
-      'invalid_request',
-      `${describePlace(current, edit)} is sealed for the members of that level: leave out --for and --for-all`,
-    );
-  const text = plainValue(kind, given);
-  const problem = secretProblem(edit, text);
-  if (problem !== null) return problem;
-  const values = byPlace(current.values ?? []);
-  if (hasText(current, values.get(placeKey(edit)), { kind, text }, sealer)) return { ok: true, value: null };
-  values.set(placeKey(edit), sealValue(current.grove_id, { name, on, kind, seq }, text, sealer));
-  return { ok: true, value: withLevels(current, { ...current, values: inPlaceOrder(values.values()) }) };
+  return {
+    ok: true,
+    value: ofLevels.length === 0 ? next : { ...next, values: editedList(next.values ?? [], ofLevels) },
+  };
+}
+
+function setGroveSecret(current: Payload, edit: SecretEdit, given: string, drafting: Drafting): EditVerdict {
+  const { name, kind } = edit;
+  const change = {
+    kind: 'secret',
+    name,
+    secretKind: kind,
+    for: edit.for ?? null,
+    keepsReaders: edit.for === undefined,
+  } as const;
+  const secrets = draftSecret(current, readersIn(current, drafting), drafting.sealer, change, given);
+  if (!secrets.ok) return secrets;
+  const params = current.params.filter((param) => param.name !== name);
+  return { ok: true, value: secrets.value === null ? null : { ...current, params, secrets: secrets.value } };
+}
+
+function readersProblem(current: Payload, edit: SecretEdit): Refused | null {
+  if (edit.for === undefined) return null;
+  return refuse(
+    'invalid_request',
+    `${describePlace(current, edit)} is sealed for the members of that level: leave out --for and --for-all`,
+  );
 }
 
 function hasText(

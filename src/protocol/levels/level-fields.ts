@@ -5,10 +5,11 @@
 
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { bakeSecondsMax, groupsMax } from '../limits.ts';
+import { memoized } from '../memoized.ts';
 import { isFingerprint, isName, isParamKind, labelProblem } from '../payload/names.ts';
 import { isSecret } from '../secrets/secrets.ts';
 import type { Group, Json, Levels, Member, Param, Payload, Place, Trial, Value } from '../types.ts';
-import { isSealed, placeKey, usesLevels, withLevels } from './places.ts';
+import { isBefore, isSealed, usesLevels, withLevels } from './places.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 /** Reads name, kind and value of a plain param; null when one of them is wrong. */
@@ -20,16 +21,8 @@ export const levelFields = ['groups', 'values', 'trial'] as const;
 /** The typed view, in which members are fingerprints. In the JSON they are positions in `members`, at most five bytes each. */
 export function readLevels(parsed: JsonObject, members: readonly Member[], readParam: ParamReader): Levels {
   if (!usesLevels(parsed)) return {};
-  const groups = readList(
-    parsed.groups,
-    (entry) => readGroup(entry, members),
-    ({ name }) => name,
-  );
-  const values = readList(
-    parsed.values,
-    (entry) => (entry.on === undefined ? null : readValue(entry, readParam)),
-    placeKey,
-  );
+  const groups = readList(parsed.groups, (entry) => readGroup(entry, members));
+  const values = readValues(parsed.values, readParam);
   return withLevels<Levels>(
     {},
     {
@@ -40,20 +33,34 @@ export function readLevels(parsed: JsonObject, members: readonly Member[], readP
   );
 }
 
-/** Undefined unless every entry can be read and the keys ascend. */
-function readList<Entry>(
+/**
+ * Values, and lists of them, that were read and have only known fields. Each is its own typed view and its own JSON. So the next payload
+ * shares them, whether it is drafted or patched, and only what changed is read again.
+ */
+const understood = new WeakSet<object>();
+
+function readValues(list: Json | undefined, readParam: ParamReader): readonly Value[] | undefined {
+  if (!Array.isArray(list)) return undefined;
+  if (understood.has(list)) return list;
+  const values = readList(list, (entry) => (entry.on === undefined ? null : readValue(entry, readParam)));
+  if (values?.every((value, index) => value === list[index]) !== true) return values;
+  understood.add(list);
+  return list;
+}
+
+/** Undefined unless every entry can be read and the entries ascend. */
+function readList<Entry extends Place>(
   list: Json | undefined,
   read: (entry: JsonObject) => Entry | null,
-  keyOf: (entry: Entry) => string,
 ): readonly Entry[] | undefined {
   if (!Array.isArray(list)) return undefined;
   const entries: Entry[] = [];
-  let previous = '';
+  let previous: Place = { name: '' };
   for (const item of list as readonly Json[]) {
     const entry = isObject(item) ? read(item) : null;
-    if (entry === null || keyOf(entry) <= previous) return undefined;
+    if (entry === null || !isBefore(previous, entry)) return undefined;
     entries.push(entry);
-    previous = keyOf(entry);
+    previous = entry;
   }
   return entries;
 }
@@ -83,17 +90,35 @@ function readPlace({ name, on }: JsonObject): Place | null {
 }
 
 function readValue(entry: JsonObject, readParam: ParamReader): Value | null {
+  if (!understood.has(entry)) {
+    const value = knownPartsOf(entry, readParam);
+    if (value === null || !isAllOf(entry, value)) return value;
+    understood.add(entry);
+  }
+  return entry as unknown as Value;
+}
+
+function isAllOf(entry: JsonObject, value: Value): boolean {
+  const readers = Array.isArray(entry.for) ? entry.for : [];
+  return (
+    isParamKind(value.kind) &&
+    Object.keys(entry).length === Object.keys(value).length &&
+    readers.every((reader) => Object.keys(reader).length === knownFields.reader.length)
+  );
+}
+
+function knownPartsOf(entry: JsonObject, readParam: ParamReader): Value | null {
   const place = readPlace(entry);
   if (place === null) return null;
   const { readers } = entry;
   if (!isSecret(entry)) {
     const param = readParam(entry);
-    return param === null ? null : { ...param, ...place };
+    return param === null ? null : Object.assign(place, param);
   }
   if (entry.for === undefined || !(readers === undefined || isFingerprints(readers))) return null;
   const { kind, seq, value } = entry;
   const keys = entry.for.map(({ fp, key }) => ({ fp, key }));
-  return { ...place, kind, seq, value, for: keys, ...(readers === undefined ? {} : { readers }) };
+  return Object.assign(place, { kind, seq, value, for: keys }, readers === undefined ? {} : { readers });
 }
 
 function readTrial(
@@ -104,8 +129,8 @@ function readTrial(
   if (!isObject(trial)) return undefined;
   const { id, since, asked, removed, bake_secs, promotes } = trial;
   const members = readPositions(trial.members, all);
-  const set = readList(trial.set, (entry) => readValue(entry, readParam), placeKey);
-  const unset = readList(trial.unset, readPlace, placeKey);
+  const set = readList(trial.set, (entry) => readValue(entry, readParam));
+  const unset = readList(trial.unset, readPlace);
   if (members === null || set === undefined || unset === undefined || typeof promotes !== 'boolean')
     return undefined;
   if (!isCount(id) || !isCount(since) || !isCount(bake_secs) || bake_secs > bakeSecondsMax) return undefined;
@@ -122,18 +147,23 @@ function readTrial(
 export function levelsJson(payload: Payload): JsonObject {
   if (!usesLevels(payload)) return {};
   const { groups, values, trial } = payload;
-  const places = new Map(payload.members.map(({ fp }, position) => [fp, position]));
+  const places = positionsIn(payload.members);
   const positions = (members: readonly string[]) => members.map((fp) => places.get(fp) ?? -1);
   return {
     ...(groups && { groups: groups.map(({ name, members }) => ({ members: positions(members), name })) }),
     ...(trial && {
       trial: sorted({ ...trial, members: positions(trial.members), set: trial.set.map(valueJson) }),
     }),
-    ...(values && { values: values.map(valueJson) }),
+    ...(values && { values: understood.has(values) ? (values as unknown as Json) : values.map(valueJson) }),
   };
 }
 
+const positionsIn = memoized(
+  (members: readonly Member[]) => new Map(members.map(({ fp }, position) => [fp, position])),
+);
+
 function valueJson(entry: Value): Json {
+  if (understood.has(entry)) return entry as unknown as Json;
   const { kind, name, on, value } = entry;
   if (isSealed(entry)) return sorted(entry);
   return on === undefined ? { kind, name, value } : { kind, name, on, value };
@@ -147,6 +177,7 @@ const knownFields = {
   group: ['name', 'members'],
   plain: ['name', 'on', 'kind', 'value'],
   sealed: ['name', 'on', 'kind', 'value', 'seq', 'for', 'readers'],
+  reader: ['fp', 'key'],
   place: ['name', 'on'],
   trial: ['id', 'since', 'asked', 'members', 'removed', 'bake_secs', 'promotes', 'set', 'unset'],
 };
@@ -165,7 +196,10 @@ export function unknownLevels(parsed: JsonObject, view: Levels): readonly string
     const entries = (list: Json | undefined) => list as readonly JsonObject[];
     if (field === 'groups')
       return entries(parsed.groups).flatMap((group) => unknown(group, knownFields.group));
-    if (field === 'values') return entries(parsed.values).flatMap(ofValue);
+    if (field === 'values')
+      return entries(parsed.values)
+        .filter((entry) => !understood.has(entry))
+        .flatMap(ofValue);
     const trial = parsed.trial as JsonObject;
     return [
       ...unknown(trial, knownFields.trial),
@@ -175,9 +209,8 @@ export function unknownLevels(parsed: JsonObject, view: Levels): readonly string
   });
 }
 
-/** A fingerprint is a valid label too. */
 function isLevel(text: Json | undefined): text is string {
-  return typeof text === 'string' && labelProblem(text) === null;
+  return typeof text === 'string' && (isFingerprint(text) || labelProblem(text) === null);
 }
 
 function isFingerprints(list: Json): list is readonly string[] {

@@ -1,6 +1,7 @@
 /** What a leader keeps true of groups and values, so that every member has exactly one value of each param. */
 import { printable } from '../encoding/printable.ts';
 import { groupsMax, paramsMax } from '../limits.ts';
+import { memoized } from '../memoized.ts';
 import { isFingerprint, labelProblem } from '../payload/names.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
@@ -8,7 +9,7 @@ import { run, say, step } from '../problems/wording.ts';
 import type { Group, Payload, Place, Value } from '../types.ts';
 import { editedGroups, joining } from './level-members.ts';
 import { groupsByMember } from './member-values.ts';
-import { afterTrial, allValues, placeKey, usesLevels, withLevels } from './places.ts';
+import { afterTrial, allValues, inPlaceOrder, onLevels, usesLevels, withLevels } from './places.ts';
 
 /** Stands for a member that has no key yet. */
 const newcomer = '0'.repeat(64);
@@ -57,8 +58,12 @@ export function describePlaces(payload: Pick<Payload, 'members'>, places: readon
 }
 
 function labelOf(members: Payload['members'], level: string): string {
-  return members.find(({ fp }) => fp === level)?.label ?? level;
+  return labelsIn(members).get(level) ?? level;
 }
+
+const labelsIn = memoized(
+  (members: Payload['members']) => new Map(members.map(({ fp, label }) => [fp, label])),
+);
 
 function namesProblem({ groups = [], members }: Payload): Refused | null {
   if (groups.length > groupsMax)
@@ -81,10 +86,11 @@ function namesProblem({ groups = [], members }: Payload): Refused | null {
 
 function valuesProblem(payload: Payload, values: readonly Value[]): Refused | null {
   const groups = new Set(payload.groups?.map(({ name }) => name));
+  const members = labelsIn(payload.members);
   const first = new Map<string, Value>();
   for (const value of values) {
     const { name, kind, on } = value;
-    if (on !== undefined && !groups.has(on) && !isFingerprint(on))
+    if (on !== undefined && !members.has(on) && !groups.has(on) && !isFingerprint(on))
       return refuse('requirements_invalid', `the group ${on} still has a value of ${name}: unset it first`, {
         name,
         group: on,
@@ -115,13 +121,22 @@ function conflictProblem(
   groups: readonly Group[],
   values: readonly Value[],
 ): Refused | null {
-  const places = new Set(values.map(placeKey));
+  const ofGroups = inPlaceOrder(
+    groups.length < 2
+      ? []
+      : onLevels(
+          values,
+          groups.map(({ name }) => name),
+        ),
+  );
   const contestedBy = new Map<string, readonly Contest[]>();
   for (const [fingerprint, own] of groupsByMember(groups)) {
     if (own.length < 2) continue;
-    const contested = contestedBy.get(own.join()) ?? contestsOf(own, values);
+    const contested = contestedBy.get(own.join()) ?? contestsOf(own, ofGroups);
     contestedBy.set(own.join(), contested);
-    const open = contested.find(({ name }) => !places.has(placeKey({ name, on: fingerprint })));
+    const open = contested.find(
+      ({ name }) => !onLevels(values, [fingerprint]).some((value) => value.name === name),
+    );
     if (open === undefined) continue;
     const label = fingerprint === newcomer ? 'a new member' : labelOf(members, fingerprint);
     return refuse(

@@ -3,6 +3,7 @@
  * whoever may lead. Every draft brings these readers up to date.
  */
 import { assert } from '../assert.ts';
+import { memoized } from '../memoized.ts';
 import { isListed } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
 import {
@@ -24,7 +25,7 @@ import {
 } from '../secrets/secrets.ts';
 import type { Payload, SealedValue, Value, Verdict, WrappedKey } from '../types.ts';
 import { valuesOf } from './member-values.ts';
-import { isSealed, placeKey, placeOf, withLevels } from './places.ts';
+import { isSealed, onLevels, placeKey, placeOf, withLevels } from './places.ts';
 
 /** Seals a value with a new key, which only this node gets until `withReaders` adds the others. */
 export function sealValue(
@@ -36,23 +37,34 @@ export function sealValue(
   const { name, kind } = secret;
   const key = sealer.randomBytes(valueKeyBytes);
   const value = sealSecretValue(text, key, { groveId, name, kind }, sealer.randomBytes(32));
-  return { ...secret, value, for: wrapFor([sealer.own.fingerprint], key, { groveId, secret: name }, sealer) };
+  const sealed = {
+    ...secret,
+    value,
+    for: wrapFor([sealer.own.fingerprint], key, { groveId, secret: name }, sealer),
+  };
+  draftedKeys.set(sealed, key);
+  return sealed;
 }
+
+/** The keys of the values that a draft has just sealed, so that it need not unwrap them for their readers. */
+const draftedKeys = new WeakMap<SealedValue, Uint8Array>();
 
 // g[impl levels.secret-readers]
 /** Takes the keys from those who are no readers any more, and wraps them for new readers whose public keys are known. */
 export function withReaders(payload: Payload, sealer: SecretSealer | undefined): Payload {
-  if (levelSecrets(payload).length === 0) return payload;
+  const outdated = new Set<Value>(withOtherReaders(payload));
+  if (outdated.size === 0) return payload;
   assert(sealer !== undefined, 'a grove with secrets is changed with a key');
   const { grove_id: groveId, groups, values, trial } = payload;
   const renewed = (secret: Value): Value => {
-    if (!isSealed(secret)) return secret;
+    if (!outdated.has(secret) || !isSealed(secret)) return secret;
     const readers = entitledTo(payload, secret);
     const kept = (secret.for ?? []).filter(({ fp }) => readers.has(fp));
     const lacking = servable(lackingOf(readers, kept), secret, sealer);
     // A leader that came by a recovery may be unable to open the secret. It passes the secret on as it is.
     const key = lacking.length === 0 ? null : ownKeyOf(groveId, secret, sealer.own);
     const added = key === null ? [] : wrapFor(lacking, key, { groveId, secret: secret.name }, sealer);
+    if (added.length === 0 && kept.length === secret.for?.length) return secret;
     return { ...secret, for: [...kept, ...added].sort((left, right) => (left.fp < right.fp ? -1 : 1)) };
   };
   return withLevels(payload, {
@@ -64,8 +76,18 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
 
 /** The secrets of groups and members, and those under trial. */
 export function levelSecrets({ values = [], trial }: Payload): readonly SealedValue[] {
-  return [...values, ...(trial?.set ?? [])].filter(isSealed);
+  return trial === undefined ? sealedAmong(values) : [...sealedAmong(values), ...sealedAmong(trial.set)];
 }
+
+const sealedAmong = memoized((values: readonly Value[]) => values.filter(isSealed));
+
+/** The `levelSecrets` whose keys are not exactly those of their readers. */
+const withOtherReaders = memoized((payload: Payload) =>
+  levelSecrets(payload).filter((secret) => {
+    const readers = entitledTo(payload, secret);
+    return secret.for?.length !== readers.size || secret.for.some(({ fp }) => !readers.has(fp));
+  }),
+);
 
 /** Fingerprints of the members that are to have the key of one of `levelSecrets`. */
 function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> {
@@ -85,7 +107,7 @@ function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> 
 }
 
 function isUnderTrial({ trial }: Payload, secret: SealedValue): boolean {
-  return trial?.set.some(({ value }) => value === secret.value) ?? false;
+  return onLevels(trial?.set, [secret.on]).some(({ value }) => value === secret.value);
 }
 
 function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = []): readonly string[] {
@@ -95,7 +117,7 @@ function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = [
 
 /** The keys of `levelSecrets` that the leader has yet to wrap, because it did not know the reader's public key. */
 export function awaitedKeys(payload: Payload): readonly { readonly fp: string; readonly place: string }[] {
-  return levelSecrets(payload).flatMap((secret) =>
+  return withOtherReaders(payload).flatMap((secret) =>
     lackingOf(entitledTo(payload, secret), secret.for).map((fp) => ({ fp, place: placeKey(secret) })),
   );
 }
@@ -162,5 +184,5 @@ export function carryValues(
 
 function ownKeyOf(groveId: string, secret: SealedValue, own: OwnKey): Uint8Array | null {
   const wrapped = secret.for?.find(({ fp }) => fp === own.fingerprint)?.key;
-  return wrapped === undefined ? null : openKey(groveId, secret, wrapped, own);
+  return wrapped === undefined ? null : (draftedKeys.get(secret) ?? openKey(groveId, secret, wrapped, own));
 }

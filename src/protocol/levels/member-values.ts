@@ -1,32 +1,33 @@
 /** Which value of each param a member has: its own, else its group's, else the grove's. Everything that applies or shows values asks here. */
 import { isListed } from '../payload/member-list.ts';
-import { groveKeyOf } from '../secrets/secrets.ts';
+import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
 import type { Group, Levels, Payload, Secret, Value } from '../types.ts';
-import { afterTrial, allValues, isSameValue, isSealed, usesLevels } from './places.ts';
+import { afterTrial, isSameValue, isSealed, onLevels, usesLevels } from './places.ts';
 
 export type MemberValue = Value & { readonly isTried: boolean };
 
 // g[impl levels.member-values] g[impl levels.trial-values]
 /** One value for each param that the member has, ascending by name. A secret is chosen whether or not the member can open it. */
 export function valuesOf(payload: Payload, fingerprint: string): readonly MemberValue[] {
-  const tried = new Set<Value>(payload.trial?.set);
+  const isTried = (value: Value) => onLevels(payload.trial?.set, [value.on]).includes(value);
   return [...valuesByName(payload, fingerprint).values()]
-    .map((value) => ({ ...value, isTried: tried.has(value) }))
+    .map((value) => ({ ...value, isTried: isTried(value) }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 
 function valuesByName(payload: Payload, fingerprint: string): ReadonlyMap<string, Value> {
   const { trial } = payload;
-  const inForce = allValues(payload);
+  const levels = [undefined, ...groupsOf(payload, fingerprint), fingerprint];
+  const inForce = [...payload.params, ...secretsOf(payload), ...onLevels(payload.values, levels)];
   const values =
-    trial !== undefined && isListed(trial.members, fingerprint) ? afterTrial(inForce, trial) : inForce;
-  const groups = groupsOf(payload, fingerprint);
-  const rank = ({ on }: Value) =>
-    on === undefined ? 0 : on === fingerprint ? 2 : groups.includes(on) ? 1 : -1;
+    trial !== undefined && isListed(trial.members, fingerprint)
+      ? afterTrial(inForce, { set: onLevels(trial.set, levels), unset: onLevels(trial.unset, levels) })
+      : inForce;
+  const rank = ({ on }: Value) => (on === undefined ? 0 : on === fingerprint ? 2 : 1);
   const chosen = new Map<string, Value>();
   for (const value of values) {
     const rival = chosen.get(value.name);
-    if (rank(value) > (rival === undefined ? -1 : rank(rival))) chosen.set(value.name, value);
+    if (rival === undefined || rank(value) > rank(rival)) chosen.set(value.name, value);
   }
   return chosen;
 }

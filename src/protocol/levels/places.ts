@@ -1,4 +1,6 @@
 /** The values of a payload as one list. A place is a param on a level: the grove, a group or a member. */
+
+import { memoized } from '../memoized.ts';
 import { secretsOf } from '../secrets/secrets.ts';
 import type { Levels, Payload, Place, SealedValue, Trial, Value } from '../types.ts';
 
@@ -35,7 +37,10 @@ export function allValues(payload: Pick<Payload, 'params' | 'secrets' | 'values'
 }
 
 /** The values as they would be if the trial were promoted. */
-export function afterTrial(values: readonly Value[], { set, unset }: Trial): readonly Value[] {
+export function afterTrial(
+  values: readonly Value[],
+  { set, unset }: Pick<Trial, 'set' | 'unset'>,
+): readonly Value[] {
   const replaced = new Set([...set, ...unset].map(placeKey));
   return [...values.filter((value) => !replaced.has(placeKey(value))), ...set];
 }
@@ -68,17 +73,99 @@ export function byPlace<Entry extends Place>(entries: readonly Entry[]): Map<str
 }
 
 export function inPlaceOrder<Entry extends Place>(entries: Iterable<Entry>): readonly Entry[] {
-  return [...entries].sort((left, right) => (placeKey(left) < placeKey(right) ? -1 : 1));
+  return [...entries].sort((left, right) => (isBefore(left, right) ? -1 : 1));
+}
+
+/** The order of `placeKey`, without making the keys. */
+export function isBefore(left: Place, right: Place): boolean {
+  return left.name === right.name ? (left.on ?? '') < (right.on ?? '') : left.name < right.name;
+}
+
+/** The value in force on this place. */
+export function valueAt(
+  payload: Pick<Payload, 'params' | 'secrets' | 'values'>,
+  { name, on }: Place,
+): Value | undefined {
+  if (on === undefined)
+    return [...secretsOf(payload), ...payload.params].find((value) => value.name === name);
+  const { values = [] } = payload;
+  const found = values[positionOf(values, { name, on })];
+  return found?.name === name && found.on === on ? found : undefined;
+}
+
+/** An ascending list with these entries set, and those places unset. Without either it stays the same object. */
+export function editedList<Entry extends Place>(
+  list: readonly Entry[],
+  set: readonly Entry[],
+  unset: readonly Place[] = [],
+): readonly Entry[] {
+  if (set.length + unset.length === 0) return list;
+  const replaced = new Set<Entry>();
+  for (const place of [...set, ...unset]) {
+    const old = list[positionOf(list, place)];
+    if (old !== undefined && !isBefore(place, old)) replaced.add(old);
+  }
+  return inPlaceOrder([...list.filter((entry) => !replaced.has(entry)), ...set]);
+}
+
+/** Binary search for the first entry that is not before this place. */
+function positionOf(list: readonly Place[], place: Place): number {
+  let [low, high] = [0, list.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(list[middle] ?? place, place)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The entries on these levels, in the order of the levels. Undefined stands for the grove. */
+export function onLevels<Entry extends Place>(
+  list: readonly Entry[] | undefined,
+  levels: readonly (string | undefined)[],
+): readonly Entry[] {
+  if (list === undefined) return [];
+  const index = byLevel(list) as ReadonlyMap<string | undefined, Entry[]>;
+  return ([] as Entry[]).concat(...levels.map((level) => index.get(level) ?? []));
+}
+
+const byLevel = memoized((list: readonly Place[]) => groupedBy(list, ({ on }) => on));
+
+export function groupedBy<Entry, Key>(
+  list: readonly Entry[],
+  keyOf: (entry: Entry) => Key,
+): ReadonlyMap<Key, readonly Entry[]> {
+  const groups = new Map<Key, Entry[]>();
+  for (const entry of list) {
+    const group = groups.get(keyOf(entry));
+    if (group === undefined) groups.set(keyOf(entry), [entry]);
+    else group.push(entry);
+  }
+  return groups;
 }
 
 /** The edit that turns one list of values into another. */
-export function differenceOf(
-  before: readonly Value[],
-  after: readonly Value[],
-): Pick<Trial, 'set' | 'unset'> {
+export function differenceOf(from: readonly Value[], to: readonly Value[]): Pick<Trial, 'set' | 'unset'> {
+  const [before, after] = withoutSameEnds(from, to);
   const [earlier, later] = [byPlace(before), byPlace(after)];
   return {
     set: inPlaceOrder(after.filter((value) => !isSameValue(earlier.get(placeKey(value)), value))),
     unset: inPlaceOrder(before.filter((value) => !later.has(placeKey(value))).map(placeOf)),
   };
+}
+
+/** Both lists ascend and most versions change one value or none, so few values are left to compare by their places. */
+export function withoutSameEnds(
+  before: readonly Value[],
+  after: readonly Value[],
+): readonly [readonly Value[], readonly Value[]] {
+  const isSameAt = (index: number) => {
+    const [was, is] = [before.at(index), after.at(index)];
+    return was === is || (was?.name === is?.name && was?.on === is?.on && isSameValue(was, is));
+  };
+  const shorter = Math.min(before.length, after.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && isSameAt(head)) head += 1;
+  while (head + tail < shorter && isSameAt(-1 - tail)) tail += 1;
+  return [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
 }

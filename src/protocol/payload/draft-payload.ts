@@ -21,7 +21,16 @@ import { editedGroups, joining, levelsOfMembers, passedOn } from '../levels/leve
 import { levelsProblem, newcomerProblem } from '../levels/level-rules.ts';
 import { levelSecrets, withReaders } from '../levels/level-secrets.ts';
 import { type DraftLevels, usesLevels, withLevels } from '../levels/places.ts';
-import { integerMax, jsonValuesSpare, type PayloadLimits, payloadLimits } from '../limits.ts';
+import {
+  capacityBytesMax,
+  integerMax,
+  isCapacity,
+  jsonValuesSpare,
+  limitsOf,
+  type PayloadLimits,
+  payloadBytesLeaderMax,
+  payloadLimits,
+} from '../limits.ts';
 import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
@@ -40,11 +49,13 @@ import type {
   Succession,
   Verdict,
 } from '../types.ts';
+import { capacityOf, formatCapacity, moreRoom, withCapacity } from './capacity.ts';
 import { isFingerprint, labelProblem } from './names.ts';
 import { describePayloadRefusal, toJson, validatePayload } from './payload.ts';
 import { countedBytes, countedValues, reservedBytes, withoutExcessKeys } from './payload-room.ts';
 import { type Refused, refuse } from './refusal.ts';
 import { withRetry } from './retries.ts';
+import { signRoster } from './roster.ts';
 
 /** The change that creates a grove: its first payload lists the leader as the only member. */
 export interface InitChange extends Pick<Levels, 'groups' | 'values'> {
@@ -55,6 +66,7 @@ export interface InitChange extends Pick<Levels, 'groups' | 'values'> {
   readonly members?: readonly Member[];
   readonly params?: readonly Param[];
   readonly secrets?: Payload['secrets'];
+  readonly capacityBytes?: number;
 }
 
 export type PayloadDraft =
@@ -80,7 +92,7 @@ interface Content {
 
 export interface DraftOptions {
   readonly now: number;
-  /** The publishing node's key, needed only for changes of the present or next leader. */
+  /** The publishing node's key, needed for changes of the present or next leader, and above the default capacity. */
   readonly signer?: TermsSigner;
   /** Needed in a grove with secrets, and to set one. */
   readonly sealer?: SecretSealer;
@@ -108,7 +120,7 @@ export function draftPayload(
   options: DraftOptions,
 ): DraftVerdict {
   const { now, limits = payloadLimits } = options;
-  if (change.kind === 'init') return draftFirst(current, change, now);
+  if (change.kind === 'init') return draftFirst(current, change, options);
   if (current === null) return refusalOf('no-grove');
   // g[impl terms.hand-over]
   if (current.now === true && !isSuccessionChange(change) && change.kind !== 'republish') {
@@ -126,9 +138,13 @@ export function draftPayload(
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last version number');
-  const dated = { ...changed.value, seq, created_at: formatTimestamp(now) };
+  const dated = withRoster({ ...changed.value, seq, created_at: formatTimestamp(now) }, options.signer);
   const next = options.leavesOut === true ? withNewGroveKey(dated, options.sealer) : dated;
-  const size = { current, isUrgent: isUrgent(change, current, next), limits };
+  const size = {
+    current,
+    isUrgent: isUrgent(change, current, next),
+    limits: limitsOf(next.capacity?.bytes, limits),
+  };
   const draft = keysProblem(next, size) ?? measured(withReaders(next, options.sealer), size);
   const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
   return isIdle ? { ok: true, value: { unchanged: true } } : draft;
@@ -163,6 +179,8 @@ function apply(
       return changeSettings(current, change, drafting);
     case 'trial':
       return stepTrial(current, change, drafting);
+    case 'capacity':
+      return changeCapacity({ ...current, seq }, change.bytes, options);
     case 'retry':
       return {
         ok: true,
@@ -180,6 +198,35 @@ function apply(
   }
 }
 
+// g[impl capacity.lowered]
+function changeCapacity(
+  current: Payload,
+  bytes: number,
+  options: DraftOptions,
+): Verdict<Payload | null, Refusal> {
+  if (!isCapacity(bytes)) {
+    const [least, most] = [payloadBytesLeaderMax, capacityBytesMax].map(formatCapacity);
+    return refuse('invalid_request', `the capacity of a grove is from ${least} to ${most}`);
+  }
+  if (bytes === capacityOf(current)) return { ok: true, value: null };
+  const next = withRoster(withCapacity(current, bytes), options.signer);
+  const used = countedBytes(next);
+  if (used > bytes)
+    return refuseWithSteps(
+      'requirements_invalid',
+      say`the grove has ${used} bytes, which do not fit into ${bytes}: choose a higher limit, or make room first. ${step('grove capacity')} shows what takes it`,
+      { current_bytes: used, cap_bytes: bytes },
+    );
+  const size = { current: null, isUrgent: false, limits: limitsOf(bytes, options.limits) };
+  return countProblem(next, toJson(next), size) ?? { ok: true, value: next };
+}
+
+function withRoster(payload: Payload, signer: TermsSigner | undefined): Payload {
+  if (payload.capacity === undefined) return payload;
+  assert(signer !== undefined, 'a roster is signed with a key');
+  return { ...payload, capacity: { bytes: payload.capacity.bytes, roster: signRoster(payload, signer) } };
+}
+
 /** The payload with other members or leaders. Secrets, groups and own values follow them. */
 function withContent(
   current: Payload,
@@ -194,9 +241,12 @@ function withContent(
   const members = ascending(content.members, 'fp');
   const readers = { members, leader_fp, standby: succession.standby ?? [], seq };
   const secrets = draftSecrets(current, readers, sealer);
-  const { grove_id, created_at, params, retries } = current;
+  const { grove_id, created_at, params, retries, capacity } = current;
   const payload = { grove_id, seq, created_at, leader_fp, members, params, secrets, ...succession };
-  return withLevels<Payload>({ ...payload, ...(retries && { retries }) }, levelsOfMembers(levels, members));
+  return withLevels<Payload>(
+    { ...payload, ...(retries && { retries }), ...(capacity && { capacity }) },
+    levelsOfMembers(levels, members),
+  );
 }
 
 function withNewGroveKey(payload: Payload, sealer: SecretSealer | undefined): Payload {
@@ -206,7 +256,7 @@ function withNewGroveKey(payload: Payload, sealer: SecretSealer | undefined): Pa
 
 // g[impl payload.removal-fits]
 /**
- * Changes that must always be possible: publishing the same again ends a fork, a grove whose leader is gone needs another,
+ * Changes that must always be possible: publishing the same again ends a fork, a grove whose leader goes needs another,
  * a member or a standby that is no longer trusted has to go, and a trial has to end.
  */
 function isUrgent(change: Change, current: Payload, next: Payload): boolean {
@@ -214,7 +264,7 @@ function isUrgent(change: Change, current: Payload, next: Payload): boolean {
   if (change.kind === 'trial') return change.step !== 'promote' && change.step !== 'widen';
   if (change.kind === 'invite' || change.kind === 'rename')
     return next.members.length < current.members.length + (change.kind === 'invite' ? 1 : 0);
-  return ['republish', 'take-over', 'revoke', 'no-standby'].includes(change.kind);
+  return ['republish', 'hand-over', 'take-over', 'revoke', 'no-standby'].includes(change.kind);
 }
 
 function hasSameKeys(one: Payload, other: Payload): boolean {
@@ -222,11 +272,18 @@ function hasSameKeys(one: Payload, other: Payload): boolean {
   return keysOf(one) === keysOf(other);
 }
 
-function draftFirst(current: Payload | null, init: InitChange, now: number): DraftVerdict {
+function draftFirst(current: Payload | null, init: InitChange, { now, signer }: DraftOptions): DraftVerdict {
   if (current !== null) return refuse('already_installed', 'this node is already in a grove: leave it first');
   const problem = memberProblem(init.leader);
   if (problem !== null) return problem;
-  const { groveId, leader, members = [], params = [], secrets = [] } = init;
+  const {
+    groveId,
+    leader,
+    members = [],
+    params = [],
+    secrets = [],
+    capacityBytes = payloadBytesLeaderMax,
+  } = init;
   const first = {
     grove_id: groveId,
     leader_fp: leader.fp,
@@ -236,14 +293,14 @@ function draftFirst(current: Payload | null, init: InitChange, now: number): Dra
     params: ascending(params, 'name'),
     secrets,
   };
-  const payload = withLevels<Payload>(first, init);
+  const payload = withRoster(withCapacity(withLevels<Payload>(first, init), capacityBytes), signer);
   // The grove that this one replaces may be fuller than a leader lets its own become.
-  return measured(payload, { current: null, isUrgent: true, limits: payloadLimits });
+  return measured(payload, { current: null, isUrgent: true, limits: limitsOf(capacityBytes) });
 }
 
 function changeMembers(
   current: Payload,
-  change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' | 'retry' }>,
+  change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' | 'retry' | 'capacity' }>,
   options: DraftOptions,
 ): ContentVerdict {
   const { now, signer } = options;
@@ -493,9 +550,9 @@ function sizeProblem(payload: Payload, bytes: number, { current, isUrgent, limit
     reserved === 0 ? '' : ` with the keys of secrets that members still have to get (${reserved} bytes)`;
   const isFirstForAll = groveKeyOf(payload) !== null && current !== null && groveKeyOf(current) === null;
   const remedy = `${isFirstForAll ? 'name the readers of the secret with --for, ' : ''}shorten or unset params, or revoke members`;
-  return refuse(
+  return refuseWithSteps(
     'requirements_invalid',
-    `the grove would have ${counted} bytes${keys}, at most ${capBytes} are allowed: ${remedy}`,
+    say`the grove would have ${counted} bytes${keys}, at most ${capBytes} are allowed: ${remedy}. ${moreRoom(counted)}`,
     {
       current_bytes: counted,
       cap_bytes: capBytes,
@@ -511,9 +568,9 @@ function countProblem(payload: Payload, json: Json, { current, isUrgent, limits 
   const count = countedValues(payload, json);
   const countMax = limits.jsonValuesMax - (isUrgent ? 0 : jsonValuesSpare);
   if (count <= countMax || (current !== null && count <= countedValues(current))) return null;
-  return refuse(
+  return refuseWithSteps(
     'requirements_invalid',
-    `the grove would have ${count} JSON values, and members read at most ${countMax}: put members into fewer groups, or unset values of groups and members`,
+    say`the grove would have ${count} JSON values, and members read at most ${countMax}: put members into fewer groups, or unset values of groups and members. ${moreRoom(limits.payloadBytesLeaderMax)}`,
     { values_count: count, values_max: countMax },
   );
 }

@@ -25,31 +25,37 @@ const spliceBytes = 16;
 
 // g[impl payload.patch]
 /** What turns the canonical bytes of `base` into those of `next`: a splice for each entry that changes, comes or goes. */
-export function diffCanonical(base: Uint8Array, next: Uint8Array): readonly Splice[] {
+export function diffCanonical(
+  base: Uint8Array,
+  next: Uint8Array,
+  splicesMax = payloadSplicesMax,
+): readonly Splice[] {
   const whole = { base: { start: 0, end: base.length }, next: { start: 0, end: next.length } };
-  const changes = joinNearest(changesIn({ base, next }, whole));
+  const changes = joinNearest(changesIn({ base, next }, whole), splicesMax);
   return changes.map((change) => [change.base.start, lengthOf(change.base), textOf(next, change.next)]);
 }
 
 function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
-  const differing = differingPart(bytes, pair);
-  if (differing.every(({ base, next }) => Math.min(lengthOf(base), lengthOf(next)) <= spliceBytes))
-    return differing;
-  const changes: Pair[] = [];
+  const [differing] = differingPart(bytes, pair);
+  if (differing === undefined) return [];
+  if (Math.min(lengthOf(differing.base), lengthOf(differing.next)) <= spliceBytes) return [differing];
+  const changes: (readonly Pair[])[] = [];
   let done = { base: pair.base.start, next: pair.next.start };
   const replaceUpTo = (base: number, next: number) =>
     differingPart(bytes, { base: { start: done.base, end: base }, next: { start: done.next, end: next } });
-  for (const entry of pairEntries(bytes, pair)) {
-    changes.push(...replaceUpTo(entry.base.start, entry.next.start), ...changesIn(bytes, entry));
+  for (const entry of pairEntries(bytes, pair, differing)) {
+    changes.push(replaceUpTo(entry.base.start, entry.next.start), changesIn(bytes, entry));
     done = { base: entry.base.end, next: entry.next.end };
   }
-  return [...changes, ...replaceUpTo(pair.base.end, pair.next.end)];
+  return [...changes.flat(), ...replaceUpTo(pair.base.end, pair.next.end)];
 }
 
-/** Walks both lists of entries once. An entry that goes where another one comes is paired with it, since it was probably edited. */
-function pairEntries(bytes: Bytes, pair: Pair): readonly Pair[] {
+/** Walks the entries in the differing part once. An entry that goes where another one comes is paired with it, since it was probably edited. */
+function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Bytes) =>
-    entriesOf(bytes[side], pair[side]).map((range) => ({ range, key: keyOf(bytes[side], range) }));
+    entriesOf(bytes[side], pair[side])
+      .filter(({ start, end }) => end >= differing[side].start && start <= differing[side].end)
+      .map((range) => ({ range, key: keyOf(bytes[side], range) }));
   const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
   /** For each key: its remaining entries in the base, minus its remaining entries in the next payload. */
   const surplus = new Map<string, number>();
@@ -98,13 +104,16 @@ function differingPart({ base, next }: Bytes, pair: Pair): readonly Pair[] {
   return [{ base: { start, end }, next: { start: nextStart, end: nextEnd } }];
 }
 
-/** Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of the patch. */
-function joinNearest(changes: readonly Pair[]): readonly Pair[] {
+/** Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of the patch. Many changes that lie closer than a splice costs become one. */
+function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({
     index,
     bytes: base.start - (changes[index - 1]?.base.end ?? Number.NEGATIVE_INFINITY),
   }));
-  const longest = gaps.sort((one, other) => other.bytes - one.bytes).slice(0, payloadSplicesMax);
+  const longest = gaps
+    .sort((one, other) => other.bytes - one.bytes)
+    .slice(0, splicesMax)
+    .filter(({ bytes }, rank) => rank < payloadSplicesMax || bytes > spliceBytes);
   const beginsSplice = new Set(longest.map(({ index }) => index));
   const joined: Pair[] = [];
   for (const [index, change] of changes.entries()) {

@@ -4,6 +4,7 @@
  */
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
 import { entriesOf, type Range } from '../encoding/canonical-entries.ts';
+import { sizeOf } from '../encoding/json-size.ts';
 import { readCanonicalFields, readCanonicalObject } from '../encoding/read-canonical.ts';
 import { isCount } from '../encoding/strict-json.ts';
 import { type PayloadLimits, payloadLimits, payloadSplicesMax } from '../limits.ts';
@@ -34,7 +35,7 @@ type JsonObject = { readonly [key: string]: Json };
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
 
 /**
- * The payload in patched bytes. Fields that no splice touches are those of the base, the very objects, so that whoever
+ * The payload in patched bytes. Fields and entries of lists that no splice touches are those of the base, the very objects, so that whoever
  * judged or compared them before need not do it again. Null when what changed is not canonical.
  */
 export function patchedPayload(
@@ -50,17 +51,17 @@ export function patchedPayload(
   let previous = '';
   for (const { start, end, name } of fieldsOf(base)) {
     const from = start + shift;
-    let isTouched = false;
+    const first = next;
     for (let splice = splices[next]; splice !== undefined && splice[0] <= end; splice = splices[next]) {
       // One that reaches beyond a field changes which fields there are.
       if (splice[0] < start || splice[0] + splice[1] > end) return readCanonicalObject(patched, limits);
       shift += utf8Length(splice[2]) - splice[1];
-      isTouched = true;
       next += 1;
     }
-    const kept = isTouched ? undefined : base.payload[name];
-    const field =
-      kept === undefined ? readField(patched.subarray(from, end + shift), limits) : ([name, kept] as const);
+    const [old, text] = [base.payload[name], patched.subarray(from, end + shift)];
+    const own = splices.slice(first, next).map(([at, ...rest]): Splice => [at - start, ...rest]);
+    const kept = own.length === 0 ? old : patchedList(name, old, own, text, limits);
+    const field = kept === undefined ? readField(text, limits) : ([name, kept] as const);
     if (field === null || field[0] <= previous) return readCanonicalObject(patched, limits);
     payload[field[0]] = field[1];
     previous = field[0];
@@ -72,6 +73,43 @@ export function patchedPayload(
   return payload;
 }
 
+/**
+ * Reads only the runs of entries that splices touch. `text` is the patched field with its name, from whose start the splices count.
+ * Undefined when the field has to be read whole.
+ */
+function patchedList(
+  name: string,
+  list: Json | undefined,
+  splices: readonly Splice[],
+  text: Uint8Array,
+  limits: PayloadLimits,
+): Json | undefined {
+  const head = utf8Bytes(`${JSON.stringify(name)}:[`);
+  if (!Array.isArray(list) || (splices[0]?.[0] ?? 0) < head.length) return undefined;
+  const entries: Json[] = [];
+  let [start, shift, next, reach] = [head.length, 0, 0, 0];
+  let runStart: number | null = null;
+  for (const entry of list) {
+    const end = start + sizeOf(entry).bytes;
+    for (let splice = splices[next]; splice !== undefined && splice[0] <= end; splice = splices[next]) {
+      runStart ??= start + shift;
+      reach = splice[0] + splice[1];
+      shift += utf8Length(splice[2]) - splice[1];
+      next += 1;
+    }
+    if (runStart === null) entries.push(entry);
+    else if (reach <= end) {
+      const [, run] =
+        readField(joinBytes([head, text.subarray(runStart, end + shift), utf8Bytes(']')]), limits) ?? [];
+      if (!Array.isArray(run) || run.length === 0) return undefined;
+      for (const read of run) entries.push(read);
+      runStart = null;
+    }
+    start = end + ','.length;
+  }
+  return runStart === null && next === splices.length ? entries : undefined;
+}
+
 /** Name and value of one field, read as an object of its own. */
 function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, Json] | null {
   const object = readCanonicalFields(text, limits) ?? {};
@@ -81,8 +119,8 @@ function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, J
 }
 
 /** Reads the splices of a patch message; null when their form is wrong. */
-export function readSplices(value: unknown): readonly Splice[] | null {
-  if (!Array.isArray(value) || value.length > payloadSplicesMax) return null;
+export function readSplices(value: unknown, splicesMax = payloadSplicesMax): readonly Splice[] | null {
+  if (!Array.isArray(value) || value.length > splicesMax) return null;
   return value.every(isSplice) ? value : null;
 }
 

@@ -1,25 +1,29 @@
-/**
- * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key is not known yet
- * counts with its wrapped key, so that the key fits when the member is heard.
- */
-import { canonicalBytes } from '../encoding/canonical.ts';
-import { awaitedKeys } from '../levels/level-secrets.ts';
-import { membersMax, paramsMax, payloadBytesLeaderMax } from '../limits.ts';
+import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
+import { isObject } from '../encoding/strict-json.ts';
+import { appValues } from '../levels/assigned-apps.ts';
+import { awaitedKeys, levelSecrets } from '../levels/level-secrets.ts';
+import { isSealed } from '../levels/places.ts';
+import { jsonValuesSpare, limitsOf, membersMax, paramsMax } from '../limits.ts';
+import { leaderAndStandbys } from '../secrets/exposure.ts';
 import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
-import { groveKeyOf, secretsOf } from '../secrets/secrets.ts';
-import type { Json, Payload } from '../types.ts';
+import { groveKeyOf, pendingKey, secretsOf } from '../secrets/secrets.ts';
+import type { Json, Payload, Value } from '../types.ts';
 import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
 const keyBytes = wrappedKeyCharacters + '""'.length - 'null'.length;
-/** A member's entry without its label, with the comma. */
-const memberBytes = '{"fp":"","label":""},'.length + 64;
 /** One reader of a secret that has its own key, with the comma. */
 const readerBytes = '{"fp":"","key":""},'.length + 64 + wrappedKeyCharacters;
 const readerValues = 3;
 /** The line itself, its type, the signature and the leader's key. */
 const envelopeValues = 4;
 const warnedShare = 4 / 5;
+/** The grant of a next leader, the first term and the recovery key. */
+const grantBytes = 512;
+/** A trial of the recipe that upgrades Grove. */
+const trialBytesMin = 16_384;
+/** The warning comes this share of the capacity before the reserve is touched, so that no enrolment skips it. */
+const noticeShare = 1 / 20;
 
 /** As `/grove/status` answers it. */
 export interface Room {
@@ -27,10 +31,10 @@ export interface Room {
   readonly bytes_used: number;
   readonly bytes_max: number;
   readonly bytes_left: number;
-  /** How many more members fit, with labels as long as the present ones. */
+  /** How many more members fit, if each takes what the present ones take on average. */
   readonly members_left: number;
   readonly params_left: number;
-  /** Four fifths of the bytes, of the members or of the params are used. */
+  /** Four fifths of the bytes, of the members or of the params are used, or little more than `reserveBytes` is left. */
   readonly is_low: boolean;
 }
 
@@ -38,23 +42,73 @@ export interface Room {
 export function roomOf(payload: Payload): Room {
   const { members, params } = payload;
   const used = countedBytes(payload);
-  const left = Math.max(0, payloadBytesLeaderMax - used);
-  const labelBytes = canonicalBytes(members.map(({ label }) => label).join('')).length - '""'.length;
-  const ownKeyBytes = groveKeyOf(payload) === null ? 0 : keyBytes + 'null,'.length;
-  const fitting = Math.floor(left / (memberBytes + labelBytes / members.length + ownKeyBytes));
-  const shares = [used / payloadBytesLeaderMax, members.length / membersMax, params.length / paramsMax];
+  const limits = limitsOf(payload.capacity?.bytes);
+  const [bytesMax, valuesMax] = [limits.payloadBytesLeaderMax, limits.jsonValuesMax - jsonValuesSpare];
+  const [left, values] = [Math.max(0, bytesMax - used), countedValues(payload)];
+  const member = sizeOfMember(payload);
+  const fitting = Math.min(
+    left / member.bytes,
+    (valuesMax - values) / member.values,
+    membersMax - members.length,
+  );
+  const shares = [
+    used / bytesMax,
+    values / valuesMax,
+    members.length / membersMax,
+    params.length / paramsMax,
+  ];
   return {
     bytes_used: used,
-    bytes_max: payloadBytesLeaderMax,
+    bytes_max: bytesMax,
     bytes_left: left,
-    members_left: Math.max(0, Math.min(fitting, membersMax - members.length)),
+    members_left: Math.max(0, Math.floor(fitting)),
     params_left: Math.max(0, paramsMax - params.length),
-    is_low: shares.some((share) => share >= warnedShare),
+    is_low:
+      shares.some((share) => share >= warnedShare) || left < reserveBytes(payload) + noticeShare * bytesMax,
   };
 }
 
+/**
+ * What one more member adds: its entry, its key, its places in groups, its keys to their secrets, and its own values. The mean leaves out
+ * the leader, and the keys that a standby has to every secret.
+ */
+export function sizeOfMember(payload: Payload): JsonSize {
+  const { members, groups = [], values = [], leader_fp } = payload;
+  const leaders = leaderAndStandbys(payload);
+  const sum = { bytes: 0, values: 0 };
+  const add = (size: JsonSize, count = 1) => {
+    sum.bytes += count * (size.bytes + ','.length);
+    sum.values += count * size.values;
+  };
+  const sites = members.length === 1 ? members : members.filter(({ fp }) => fp !== leader_fp);
+  for (const site of sites) add(sizeOf(site));
+  if (groveKeyOf(payload) !== null) add(sizeOf(pendingKey), sites.length);
+  for (const group of groups) add(sizeOf(members.length), group.members.length);
+  const groupNames = new Set(groups.map(({ name }) => name));
+  const reader = { bytes: readerBytes - ','.length, values: readerValues };
+  for (const value of [...secretsOf(payload), ...values] as readonly Value[]) {
+    const { on } = value;
+    if (on !== undefined && on !== leader_fp && !groupNames.has(on)) add(sizeOf(value));
+    else if (isSealed(value)) add(reader, (value.for ?? []).filter(({ fp }) => !leaders.includes(fp)).length);
+  }
+  add(reader, awaitedKeys(payload).filter(({ fp }) => !leaders.includes(fp)).length);
+  return { bytes: sum.bytes / sites.length, values: sum.values / sites.length };
+}
+
+/** The room for a new standby, a hand-over and a trial of the largest app. A next leader gets a key to each secret that has its own. */
+export function reserveBytes(payload: Payload): number {
+  const keyed = [...secretsOf(payload), ...levelSecrets(payload)].filter(
+    (secret) => secret.for !== undefined,
+  );
+  const trialBytes = appValues(payload).reduce(
+    (most, app) => Math.max(most, sizeOf(app).bytes),
+    trialBytesMin,
+  );
+  return 2 * (grantBytes + keyed.length * readerBytes) + trialBytes;
+}
+
 export function countedBytes(payload: Payload): number {
-  return canonicalBytes(toJson(payload)).length + reservedBytes(payload);
+  return sizeOfPayload(toJson(payload)).bytes + reservedBytes(payload);
 }
 
 // g[impl payload.keys-counted]
@@ -67,14 +121,12 @@ export function reservedBytes(payload: Pick<Payload, 'secrets'> | Payload): numb
 // g[impl levels.readable-by-releases]
 /** The JSON values of the payload's `version` line, with those that the missing wrapped keys will add. */
 export function countedValues(payload: Payload, json: Json = toJson(payload)): number {
-  return envelopeValues + valuesIn(json) + awaitedKeys(payload).length * readerValues;
-}
-
-function valuesIn(json: Json): number {
-  if (typeof json !== 'object' || json === null) return 1;
-  let count = 1;
-  for (const inner of Array.isArray(json) ? json : Object.values(json)) count += valuesIn(inner);
-  return count;
+  return (
+    envelopeValues +
+    (payload.capacity ? 1 : 0) +
+    (isObject(json) ? sizeOfPayload(json) : sizeOf(json)).values +
+    awaitedKeys(payload).length * readerValues
+  );
 }
 
 // g[impl payload.keys-wait]

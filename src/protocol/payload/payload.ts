@@ -14,6 +14,7 @@ import { levelsJson, readLevels } from '../levels/level-fields.ts';
 import {
   integerMax,
   labelCharactersMax,
+  limitsOf,
   type PayloadLimits,
   paramsMax,
   paramValueBytesMax,
@@ -21,6 +22,7 @@ import {
 } from '../limits.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { AbortReason, Json, Member, NewerKind, Param, Payload, Succession, Verdict } from '../types.ts';
+import { readCapacity } from './capacity.ts';
 import {
   isFingerprint,
   isKindWord,
@@ -61,7 +63,13 @@ export function validatePayload(
   parsed: JsonObject,
   expectation: PayloadExpectation,
 ): Verdict<Payload, PayloadRefusal> {
-  const { membersMax, payloadBytesMax } = expectation.limits ?? payloadLimits;
+  const { limits = payloadLimits } = expectation;
+  const { membersMax } = limits;
+  const capacity = readCapacity(parsed);
+  const payloadBytesMax = Math.max(
+    limits.payloadBytesMax,
+    capacity ? limitsOf(capacity.bytes).payloadBytesMax : 0,
+  );
   // g[impl payload.size]
   if (expectation.canonicalBytes > payloadBytesMax) {
     return {
@@ -144,6 +152,7 @@ function readContent(
   const misplaced = successionProblem(succession.value, leader_fp, members.value);
   if (misplaced !== null) return misplaced;
   const retries = readRetries(parsed);
+  const capacity = readCapacity(parsed);
   return {
     ok: true,
     value: {
@@ -157,6 +166,7 @@ function readContent(
       ...succession.value,
       ...readLevels(parsed, members.value, readPlainValue),
       ...(retries && { retries }),
+      ...(capacity && { capacity }),
     },
   };
 }
@@ -175,11 +185,12 @@ function successionProblem(
   return outsider === -1 ? null : malformed(`standby[${outsider}].leader_fp`, 'is not another member');
 }
 
-/** The payload as JSON: its seven fields and those about terms, levels and retries that it has, nothing else that the object may carry. */
+/** The payload as JSON: its seven fields and those about terms, levels, retries and capacity that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
   const { groups, ...otherLevels } = levelsJson(payload);
   return {
     // The fields stand in canonical order, which is quicker to print.
+    ...(payload.capacity && { capacity: payload.capacity }),
     created_at: payload.created_at,
     ...(groups === undefined ? {} : { groups }),
     grove_id: payload.grove_id,

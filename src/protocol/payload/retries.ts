@@ -15,7 +15,7 @@
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
-import { narrowedTo } from '../levels/narrowed.ts';
+import { withOnly } from '../levels/narrowed.ts';
 import { integerMax } from '../limits.ts';
 import type { Json, Payload, Retry, RetryScope, Succession, Version } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
@@ -91,9 +91,9 @@ export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerpri
     const group = new Set(payload.groups?.find(({ name }) => name === on)?.members);
     return (fp) => on === undefined || on === fp || group.has(fp);
   }
-  const narrowed = narrowedTo(payload, new Set([param]));
+  const narrowed = withOnly(payload, new Set([param]));
   return (fp) => {
-    const value = readableValues(narrowed(fp), fp).get(param);
+    const value = readableValues(narrowed, fp).get(param);
     return value !== undefined && value.on === on;
   };
 }

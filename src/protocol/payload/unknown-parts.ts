@@ -9,6 +9,7 @@ import { isObject } from '../encoding/strict-json.ts';
 import { levelFields, unknownLevels } from '../levels/level-fields.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { Json } from '../types.ts';
+import { readCapacity } from './capacity.ts';
 import { isParamKind } from './names.ts';
 import { payloadView } from './payload.ts';
 import { readRetries } from './retries.ts';
@@ -29,6 +30,7 @@ const payloadFields = [
   'terms',
   'recovery_key',
   'now',
+  'capacity',
   ...levelFields,
 ];
 const entryFields = {
@@ -62,6 +64,7 @@ export function unknownParts(payload: JsonObject): readonly string[] {
   if (levelFields.some((field) => field in payload))
     for (const part of unknownLevels(payload, payloadView(payload))) parts.add(part);
   if (readRetries(payload) === null) parts.add('field retries');
+  if (!isCapacityKnown(payload)) parts.add('field capacity');
   const texts = [...parts].map((part) => printable(part, partCharactersMax));
   listed.set(payload, texts);
   return texts;
@@ -90,6 +93,12 @@ function unknownOfList(
   }
   listedOfLists.set(entries, parts);
   return parts;
+}
+
+function isCapacityKnown(payload: JsonObject): boolean {
+  const { capacity } = payload;
+  if (!isObject(capacity)) return capacity === undefined;
+  return readCapacity(payload) !== undefined && unknownFields(capacity, ['bytes', 'roster']).length === 0;
 }
 
 function unknownSecrets({ secrets, members }: JsonObject): readonly string[] {

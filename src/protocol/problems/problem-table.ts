@@ -6,6 +6,7 @@
  */
 
 import { natWaysOut } from '../joining/behind-nat.ts';
+import { moreRoom } from '../payload/capacity.ts';
 import type { Room } from '../payload/payload-room.ts';
 import { guardTable } from './guard-table.ts';
 import {
@@ -723,7 +724,7 @@ export const problemTable = {
         bytes_used > bytes_max
           ? `the grove is full: with the keys of secrets for all members it needs ${bytes_used} of ${bytes_max} bytes, so a member may wait for its key`
           : `the grove is nearly full: ${bytes_left} of ${bytes_max} bytes are left, room for ${members_left} more members, and at most ${params_left} more params`;
-      return say`${state}. Shorten or unset params, set secrets --for the members that need them, or revoke members that are gone${unquoted(step('grove params', '--all'))}`;
+      return say`${state}. Shorten or unset params, set secrets --for the members that need them, or revoke members that are gone${unquoted(step('grove params', '--all'))}. A standby, a hand-over and a trial need room too: ${moreRoom(bytes_max)}`;
     },
   },
 } satisfies { readonly [code: string]: ProblemEntry };

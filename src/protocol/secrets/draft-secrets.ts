@@ -173,7 +173,9 @@ class SecretDraft {
     );
     const added = this.#groveKey === null ? [] : this.#wrapFor(lacking, this.#groveKey, groveKeyName);
     const wrapped = new Map([...this.#wrapped, ...added.map(({ fp, key }) => [fp, key] as const)]);
-    return [{ name: groveKeyName, keys: members.map((fp) => wrapped.get(fp) ?? null) }, ...secrets];
+    const [old, keys] = [groveKeyOf(this.#current), members.map((fp) => wrapped.get(fp) ?? null)];
+    const isKept = old?.keys.length === keys.length && old.keys.every((key, index) => key === keys[index]);
+    return [isKept ? old : { keys, name: groveKeyName }, ...secrets];
   }
 
   #newGroveKey(): Uint8Array {
@@ -336,10 +338,22 @@ export function draftSecrets(
 ): readonly SecretEntry[] {
   if (current.secrets.length === 0) return current.secrets;
   assert(sealer !== undefined, 'a grove with secrets is changed with a key');
+  if (unset.length === 0 && hasAllKeys(current, next)) return current.secrets;
   const draft = new SecretDraft(current, next, sealer);
   draft.remove(unset);
   draft.dropRemoved();
   return draft.entries();
+}
+
+/** The members stay, and every reader has its keys, so no key has to be opened. */
+function hasAllKeys(current: Payload, { members, leader_fp, standby, leavesOut }: NextReaders): boolean {
+  if (members !== current.members || leavesOut === true || groveKeyOf(current)?.keys.includes(null))
+    return false;
+  const leaders = [leader_fp, ...standby.map((next) => next.leader_fp)];
+  const isComplete = (readers: readonly WrappedKey[]) =>
+    readers.every(({ key }) => key !== pendingKey) &&
+    leaders.every((leader) => readers.some(({ fp }) => fp === leader));
+  return secretsOf(current).every((secret) => secret.for === undefined || isComplete(secret.for));
 }
 
 /** Sets one secret. Null when the secret already has this value and these readers. */

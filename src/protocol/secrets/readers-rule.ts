@@ -12,7 +12,8 @@
 
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
-import { byPlace, placeKey } from '../levels/places.ts';
+import { groupedBy, onLevels } from '../levels/places.ts';
+import { memoized } from '../memoized.ts';
 import { memberFingerprints } from '../payload/member-list.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { guarded } from '../problems/guards.ts';
@@ -42,26 +43,40 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
   const hadLed = leaderAndStandbys(before);
   // A member that takes over with the recovery key gets no key by that.
   const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
-  return allSecrets(after).flatMap((secret) => {
-    const compared = earlierValues(earlier, secret, before.trial);
+  const candidates = leads.every((fp) => hadLed.includes(fp))
+    ? withoutSettled(before, after)
+    : allSecrets(after);
+  const earlierValues = earlierValuesAmong(earlier, before.trial);
+  const readersIn = memoized((values: readonly SealedValue[]) => {
+    const lists = values.map((old) => meantReaders(before, old));
+    return setOf(lists.length > 1 ? lists.flat() : (lists[0] ?? []));
+  });
+  return candidates.flatMap((secret) => {
+    const compared = earlierValues(secret);
     if (compared.length === 0) return [];
-    const lists = compared.map((old) => meantReaders(before, old));
-    const meant = meantReaders(after, secret);
-    const candidates = lists.includes(meant) ? leads : [...new Set([...meant, ...leads])];
-    const fingerprints = candidates.filter(
-      (fp) => !hadLed.includes(fp) && !lists.some((list) => setOf(list).has(fp)),
-    );
+    const [readers, meant] = [readersIn(compared), meantReaders(after, secret)];
+    const named = readers === setOf(meant) ? leads : [...new Set([...meant, ...leads])];
+    const fingerprints = named.filter((fp) => !hadLed.includes(fp) && !readers.has(fp));
     const opensToAll = isForAll(after, secret) && !compared.some((old) => isForAll(before, old));
     return fingerprints.length > 0 || opensToAll ? [{ secret, fingerprints, opensToAll }] : [];
   });
 }
 
+/** The secrets of `after`, without the unchanged ones of single members: their readers change only with the leader and the standbys. */
+function withoutSettled(before: Payload, after: Payload): readonly SealedValue[] {
+  const earlier = new Set(levelSecrets(before));
+  const members = setOf(memberFingerprints(after));
+  return allSecrets(after).filter((secret) => !earlier.has(secret) || !members.has(secret.on ?? ''));
+}
+
 // g[impl secret.left-group]
 /** The members that stay, had the key of a value that stays, and are its readers no longer. */
 export function lostReaders(before: Payload, after: Payload): readonly ReaderChange[] {
+  const unsettled = withoutSettled(before, after).filter((secret) => secret.for !== undefined);
+  if (unsettled.length === 0) return [];
   const earlier = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const leads = leaderAndStandbys(after);
-  return levelSecrets(after).flatMap((secret) => {
+  return unsettled.flatMap((secret) => {
     const old = earlier.get(secret.value);
     const [members, meant] = [setOf(memberFingerprints(after)), setOf(meantReaders(after, secret))];
     const fingerprints = (old === undefined ? [] : readersOf(before, old)).filter(
@@ -111,7 +126,7 @@ function isAskedFor(
 }
 
 function namesReaders({ secrets = [] }: SettingsEdit, secret: SealedValue): boolean {
-  const given = byPlace(secrets).get(placeKey(secret));
+  const given = onLevels(secrets, [secret.on]).find(({ name }) => name === secret.name);
   return given !== undefined && (given.on !== undefined || given.for !== undefined);
 }
 
@@ -175,23 +190,21 @@ function allSecrets(payload: Payload): readonly SealedValue[] {
  * A value that moved, as to a member's replacement, keeps its sealed text. The readers that a trial names hold for its own values, which
  * keep its number, and not for a value that aborts the trial or is set beside it.
  */
-function earlierValues(
+function earlierValuesAmong(
   earlier: readonly SealedValue[],
-  { name, on, value, seq }: SealedValue,
   trial: Trial | undefined,
-): readonly SealedValue[] {
-  const all = earlier.filter((old) => old.name === name);
-  const counted = trial === undefined ? all : all.filter((old) => old.seq !== trial.id || seq === trial.id);
-  const ofName = counted.length > 0 ? counted : all;
-  const same = ofName.filter((old) => old.on === on || (value !== '' && old.value === value));
-  return same.length > 0 ? same : ofName;
+): (secret: SealedValue) => readonly SealedValue[] {
+  const byName = groupedBy(earlier, ({ name }) => name);
+  const untried = memoized((all: readonly SealedValue[]) => all.filter(({ seq }) => seq !== trial?.id));
+  const byText = memoized((all: readonly SealedValue[]) => groupedBy(all, ({ value }) => value));
+  return ({ name, on, value, seq }) => {
+    const all = byName.get(name) ?? [];
+    const ofName = seq === trial?.id || untried(all).length === 0 ? all : untried(all);
+    const moved = value === '' ? undefined : byText(ofName).get(value);
+    const same = [...new Set([...onLevels(ofName, [on]), ...(moved ?? [])])];
+    return same.length > 0 ? same : ofName;
+  };
 }
 
 /** Many secrets share the list of a group or of all members. */
-const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
-
-function setOf(list: readonly string[]): ReadonlySet<string> {
-  const set = sets.get(list) ?? new Set(list);
-  sets.set(list, set);
-  return set;
-}
+const setOf = memoized((list: readonly string[]): ReadonlySet<string> => new Set(list));

@@ -14,6 +14,7 @@ import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { decodeHex } from '../encoding/hex.ts';
+import { membersMax } from '../limits.ts';
 import type { ParamKind, WrappedKey } from '../types.ts';
 
 /** The name in the context of the key that all members share. No param can have it. */
@@ -86,11 +87,21 @@ function contextOf(recipient: string, { groveId, secret }: KeyPlace): Uint8Array
   return concatBytes(wrapDomain, canonicalBytes(context));
 }
 
+/** By Ed25519 key. The leader and each standby are readers of every site's secret. */
+const converted = new Map<string, Uint8Array>();
+
+function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
+  if (converted.size > membersMax) converted.clear();
+  const missing = publicKeys.filter((publicKey) => !converted.has(publicKey));
+  for (const [index, key] of convertKeys(missing).entries()) converted.set(missing[index] ?? '', key);
+  return publicKeys.map((publicKey) => converted.get(publicKey) as Uint8Array);
+}
+
 /**
  * Ed25519 keys in Montgomery form, u = (1 + y) / (1 - y). One division serves all of them, because it takes longer than the rest of
  * wrapping a key.
  */
-function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
+function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
   const { Fp } = ed25519.Point;
   const points = publicKeys.map((publicKey) => {
     assert(publicKeyRefusal(publicKey) === null, 'the keys of members were checked');

@@ -7,6 +7,7 @@ import { sha256Hex } from '../crypto/hash.ts';
 import type { Agree, Sealing } from '../crypto/hpke.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isObject } from '../encoding/strict-json.ts';
+import { memoized } from '../memoized.ts';
 import { isFingerprint, isName, isParamKind, isSecretKind } from '../payload/names.ts';
 import type { GroveKey, Json, Param, Payload, Secret, SecretEntry, Verdict } from '../types.ts';
 import { groveKeyName, openSecretValue, unwrapKey, wrappedKeyCharacters } from './secret-values.ts';
@@ -92,10 +93,27 @@ export function paramRows(payload: Pick<Payload, 'params' | 'secrets'>): readonl
   if (secrets.length === 0) return payload.params;
   const keys = groveKeyOf(payload);
   const sealed = secrets.map((secret): Param => {
-    const parts = [secret, secret.for === undefined ? keys : null] as unknown as Json;
-    return { name: secret.name, kind: secret.kind, value: sha256Hex(canonicalBytes(parts)) };
+    const value =
+      secret.for === undefined && keys !== null ? sharedDigest(secret, keys) : digestOf(secret, null);
+    return { name: secret.name, kind: secret.kind, value };
   });
   return [...payload.params, ...sealed].sort((left, right) => (left.name < right.name ? -1 : 1));
+}
+
+function digestOf(secret: Secret, keys: GroveKey | null): string {
+  return sha256Hex(canonicalBytes([secret, keys] as unknown as Json));
+}
+
+const digestsWith = memoized(
+  (_keys: GroveKey) => new Map<string, { readonly text: string; readonly digest: string }>(),
+);
+
+/** Cached by name, because the grove key has an entry for each member and seldom changes. */
+function sharedDigest(secret: Secret, keys: GroveKey): string {
+  const [known, text] = [digestsWith(keys).get(secret.name), JSON.stringify(secret)];
+  const digest = known?.text === text ? known.digest : digestOf(secret, keys);
+  digestsWith(keys).set(secret.name, { text, digest });
+  return digest;
 }
 
 /** Names of secrets that may open to another value than before, or for other members. */

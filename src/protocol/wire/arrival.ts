@@ -1,5 +1,5 @@
 /** Tells a slow line from a silent peer: a node that waits for a payload goes on waiting while its bytes arrive. */
-import { lineBytesMax } from '../limits.ts';
+import { highestLimits, lineBytesMax } from '../limits.ts';
 
 /** The least rate, 4 kbit/s. A peer that sends more slowly counts as silent. */
 export const arrivalBytesPerSecondMin = 500;
@@ -13,6 +13,9 @@ export const arrivalLookMs = 1_000;
 export const arrivalBytesMax = 2 * lineBytesMax;
 /** Longest wait for one peer, at the least rate. */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
+
+/** The same at the highest capacity, for a node that cannot know the length of the line. */
+export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /** A link's count of received bytes, and the monotonic time of the count. */
 export interface ByteCount {

@@ -4,7 +4,7 @@
  */
 import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
-import { peekType } from './peek-type.ts';
+import { peekCapacity, peekType } from './peek-type.ts';
 
 /** Why the stream is closed. */
 export interface FramingRefusal {
@@ -28,12 +28,22 @@ export class LineSplitter {
   /** What the unfinished line may grow to, once its type was read. */
   private bytesMax = shortLineBytesMax;
   private refusal: FramingRefusal | null = null;
+  private readonly isFromMember: () => boolean;
+
+  /** `isFromMember` is asked when a line that names a capacity passes the default size. */
+  constructor(isFromMember: () => boolean = () => false) {
+    this.isFromMember = isFromMember;
+  }
 
   /**
    * Bytes of the unfinished line. At the end of a stream, a value above zero means that the last line was cut off.
    */
   get pendingBytes(): number {
     return this.length;
+  }
+
+  get pendingBytesMax(): number {
+    return this.bytesMax;
   }
 
   // g[impl read.framing]
@@ -46,7 +56,7 @@ export class LineSplitter {
       const piece = chunk.subarray(start, end === -1 ? chunk.length : end);
       start += piece.length + 1;
       if (end !== -1 && this.length === 0) {
-        this.refusal = judge(piece);
+        this.refusal = this.judge(piece);
         if (this.refusal === null) lines.push(piece);
         continue;
       }
@@ -59,7 +69,7 @@ export class LineSplitter {
   private append(piece: Uint8Array): void {
     const length = this.length + piece.length;
     if (length > this.bytesMax) {
-      if (this.bytesMax === shortLineBytesMax) this.bytesMax = allowance(this.beginning(piece));
+      this.bytesMax = this.allowance(this.beginning(piece), length);
       if (length > this.bytesMax) {
         this.refusal = tooLong(this.bytesMax);
         this.clear();
@@ -74,15 +84,16 @@ export class LineSplitter {
   /** The start of the unfinished line, joined from the buffer and the new piece. */
   private beginning(piece: Uint8Array): Uint8Array {
     const beginning = new Uint8Array(Math.min(shortLineBytesMax, this.length + piece.length));
-    beginning.set(this.buffer.subarray(0, this.length));
-    beginning.set(piece.subarray(0, beginning.length - this.length), this.length);
+    const buffered = Math.min(this.length, beginning.length);
+    beginning.set(this.buffer.subarray(0, buffered));
+    beginning.set(piece.subarray(0, beginning.length - buffered), buffered);
     return beginning;
   }
 
   /** Doubling keeps the copying in proportion to the line, however small the pieces are. */
   private reserve(length: number): void {
     if (length <= this.buffer.length) return;
-    const capacity = Math.max(length, Math.min(this.buffer.length * 2, lineBytesMax), initialCapacity);
+    const capacity = Math.max(length, Math.min(this.buffer.length * 2, this.bytesMax), initialCapacity);
     const grown = new Uint8Array(capacity);
     grown.set(this.buffer.subarray(0, this.length));
     this.buffer = grown;
@@ -100,20 +111,22 @@ export class LineSplitter {
     this.length = 0;
     this.bytesMax = shortLineBytesMax;
   }
-}
 
-// g[impl read.type-early]
-/** What the type in a line's first bytes lets the line grow to. */
-function allowance(beginning: Uint8Array): number {
-  const type = peekType(beginning);
-  return type === null ? shortLineBytesMax : lineBytesMaxOf(type);
-}
+  // g[impl read.type-early] g[impl capacity.lines]
+  /** What a line's first bytes let it grow to, now that it has this length. */
+  private allowance(beginning: Uint8Array, length: number): number {
+    const type = peekType(beginning);
+    if (type === null) return shortLineBytesMax;
+    const capacity = length > lineBytesMax ? peekCapacity(beginning) : undefined;
+    return lineBytesMaxOf(type, capacity !== undefined && this.isFromMember() ? capacity : undefined);
+  }
 
-/** Applies the same limits to a line that arrived in one piece. */
-function judge(line: Uint8Array): FramingRefusal | null {
-  if (line.length <= shortLineBytesMax) return null;
-  const bytesMax = allowance(line.subarray(0, shortLineBytesMax));
-  return line.length > bytesMax ? tooLong(bytesMax) : null;
+  /** Applies the same limits to a line that arrived in one piece. */
+  private judge(line: Uint8Array): FramingRefusal | null {
+    if (line.length <= shortLineBytesMax) return null;
+    const bytesMax = this.allowance(line.subarray(0, shortLineBytesMax), line.length);
+    return line.length > bytesMax ? tooLong(bytesMax) : null;
+  }
 }
 
 function tooLong(bytesMax: number): FramingRefusal {

@@ -40,6 +40,7 @@ export function helloFrom(
     nonce: self.boot,
     push,
     reports: true,
+    large: true,
   };
   if (claim?.version.line !== undefined) hello.line = claim.version.line;
   if (patches && claim?.leaderKey != null) hello.patches = true;

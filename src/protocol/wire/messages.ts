@@ -17,21 +17,27 @@ import { readReplaced, readSetAside } from '../leaders/replaced-messages.ts';
 import {
   addressBytesMax,
   addressesPerPeerMax,
+  limitsOf,
   namesPerPeerMax,
   nonceDigitsMax,
   type PayloadLimits,
+  payloadBytesLeaderMax,
   payloadLimits,
+  payloadSplicesMax,
   peersEntriesMax,
   peersLineBytesMax,
   peerTextCharactersMax,
   reportRankMax,
   reportsEntriesMax,
   shortLineBytesMax,
+  splicesMaxOf,
   versionLineBytesMax,
 } from '../limits.ts';
+import { readCapacity } from '../payload/capacity.ts';
 import { isFingerprint, isUuid, nilUuid } from '../payload/names.ts';
 import { parseLine } from '../payload/payload-order.ts';
 import { applySplices, patchedPayload, readSplices } from '../payload/payload-patch.ts';
+import { type RosterMessage, readRoster } from '../payload/roster.ts';
 import type {
   AbortMessage,
   GroveMessage,
@@ -48,6 +54,7 @@ import type {
   Writable,
 } from '../types.ts';
 import { parseAbortReason } from './abort-reasons.ts';
+import { peekCapacity } from './peek-type.ts';
 import { type ProbeMessage, readProbe } from './probe-message.ts';
 
 /** A message of an unknown type: counted and otherwise ignored. Its name is printable. */
@@ -63,7 +70,7 @@ export interface MalformedLine {
 }
 
 export type MessageVerdict = Verdict<
-  GroveMessage | PatchMessage | ProbeMessage | EnrolmentMessage | UnknownMessage,
+  GroveMessage | PatchMessage | ProbeMessage | EnrolmentMessage | RosterMessage | UnknownMessage,
   MalformedLine
 >;
 
@@ -75,8 +82,9 @@ const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
 
 // g[impl read.line-limits]
 /** How many bytes a line of this type may have, without its newline. */
-export function lineBytesMaxOf(type: string): number {
-  if (hasPayload(type)) return versionLineBytesMax;
+export function lineBytesMaxOf(type: string, capacityBytes?: number): number {
+  if (hasPayload(type)) return limitsOf(capacityBytes).lineBytesMax;
+  if (type === 'roster') return versionLineBytesMax;
   return type === 'peers' ? peersLineBytesMax : shortLineBytesMax;
 }
 
@@ -86,7 +94,9 @@ function hasPayload(type: string): boolean {
 
 // g[impl message.one-object-a-line]
 /** Reads one line without its newline. */
-export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLimits): MessageVerdict {
+export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimits): MessageVerdict {
+  const capacity = peekCapacity(line);
+  const limits = limitsOf(capacity, base);
   if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);
   const read = parseStrictJsonWithNonce(line, limits);
   if (!read.ok) {
@@ -102,7 +112,11 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
     case 'hello':
       return readHello(value, nonce);
     case 'version':
-      return readVersion(value);
+      return readVersion(value, capacity);
+    case 'roster': {
+      const roster = readRoster(value);
+      return roster === null ? badField('roster', 'roster, signature or key') : { ok: true, value: roster };
+    }
     case 'peers':
       return readPeers(value);
     case 'reports':
@@ -137,17 +151,22 @@ export function parseMessage(line: Uint8Array, limits: PayloadLimits = payloadLi
   }
 }
 
-const versionHead = '{"type":"version","payload":';
+/** A line with a whole payload, up to that payload. */
+function headOf(type: 'version' | 'set-aside', capacityBytes: number | undefined): string {
+  return `{"type":"${type}",${capacityBytes === undefined ? '' : `"capacity":${capacityBytes},`}"payload":`;
+}
+
 const signatureTail = ',"signature":"';
 const keyTail = '","leader_key":"';
 
 // g[impl message.patch]
 /** The message that a patch stands for; null when the patch does not fit the base or gives no payload. */
 export function patchedVersion(
-  { splices, signature }: PatchMessage,
+  { splices, signature, capacity }: PatchMessage,
   base: { readonly canonical: Uint8Array; readonly payload: JsonObject },
-  limits: PayloadLimits = payloadLimits,
+  defaults: PayloadLimits = payloadLimits,
 ): VersionMessage | null {
+  const limits = limitsOf(capacity, defaults);
   const canonical = applySplices(base.canonical, splices, limits);
   const payload = canonical === null ? null : patchedPayload(base, splices, canonical, limits);
   if (canonical === null || payload === null) return null;
@@ -159,37 +178,64 @@ export function patchedVersion(
 export function encodeMessage(message: GroveMessage): Uint8Array {
   const line = message.type === 'version' ? encodeVersion(message) : utf8Bytes(textOf(message));
   assert(
-    line.length <= lineBytesMaxOf(message.type),
+    line.length <= lineBytesMaxOf(message.type, peekCapacity(line)),
     `a ${message.type} line of ${line.length} bytes is too long`,
   );
   return line;
 }
 
 /** Bytes of the version line around canonical bytes. */
-export function versionLineBytes(canonical: Uint8Array, hasKey: boolean): number {
+export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacityBytes?: number): number {
   const keyBytes = hasKey ? keyTail.length - 1 + 64 + 1 : 0;
-  return versionHead.length + canonical.length + signatureTail.length + 128 + '"}'.length + keyBytes;
+  return (
+    headOf('version', capacityBytes).length +
+    canonical.length +
+    signatureTail.length +
+    128 +
+    '"}'.length +
+    keyBytes
+  );
 }
 
 /** A version line around canonical bytes that are already there: a payload is serialised once, however many peers get it. */
-export function encodeVersionLine(canonical: Uint8Array, signature: string, leaderKey?: string): Uint8Array {
+export function encodeVersionLine(
+  canonical: Uint8Array,
+  signature: string,
+  leaderKey?: string,
+  capacityBytes?: number,
+): Uint8Array {
   assert(isHex(signature, 64), 'a signature is 128 hex digits');
   assert(leaderKey === undefined || isHex(leaderKey, 32), 'a leader key is 64 hex digits');
   const key = leaderKey === undefined ? '' : `,"leader_key":"${leaderKey}"`;
-  return joinBytes([utf8Bytes(versionHead), canonical, utf8Bytes(`,"signature":"${signature}"${key}}`)]);
+  return joinBytes([
+    utf8Bytes(headOf('version', capacityBytes)),
+    canonical,
+    utf8Bytes(`,"signature":"${signature}"${key}}`),
+  ]);
 }
 
 // g[impl message.patch]
 /** A version line that tells the payload as a patch of the one with the hash `base`. */
-export function encodePatchLine(base: string, splices: readonly Splice[], signature: string): Uint8Array {
+export function encodePatchLine(
+  base: string,
+  splices: readonly Splice[],
+  signature: string,
+  capacityBytes?: number,
+): Uint8Array {
   assert(isHex(base, 32), 'a payload hash is 64 hex digits');
   assert(isHex(signature, 64), 'a signature is 128 hex digits');
-  return utf8Bytes(JSON.stringify({ type: 'version', base, patch: splices, signature }));
+  const capacity = capacityBytes ?? (splices.length > payloadSplicesMax ? payloadBytesLeaderMax : undefined);
+  return utf8Bytes(JSON.stringify({ type: 'version', capacity, base, patch: splices, signature }));
 }
 
 // g[impl message.version]
 function encodeVersion(message: VersionMessage): Uint8Array {
-  return encodeVersionLine(canonicalBytes(message.payload), message.signature, message.leader_key);
+  return encodeVersionLine(
+    canonicalBytes(message.payload),
+    message.signature,
+    message.leader_key,
+    readCapacity(message.payload)?.bytes,
+  );
 }
 
 function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
@@ -219,7 +265,7 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
       return JSON.stringify(message);
     case 'set-aside': {
       const { payload, signature, leader_key } = message;
-      return `{"type":"set-aside","payload":${canonicalText(payload)},"signature":"${signature}","leader_key":"${leader_key}"}`;
+      return `${headOf('set-aside', readCapacity(payload)?.bytes)}${canonicalText(payload)},"signature":"${signature}","leader_key":"${leader_key}"}`;
     }
   }
 }
@@ -243,7 +289,8 @@ function helloText(message: HelloMessage): string {
   const reports = message.reports === undefined ? '' : `,"reports":${message.reports}`;
   const recovering = message.recovering === true ? ',"recovering":true' : '';
   const metered = message.metered === true ? ',"metered":true' : '';
-  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}${metered}}`;
+  const large = message.large === true ? ',"large":true' : '';
+  return `${fields.slice(0, -1)},"nonce":${message.nonce}${push}${patches}${reports}${line}${recovering}${metered}${large}}`;
 }
 
 function isNonce(digits: string): boolean {
@@ -291,12 +338,13 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
   if (value.reports === true) hello.reports = true;
   if (value.recovering === true) hello.recovering = true;
   if (value.metered === true) hello.metered = true;
+  if (value.large === true) hello.large = true;
   return { ok: true, value: hello };
 }
 
-function readVersion(value: JsonObject): Read<VersionMessage | PatchMessage> {
+function readVersion(value: JsonObject, capacity: number | undefined): Read<VersionMessage | PatchMessage> {
   const { payload, signature, leader_key } = value;
-  if (payload === undefined && value.patch !== undefined) return readPatch(value);
+  if (payload === undefined && value.patch !== undefined) return readPatch(value, capacity);
   if (!isObject(payload)) return badField('version', 'payload');
   if (typeof signature !== 'string' || !isHex(signature, 64)) return badField('version', 'signature');
   if (leader_key === undefined) return { ok: true, value: { type: 'version', payload, signature } };
@@ -304,12 +352,15 @@ function readVersion(value: JsonObject): Read<VersionMessage | PatchMessage> {
   return { ok: true, value: { type: 'version', payload, signature, leader_key } };
 }
 
-function readPatch({ base, patch, signature }: JsonObject): Read<PatchMessage> {
+function readPatch({ base, patch, signature }: JsonObject, capacity: number | undefined): Read<PatchMessage> {
   if (typeof base !== 'string' || !isHex(base, 32)) return badField('version', 'base');
-  const splices = readSplices(patch);
+  const splices = readSplices(patch, splicesMaxOf(capacity));
   if (splices === null) return badField('version', 'patch');
   if (typeof signature !== 'string' || !isHex(signature, 64)) return badField('version', 'signature');
-  return { ok: true, value: { type: 'patch', base, splices, signature } };
+  return {
+    ok: true,
+    value: { type: 'patch', base, splices, signature, ...(capacity !== undefined && { capacity }) },
+  };
 }
 
 // g[impl message.peers]
@@ -377,7 +428,7 @@ function readAbort(value: JsonObject): Read<AbortMessage> {
 }
 
 function badField(
-  type: (GroveMessage | EnrolmentMessage)['type'],
+  type: (GroveMessage | EnrolmentMessage | RosterMessage)['type'],
   field: string,
 ): { ok: false; reason: MalformedLine } {
   return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);

@@ -2,6 +2,7 @@
  * Finds the type of a message in the beginning of its line, before the line is complete. It only decides how
  * long the line may grow; the strict reader judges the whole.
  */
+import { isCapacity } from '../limits.ts';
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -41,6 +42,17 @@ export function peekType(beginning: Uint8Array): string | null {
     index += 1;
   }
   return null;
+}
+
+const capacityHead = /^\{"type":"(?:version|set-aside)","capacity":(\d+),/;
+const capacityHeadBytesMax = 48;
+const decoder = new TextDecoder();
+
+// g[impl capacity.lines]
+/** The capacity that a line with a payload names right after its type. Undefined without one that a grove can have. */
+export function peekCapacity(beginning: Uint8Array): number | undefined {
+  const bytes = Number(capacityHead.exec(decoder.decode(beginning.subarray(0, capacityHeadBytesMax)))?.[1]);
+  return isCapacity(bytes) ? bytes : undefined;
 }
 
 /** The index of the closing quote, or -1. */

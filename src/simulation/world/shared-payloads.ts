@@ -54,8 +54,8 @@ export function sharePayloads(limits: PayloadLimits): SharedPayloads {
 function wholeMessage(message: MessageVerdict, library: PayloadLibrary, work: PayloadWork): WholeMessage {
   if (!message.ok) return message;
   const { value } = message;
-  // No check is about probes or enrolments that are passed on.
-  if (value.type === 'probe' || value.type === 'enrolment')
+  // No check is about rosters, probes or enrolments that are passed on.
+  if (value.type === 'roster' || value.type === 'probe' || value.type === 'enrolment')
     return { ok: true, value: { type: 'unknown', name: value.type } };
   if (value.type !== 'patch') return { ok: true, value };
   const base = library.find(value.base);
@@ -173,19 +173,20 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
       return plainWork.encodeMessage(message);
     },
     digestPayload: (payload, sha256) => library.digestOf(payload, sha256),
-    encodeVersionLine: (canonical, signature, leaderKey) => {
+    encodeVersionLine: (canonical, signature, leaderKey, capacityBytes) => {
       const ofPayload = lines.get(canonical) ?? new Map<string, Uint8Array>();
       lines.set(canonical, ofPayload);
       const name = `${signature} ${leaderKey ?? ''}`;
-      const line = ofPayload.get(name) ?? plainWork.encodeVersionLine(canonical, signature, leaderKey);
+      const line =
+        ofPayload.get(name) ?? plainWork.encodeVersionLine(canonical, signature, leaderKey, capacityBytes);
       ofPayload.set(name, line);
       return line;
     },
-    encodePatch: (base, next, signature) => {
+    encodePatch: (base, next, signature, bounds) => {
       const ofPayload = lines.get(next) ?? new Map<string, Uint8Array>();
       lines.set(next, ofPayload);
-      const name = `${signature} of ${base.hash}`;
-      const line = ofPayload.get(name) ?? plainWork.encodePatch(base, next, signature);
+      const name = `${signature} of ${base.hash} in ${bounds?.splicesMax}`;
+      const line = ofPayload.get(name) ?? plainWork.encodePatch(base, next, signature, bounds);
       ofPayload.set(name, line);
       return line;
     },

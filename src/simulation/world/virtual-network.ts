@@ -12,7 +12,7 @@ import type {
   LinkTransport,
   TrustVerdict,
 } from '../../ports/index.ts';
-import { closeCodes, linkBufferedBytesMax } from '../../protocol/index.ts';
+import { bufferedBytesMaxFor, closeCodes } from '../../protocol/index.ts';
 import { type Cut, datagramBytes, datagramsOf, type NetworkConditions, travel } from './conditions.ts';
 import type { Due } from './due-heap.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -477,6 +477,7 @@ export class VirtualLink implements Link {
   /** Number of received bytes that this end's reader has taken. */
   #heardBytes = 0;
   #longLineBytes = 0;
+  #longestLineBytes = 0;
   #mustTellDrained = false;
   #closing = false;
   #end: LinkClosed | null = null;
@@ -534,6 +535,10 @@ export class VirtualLink implements Link {
     return Math.floor((share * line.bytes) / datagramBytes) * datagramBytes;
   }
 
+  get arrivingBytesMax(): number {
+    return this.other.way.longLines[0]?.bytes ?? 0;
+  }
+
   get receivedBytes(): number {
     return this.#longLineBytes + this.arrivingBytes;
   }
@@ -545,7 +550,8 @@ export class VirtualLink implements Link {
 
   send(line: Uint8Array): boolean {
     if (this.#closing || this.#end !== null || this.host.isDead) return false;
-    if (this.waitingBytes + line.length + 1 > linkBufferedBytesMax) {
+    this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
+    if (this.waitingBytes + line.length + 1 > bufferedBytesMaxFor(this.#longestLineBytes)) {
       this.close(closeCodes.busy, 'the peer does not read');
       return false;
     }

@@ -2,9 +2,9 @@
  * The record of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
  * no time of day and no counter, so two records differ only if something has changed that is worth a write.
  */
-import type { AddressRow, GroveFloor, Membership, PeerRow } from '../../ports/store.ts';
+import type { AddressRow, GroveFloor, PayloadInForce, PeerRow } from '../../ports/store.ts';
 import type { Healing, RecordedApp, WayToGrove } from '../../ports/store-care.ts';
-import { beginnersOf, isLater, payloadView, pinsOf } from '../../protocol/index.ts';
+import { beginnersOf, isLater, pinsOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../open-store.ts';
 import type { OperatorKey } from '../operator-keys.ts';
 import { recordedApps } from './recorded-apps.ts';
@@ -38,7 +38,7 @@ export function isHealable(record: NodeRecord | undefined): record is HealableRe
 export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   if (store.recording.leads()) return { is: 'leader' };
   const { wayBack = null, lostApps, healing = null } = store.notes();
-  const membership = store.membership();
+  const membership = store.inForce();
   const way = membership === null ? wayBack : wayOf(membership, store.peers(), wayBack);
   const floor = store.recording.lastFloor();
   const place = way === null ? floor && { is: 'left' as const, floor } : { is: 'member' as const, way };
@@ -54,9 +54,13 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   };
 }
 
-function wayOf(membership: Membership, peers: readonly PeerRow[], earlier: WayToGrove | null): WayToGrove {
-  const { groveId, leaderFingerprint: leader, leaderKey, current, revokedAtSeq } = membership;
-  const payload = payloadView(membership.signed.payload);
+function wayOf(
+  membership: PayloadInForce,
+  peers: readonly PeerRow[],
+  earlier: WayToGrove | null,
+): WayToGrove {
+  const { payload, leaderKey, current, revokedAtSeq } = membership;
+  const { grove_id: groveId, leader_fp: leader } = payload;
   const { founder, recoveryKey } = pinsOf(leader, payload);
   const [beginner = leader] = beginnersOf(leader, payload);
   const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];

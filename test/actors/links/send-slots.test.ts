@@ -70,3 +70,16 @@ it('closes links that read below the least rate, but only while others wait', ()
   clock.advance(slotLookMs);
   expect(closed()).toEqual(holders.slice(0, 2));
 });
+
+// g[verify gossip.send-slots]
+it('bounds large payloads by their bytes, and judges their readers by the mean rate', () => {
+  const large = { bytes: 4 * 1_048_576, isWhole: true };
+  const { slots, holders, clock } = slotsTakenBy(waitingBytesMax / large.bytes, large);
+  for (const link of holders)
+    link.waitingBytes = large.bytes - (3 * slotLookMs * arrivalBytesPerSecondMin) / 1_000;
+  expect(slots.ask('next', large, () => {})).toBe(false);
+  clock.advance(3 * slotLookMs);
+  expect(holders[0]?.closedWith).toBeNull();
+  clock.advance(slotLookMs);
+  expect(holders[0]?.closedWith).toBe(closeCodes.busy);
+});

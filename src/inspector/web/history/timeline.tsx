@@ -89,6 +89,7 @@ function otherChanges({
   standbys,
   next_leader,
   names_recovery_key,
+  capacity_bytes,
   retry,
   is_first_stored,
 }: History): readonly string[] {
@@ -99,6 +100,7 @@ function otherChanges({
     standbys !== undefined && `Standbys: ${standbyLabels || 'none'}`,
     next_leader !== undefined && `Handed over to ${isolated(next_leader.label)}`,
     names_recovery_key === true && 'The grove has a recovery key',
+    capacity_bytes !== undefined && `Capacity set to ${capacity_bytes.toLocaleString('en')} bytes`,
     retry !== undefined && `Retry of ${isolated(retry)}`,
     is_first_stored === true && 'The oldest version that this node keeps',
   ].filter((sentence) => sentence !== false);

@@ -1,0 +1,56 @@
+/**
+ * The capacity of a grove: the size up to which its leader lets a payload grow.
+ *
+ * Programs up to version 0.4.0 read no payload above the default, so an operator raises it only when every member is known to run a
+ * newer one. It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or was off does not
+ * have that field yet, so a line with a payload names the capacity at its start. Only a member is believed (`roster.ts`).
+ *
+ * What must always hold: a grove at the default capacity has no such field, and its bounds are those of version 0.4.0.
+ */
+import { isHex } from '../encoding/hex.ts';
+import { isObject } from '../encoding/strict-json.ts';
+import { capacityBytesMax, isCapacity, payloadBytesLeaderMax } from '../limits.ts';
+import { say, step, type Wording } from '../problems/wording.ts';
+import type { Capacity, Json, Payload } from '../types.ts';
+
+/** In reports and in requests to enrol: the program can be a member of a grove with a raised capacity. */
+export const capacityFeature = 'capacity';
+
+/** What such a grove tells a machine that wants to join without that feature. */
+export const tooOldForCapacity =
+  'this grove has raised its capacity, and the program on this machine is too old for that: upgrade it to version 0.5.0 or later';
+
+const kibibyte = 1_024;
+const mebibyte = 1_048_576;
+
+// g[impl capacity.field]
+/** Undefined also for a field that this program cannot read, which is an unknown part. */
+export function readCapacity({ capacity }: { readonly [key: string]: Json }): Capacity | undefined {
+  if (!isObject(capacity)) return undefined;
+  const { bytes, roster } = capacity;
+  return isCapacity(bytes) && typeof roster === 'string' && isHex(roster, 64) ? { bytes, roster } : undefined;
+}
+
+export function capacityOf({ capacity }: Pick<Payload, 'capacity'>): number {
+  return capacity?.bytes ?? payloadBytesLeaderMax;
+}
+
+/** The roster is signed when the draft is complete. */
+export function withCapacity({ capacity: _earlier, ...payload }: Payload, bytes: number): Payload {
+  return bytes === payloadBytesLeaderMax ? payload : { ...payload, capacity: { bytes, roster: '' } };
+}
+
+/** A size as `capacity --max` takes it: `4MiB`, `240KiB`, or else the number of bytes. */
+export function formatCapacity(bytes: number): string {
+  if (bytes % mebibyte === 0) return `${bytes / mebibyte}MiB`;
+  return bytes % kibibyte === 0 ? `${bytes / kibibyte}KiB` : String(bytes);
+}
+
+/** The advice for a grove that needs more than `bytes`. */
+export function moreRoom(bytes: number): Wording {
+  const look = say`${step('grove capacity')} shows what takes the room`;
+  const higher = [4 * mebibyte, capacityBytesMax].find((capacity) => capacity > bytes);
+  return higher === undefined
+    ? look
+    : say`${look}, and ${step('grove capacity', '--max', formatCapacity(higher))} on the leader raises the limit`;
+}

@@ -1,0 +1,84 @@
+/**
+ * The roster of a payload: its number, its terms and the fingerprints of its members, with a signature of their own.
+ *
+ * A signature can be checked only when the whole payload is in memory, so a node reads a payload above the default size only from a
+ * member. But a site that was off may find nobody except a new hub, or a standby that a thief has removed. Such a node first shows the
+ * roster, which fits a line of the default size.
+ *
+ * What must always hold: a roster only lets its sender send a longer line. The payload in that line is judged like any other.
+ */
+import { fingerprintOfKey } from '../crypto/keys.ts';
+import {
+  type PayloadSigner,
+  type PayloadVerifier,
+  signatureDomains,
+  signBytes,
+  signedBytes,
+} from '../crypto/signing.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { canonicalBytes } from '../encoding/canonical.ts';
+import { isHex } from '../encoding/hex.ts';
+import { isCount, isObject } from '../encoding/strict-json.ts';
+import { pinsOf, readSuccession, verifyTerms, versionOf } from '../leaders/terms.ts';
+import type { Json, Payload } from '../types.ts';
+import { memberFingerprints } from './member-list.ts';
+import { isLater } from './payload-order.ts';
+
+type JsonObject = { readonly [key: string]: Json };
+
+export interface RosterMessage {
+  readonly type: 'roster';
+  readonly roster: JsonObject;
+  readonly signature: string;
+  readonly leader_key: string;
+}
+
+export function signRoster(payload: Payload, signer: Pick<PayloadSigner, 'sign'>): string {
+  return signBytes(signatureDomains.roster, canonicalBytes(rosterOf(payload)), signer);
+}
+
+/** The line without its newline; null at the default capacity. */
+export function encodeRoster(payload: Payload, leader_key: string): Uint8Array | null {
+  const signature = payload.capacity?.roster;
+  if (signature === undefined) return null;
+  const message: RosterMessage = { type: 'roster', roster: rosterOf(payload), signature, leader_key };
+  return utf8Bytes(JSON.stringify(message));
+}
+
+export function readRoster({ roster, signature, leader_key }: JsonObject): RosterMessage | null {
+  if (!isObject(roster) || typeof signature !== 'string' || typeof leader_key !== 'string') return null;
+  return isHex(signature, 64) && isHex(leader_key, 32)
+    ? { type: 'roster', roster, signature, leader_key }
+    : null;
+}
+
+// g[impl capacity.roster]
+/** Whether a leader of the grove has listed this node in a version after `held`. */
+export function provesMember(
+  { roster, signature, leader_key }: RosterMessage,
+  fingerprint: string,
+  held: Payload,
+  verify: PayloadVerifier['verify'],
+): boolean {
+  const { grove_id, members, seq } = roster;
+  const succession = readSuccession(roster);
+  if (grove_id !== held.grove_id || !isCount(seq) || !succession.ok) return false;
+  if (!Array.isArray(members) || !members.includes(fingerprint)) return false;
+  // After a recovery this also rules out every chain of terms that does not begin with the recovery key.
+  if (!isLater(versionOf(succession.value, seq, ''), versionOf(held, held.seq, ''))) return false;
+  const { terms } = succession.value;
+  const pins = pinsOf(held.leader_fp, held);
+  const mayLead =
+    terms === undefined
+      ? fingerprintOfKey(leader_key) === pins.founder
+      : terms.at(-1)?.leader_key === leader_key && verifyTerms(grove_id, terms, pins, verify);
+  return (
+    mayLead && verify(signature, signedBytes(signatureDomains.roster, canonicalBytes(roster)), leader_key)
+  );
+}
+
+function rosterOf(payload: Payload): JsonObject {
+  const { grove_id, issue = 1, seq, terms } = payload;
+  const members = memberFingerprints(payload);
+  return { grove_id, issue, members, seq, ...(terms && { terms: terms as unknown as Json }) };
+}

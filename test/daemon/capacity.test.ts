@@ -1,0 +1,184 @@
+/** Real nodes in a grove whose version is above the default size, and above the usual buffer of a link. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+import { parseMessage, payloadSplicesMax } from '../../src/protocol/index.ts';
+import type { Change } from '../../src/protocol/types.ts';
+import { sharedSettings, siteSettings } from '../../src/simulation/reference-fleet.ts';
+import { createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { ctl } from '../cli/ctl.ts';
+import { groveOf, type OperatedNode, openedBy, operatedNode, payloadOf, restarted } from './secret-nodes.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+type Nodes = [OperatedNode, OperatedNode, OperatedNode];
+
+const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 60_000, interval: 50 });
+const follows = (leader: OperatedNode, member: OperatedNode) =>
+  soon(() => expect(member.system.standing?.version).toEqual(leader.system.standing?.version));
+
+function fileOf(content: object): string {
+  const file = join(temporaryDirectory(), 'file.json');
+  writeFileSync(file, JSON.stringify(content));
+  return file;
+}
+
+/** Publishes 1.3 MB with one file. */
+async function enlarge(leader: OperatedNode): Promise<void> {
+  await leader.run('capacity', '--max', '4MiB');
+  const values = Array.from({ length: 20 }, (_, number) => [`bulk-${number}`, 'x'.repeat(65_000)]);
+  await leader.run('apply', fileOf(Object.fromEntries(values)));
+}
+
+// g[verify capacity.raised] g[verify capacity.token] g[verify capacity.shown]
+it('is raised on the leader once every member has reported, and a token warns before', async () => {
+  const [office, site] = (await groveOf('site')) as Nodes;
+  expect(await office.run('token', 'create', '--uses', '5')).not.toContain('room');
+  await office.run('set', 'bulk', 'x'.repeat(40_000), '--on', 'site');
+  expect(await office.run('token', 'create', '--uses', '2')).toMatch(
+    /room for about 5 more members.*other tokens for 5.*capacity --max 4MiB/s,
+  );
+  expect(await office.run('capacity')).toMatch(/member-values +40\d{3} +99%/);
+
+  await office.run('invite', createEphemeralIdentity().fingerprint, 'unborn');
+  expect((await office.attempt('capacity', '--max', '4MiB', '--force')).stderr).toContain(
+    'revoke them: unborn',
+  );
+  expect((await site.attempt('capacity', '--max', '4MiB')).stderr).toContain('run this on office');
+  expect((await office.attempt('capacity', '--max', '1GiB')).stderr).toContain('from 240KiB to 8MiB');
+  await office.run('revoke', 'unborn');
+  await office.run('capacity', '--max', '4MiB', '--wait');
+  expect(await site.json('capacity')).toMatchObject({ bytes_max: 4_194_304 });
+  expect(await site.run('history')).toContain('capacity set to 4194304 bytes');
+});
+
+// g[verify capacity.bounds]
+it.each([true, false])('a site enrols, tries a change and heals, with quic %s', async (quic) => {
+  const [office] = (await groveOf()) as Nodes;
+  await enlarge(office);
+  const site = await operatedNode({ quic, tcp: !quic });
+  await site.run('join', (await office.json('token', 'create')).token);
+  const target = join(temporaryDirectory(), 'motd');
+  const app = {
+    app: 'motd',
+    params: [{ name: 'motd' }],
+    follow: { motd: 'motd' },
+    render: [{ target, template: '{{motd}}' }],
+  };
+  await site.run('apps', 'apply', fileOf(app));
+  await office.run('set', 'motd', 'first', '--wait');
+  await office.run(
+    'set',
+    'motd',
+    'tried',
+    '--try-on',
+    site.fingerprint,
+    '--bake',
+    '1s',
+    '--promote',
+    '--wait',
+  );
+  expect(readFileSync(target, 'utf8')).toBe('tried');
+
+  await site.close();
+  writeFileSync(join(site.dataDir, 'grove.db'), 'damaged'.repeat(1_000));
+  await office.run('set', 'motd', 'healed');
+  await follows(office, await operatedNode({ dataDir: site.dataDir, quic, tcp: !quic }));
+});
+
+it('outlives a hand-over, a takeover, a restore and a new founding, also on a site that was off', async () => {
+  const [office, annex, away] = (await groveOf('annex', 'site')) as Nodes;
+  await away.close();
+  await enlarge(office);
+  await office.run('set', 'vpn-key', 'k8Zq-Vw3x-T7pL', '--kind', 'password', '--on', 'site');
+  const site = await restarted(away);
+  await follows(office, site);
+
+  await office.run('hand-over', 'annex');
+  await soon(() => expect(payloadOf(site).leader_fp).toBe(annex.fingerprint));
+  await annex.run('standby', 'add', 'office', '--force');
+  await follows(annex, office);
+  await annex.close();
+  await office.run('take-over', '--force');
+  await follows(office, site);
+
+  const [file, dataDir] = [join(temporaryDirectory(), 'backup'), join(temporaryDirectory(), 'restored')];
+  await office.run('backup', file);
+  await office.close();
+  expect(await ctl(['restore', file, '--data-dir', dataDir])).toMatchObject({ exitCode: 0 });
+  const restored = await operatedNode({ dataDir, listen: office.listening });
+  await restored.run('set', 'motd', 'restored', '--force');
+  await follows(restored, site);
+  expect(openedBy(restored)).toEqual(['k8Zq-Vw3x-T7pL']);
+
+  await restored.close();
+  await site.run('found-again', '--force');
+  expect(payloadOf(site)).toMatchObject({ seq: 1, capacity: { bytes: 4_194_304 } });
+});
+
+// g[verify capacity.roster]
+it('a site that was off finds back through a hub that it has never heard of', async () => {
+  const [office, away] = (await groveOf('site')) as Nodes;
+  await away.close();
+  await enlarge(office);
+  const hub = await operatedNode();
+  await hub.run('join', (await office.json('invite', hub.fingerprint, 'hub')).invite);
+  await office.close();
+  const site = await operatedNode({ dataDir: away.dataDir });
+  await site.run('peers', 'add', hub.fingerprint, hub.listening[0] ?? '');
+  await follows(hub, site);
+});
+
+// g[verify capacity.roster]
+it('a standby that a thief has removed wins a site back', async () => {
+  const [office, away, site] = (await groveOf('annex', 'site')) as Nodes;
+  await enlarge(office);
+  await office.run('standby', 'add', 'annex');
+  const key = join(temporaryDirectory(), 'recovery.key');
+  await office.run('recovery-key', 'create', key);
+  await follows(office, away);
+  await away.run('peers', 'add', 'site', site.listening[0] ?? '');
+  await office.run('revoke', 'annex', '--force');
+  await away.close();
+  await office.run('set', 'motd', 'stolen');
+  await follows(office, site);
+  await office.close();
+  const annex = await restarted(away);
+  await annex.run('take-over', '--recovery-key', key, '--force');
+  await follows(annex, site);
+});
+
+// g[verify payload.patch]
+it('a site that missed 20 enrolments is sent about what changed, and an older one at most 32 splices', async () => {
+  const [office, away] = (await groveOf('site')) as Nodes;
+  const actor = { kind: 'program', id: 'test', display: 'test' };
+  const publish = async (wanted: { change: Change }) =>
+    expect(await office.control.execute({ type: 'change', force: true, ...wanted }, actor)).toMatchObject({
+      ok: true,
+    });
+  const enrol = async (count: number) => {
+    const sites = Array.from({ length: count }, () => createEphemeralIdentity().fingerprint);
+    await publish({
+      change: { kind: 'enrol', newcomers: sites.map((fp) => ({ fp, wanted: 'site', isNumbered: true })) },
+    });
+    await publish(siteSettings(sites));
+    const { shelf, standing } = office.system;
+    const held = standing && shelf.get(standing.version);
+    if (standing === null || held === null) throw new Error('the leader has no version');
+    return { version: standing.version, held };
+  };
+  await publish(sharedSettings(createNodeSigner(createEphemeralIdentity())));
+  const before = await enrol(100);
+  await follows(office, away);
+  await away.close();
+  const { held } = await enrol(20);
+
+  const patchFor = (isOlder: boolean) =>
+    office.system.shelf.patchFrom(before.version, held, isOlder) ?? held.line;
+  expect(patchFor(false).length).toBeLessThan(1.3 * (held.lineBytes - before.held.lineBytes));
+  expect(parseMessage(patchFor(true))).toHaveProperty('value.splices.length', payloadSplicesMax);
+  const site = await restarted(away);
+  await follows(office, site);
+  expect(site.system.shelf.peek(held.hash)?.patch?.line.length).toBe(patchFor(false).length);
+});
