@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- transport node apps convergence lossy lines traffic start field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
- * `--part NAME` runs only that part of `field` or `lines`. `--released DIR` takes a built checkout of the release.
+ * `--part NAME` runs only that part of `field`, `lines` or `scale`. `--released DIR` takes a built checkout of the release.
  */
 import { parseArgs } from 'node:util';
 import { buildReleased } from './lib/builds.mjs';
@@ -40,7 +40,7 @@ const benches = {
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
-  scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log),
+  scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values),
   shortcuts: async (settings) => (await import('./shortcuts/bench.mjs')).benchShortcuts(settings.shortcuts),
   inspector: async (settings, log) =>
     (await import('./inspector/bench.mjs')).benchInspector(settings.inspector, log),
@@ -72,7 +72,7 @@ const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'star
 
 cleanUpAtTheEnd();
 buildProgram();
-if (names.some((name) => name !== 'field')) installBenchDependencies();
+if (names.some((name) => name !== 'field' && name !== 'scale')) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 const machine = describeMachine();
 const sections = [];

@@ -14,9 +14,10 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 /** Every process of a run has the same folder for temporary files. */
 const releasedRoot = () => join(tmpdir(), released);
 
-/** The URL of a file below dist/ of a build. */
+/** The URL of a file below dist/ of a build, which may also be the path of a built checkout. */
 export function fileOf(build, path) {
-  return pathToFileURL(join(build === released ? releasedRoot() : root, 'dist', path));
+  const checkout = { [released]: releasedRoot(), grove: root }[build] ?? resolve(build);
+  return pathToFileURL(join(checkout, 'dist', path));
 }
 
 /** Builds the release with today's packages, so that only the programs differ. `built`: a checkout of it that is used as it is. */

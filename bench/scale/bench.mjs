@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { leaderOfApps, leaderOfMembers } from './leaders.mjs';
+import { benchFleet } from './reference-fleet.mjs';
 
 const method = (name, params) => [
   `\`${name}\`${params === undefined ? '' : ` ${JSON.stringify(params)}`}`,
@@ -89,8 +90,10 @@ const subjects = {
   },
 };
 
-/** Returns a section of the report. */
-export async function benchScale(settings, log) {
+/** Returns a section of the report. The part `fleet` is the reference fleet alone. */
+export async function benchScale(settings, log, { part, released }) {
+  const fleet = await benchFleet(settings, log, released);
+  if (part?.includes('fleet')) return fleet;
   const data = {};
   for (const [name, subject] of Object.entries(subjects)) {
     data[name] = [];
@@ -106,18 +109,20 @@ export async function benchScale(settings, log) {
   return {
     title: 'Scale',
     tables: [
+      ...fleet.tables,
       ...Object.entries(data).map(([name, sizes]) => requestsTable(name, sizes)),
       groupsTable(data.members[1], data['members in groups'][1]),
       table(['leader with', `peak memory during ${settings.scrapes} scrapes (MiB)`], memory),
     ],
     notes: [
+      ...fleet.notes,
       `Processor time is the leader's, the mean of ${settings.repeats} requests, or ${compared.repeats} publishes to members, after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
       'Members: one runs and is linked; the signed reports of the others, with five apps each, were put into the store. The history has over 100 versions, and 8 members were just revoked.',
       `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,
       'Apps: each writes one file and follows the published param.',
     ],
-    data,
+    data: { ...data, fleet: fleet.data },
   };
 }
 

@@ -96,7 +96,12 @@ function intoGroups(members, { count, values }) {
 }
 
 /** The reports arrived over the last five minutes, as in a running grove. */
-function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_hash: hash }, signers) {
+export function storeReports(
+  dataDir,
+  { grove_id: groveId, current_seq: seq, payload_hash: hash },
+  signers,
+  open = openStore,
+) {
   const facts = {
     seq,
     hash,
@@ -126,7 +131,7 @@ function storeReports(dataDir, { grove_id: groveId, current_seq: seq, payload_ha
     const report = signReport(facts, { groveId, at, count }, signer, { ...details, listed });
     return { fingerprint: signer.fingerprint, report, heardAt: at, since: at };
   });
-  const store = openStore({ directory: dataDir });
+  const store = open({ directory: dataDir });
   store.keepReports(rows);
   store.close();
 }
@@ -192,7 +197,7 @@ async function startLeader(dataDir) {
   };
 }
 
-async function until(what, holds) {
+export async function until(what, holds) {
   for (const endMs = Date.now() + waitMsMax; !(await holds()); await sleep(100)) {
     if (Date.now() > endMs) throw new Error(`waited ${waitMsMax} ms in vain until ${what}`);
   }
