@@ -319,6 +319,7 @@ export const movedExports = {
     'machines/gossip-events': ['type PayloadRefused', 'type SupervisorToTree', 'type TreeInput'],
   },
   'src/protocol/index': {
+    'src/released/exports/report-apps': ['appFields', 'appFieldsBytesMin'],
     'src/apps/rules/app-limits': ['*'],
     'src/apps/rules/app-plan': ['*'],
     'src/apps/rules/app-types': ['*'],
@@ -389,6 +390,8 @@ export const movedExports = {
   'src/ports/index': { 'src/released/exports/standalone': ['type CheckedHealth'] },
   'src/protocol/gossip/report-details': {
     'src/protocol/gossip/report-details': ['upstreamPrefixOf as witnessPrefixOf', 'type Upstream as Witness'],
+    'src/protocol/gossip/report-layout': ['detailFields'],
+    'src/protocol/gossip/report-params': ['listsName', 'nameDigest'],
   },
   'src/settings/index': { 'src/protocol/payload/names': ['paramNameOf'] },
   'src/apps/index': { 'src/released/exports/unread-variables': ['unreadVariables'] },

@@ -10,13 +10,13 @@ import type { AppRow, Assignment, CompleteAppStore, ListingRow } from '../../src
 import {
   type AppReason,
   type AppTrouble,
+  attachedTroublesMax,
+  entryParams,
   isName,
   type ListedApp,
   type ListedApps,
   listedAppsMax,
-  nameDigest,
-  troubleParamsMax,
-  troublesMax,
+  nameDigests,
 } from '../../src/protocol/index.ts';
 import type { LiveApps } from './live-apps.ts';
 
@@ -46,7 +46,7 @@ export function listApps(
     const state = status.listed;
     const isChanging = status.troubles.some(({ code }) => code === 'changing');
     const reason =
-      trouble !== undefined && status.troubles.some(({ problem }) => problem) && index < troublesMax
+      trouble !== undefined && status.troubles.some(({ problem }) => problem) && index < attachedTroublesMax
         ? reasonOf(apps, trouble, assignment, live)
         : null;
     const sealedReason = reason && live.seal(app, reason);
@@ -58,7 +58,7 @@ export function listApps(
       state,
       health: live.checks.healthOf(app),
       seq: isCurrent ? live.seq : earlierSeq(row, trouble),
-      ...followsOf(row),
+      ...entryParams(nameDigests(row?.follows.filter(isName))),
       ...failuresOf(live.checks.recordOf(app), live.nowMs),
       ...(digest !== undefined && { digest }),
       ...(sealedReason ? { sealedReason, hasOwnReason: true } : {}),
@@ -66,16 +66,6 @@ export function listApps(
     };
   });
   return { apps: listed, cutCount: apps.appsCount() - rows.size };
-}
-
-/** Of one app. More would crowd other apps out of the list. */
-const followsMax = 24;
-
-function followsOf(row: ListingRow | undefined): Pick<ListedApp, 'follows' | 'alsoFollows'> {
-  const digests = (row?.follows ?? []).filter(isName).map(nameDigest);
-  const follows = digests.slice(0, troubleParamsMax).join('');
-  const hasOthers = digests.length >= troubleParamsMax && digests.length <= followsMax;
-  return hasOthers ? { follows, alsoFollows: digests.slice(troubleParamsMax).join('') } : { follows };
 }
 
 const rememberedMs = 24 * 60 * 60_000;

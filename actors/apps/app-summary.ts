@@ -9,6 +9,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { Assignment, CompleteAppStore, CompleteStore } from '../../src/ports/index.ts';
 import {
+  attachedTroublesMax,
   type ListedApps,
   type OwnDetails,
   paramOfApp,
@@ -80,7 +81,10 @@ export function reportedApps(
   return {
     apps: { followed, waiting: waiting.length, failing: failing.length },
     problems: unique([...setAside, ...named.flatMap(({ problem }) => problem ?? [])]),
-    troubles: troubles.slice(0, troublesMax),
+    // Every failure needs its cause. Of apps that only wait, the first few say enough.
+    troubles: troubles
+      .filter(({ app }, index) => index < troublesMax || failing.includes(app))
+      .slice(0, attachedTroublesMax),
     ...(live !== storeOnly && { list: listApps(apps, { troubles, statuses, assigned }, live) }),
     follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
     ...(checked.length === 0 ? {} : { checked }),

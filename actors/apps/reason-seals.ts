@@ -1,12 +1,12 @@
 /** Seals the reasons of this node's failing apps for the leader. */
 import { hideSecrets, secretValuesOf } from '../../src/apps/rules/index.ts';
-import { type AppReason, reasonText, sealReason } from '../../src/protocol/index.ts';
+import { type AppReason, attachedTroublesMax, reasonText, sealReason } from '../../src/protocol/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { readApp } from './app-values.ts';
 
 export type SealReason = (app: string, reason: AppReason, leaderKey: string) => string | null;
 
-const keptMax = 32;
+const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /** An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like news. */

@@ -10,7 +10,6 @@ import {
   type GroveVerdicts,
   judgeGrove,
   type MemberEvidence,
-  reportBytesMax,
   unknownParts,
 } from '../../src/protocol/index.ts';
 import type { NodeResources } from '../node-resources.ts';
@@ -68,7 +67,7 @@ function judgeMembers(
     ownFingerprint,
     payload: held.payload,
     wanted: { newest, versions, needsFeatures: unknownParts(held.signed.payload).length > 0 },
-    own: { ...facts, ...detailFields(details, reportBytesMax) },
+    own: { ...facts, ...detailFields(details, Number.POSITIVE_INFINITY) },
     relay: notices.reports ?? { known: ByFingerprint.of([]), lost: [] },
     links: linksOf(notices),
     met: (fingerprint) => {

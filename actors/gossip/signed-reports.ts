@@ -1,10 +1,13 @@
 /** Signs, verifies and stores reports for the reports actor. */
 import type { ReportsHeard } from '../../machines/gossip-events.ts';
 import {
+  allowsBrief,
   ByFingerprint,
+  chunksOf,
   formatTimestamp,
   isListed,
   type KnownReport,
+  knowsAttachments,
   type LostLink,
   lossesToTell,
   parseTimestamp,
@@ -12,6 +15,7 @@ import {
   type RelayState,
   signReport,
   type VerifiedReport,
+  withChunks,
 } from '../../src/protocol/index.ts';
 import type { LostMember, Report } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
@@ -63,7 +67,9 @@ export function verifyReports({
           continue;
         }
         const isHandedOn = fingerprint !== peer && fingerprint !== standing.leaderFingerprint;
-        reports.push({ fingerprint, report, ...(isHandedOn ? dateIfOld(report, reporter) : {}) });
+        // An earlier release on this report's route has dropped its chunks, of which most came with the report before.
+        const completed = withChunks(report, chunksOf(newest ?? {}));
+        reports.push({ fingerprint, report: completed, ...(isHandedOn ? dateIfOld(report, reporter) : {}) });
       }
       if (fingerprint === standing.leaderFingerprint) leaderCount = report.count;
     }
@@ -107,10 +113,14 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     if (standing === null) return { type: 'report.made', report: null, now };
     const last = known.get(fingerprint)?.report;
     const { details: ofNode, ...facts } = reporter.account(standing.version, relay.isDegraded);
+    const leads = standing.leaderFingerprint === fingerprint;
+    const isMixed = leads && hasEarlierRelease(relay);
+    const isBrief = leads ? !isMixed : allowsBrief(known.get(standing.leaderFingerprint)?.report);
     const details = {
       ...ofNode,
       upstream: relay.evidence.upstream,
       dismissed: untoldDismissals(relay, reporter),
+      isMixed,
     };
     const lost = lossesToTell(relay.lost);
     const said = JSON.stringify([facts, details, lost.map(({ isTold: _, ...link }) => link)]);
@@ -123,10 +133,16 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     const dated = lost.map((link) => lostMember(link, Date.parse(about.at) - now));
     return {
       type: 'report.made',
-      report: signReport({ ...facts, lost: dated }, about, signer, details),
+      report: signReport({ ...facts, lost: dated }, about, signer, { ...details, isBrief }),
       now,
     };
   };
+}
+
+// g[impl report.mixed]
+/** Any member may come to forward the reports of others. This node's own stored report may be from before its upgrade. */
+function hasEarlierRelease({ known, fingerprint }: RelayState): boolean {
+  return [...known].some(([author, { report }]) => author !== fingerprint && !knowsAttachments(report));
 }
 
 // g[impl report.steady]

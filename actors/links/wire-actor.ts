@@ -17,6 +17,7 @@ import type {
 import type { Link } from '../../src/ports/index.ts';
 import {
   announceFirstBytesMax,
+  type ChunkMessage,
   closeCodes,
   countedValues,
   type EnrolmentMessage,
@@ -24,6 +25,7 @@ import {
   formatTimestamp,
   isListed,
   jsonValuesMax,
+  LinkChunks,
   lineBytesMax,
   type ProbeMessage,
   payloadBytesMax,
@@ -51,6 +53,7 @@ type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'me
 /** Messages that bypass the peer actor. */
 type SideMessage =
   | ReportsMessage
+  | ChunkMessage
   | ProbeMessage
   | ReplacedMessage
   | SetAsideMessage
@@ -76,7 +79,11 @@ export function wireActor(needs: WireNeeds) {
     let isClosing = false;
     let hasThrown = false;
     /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
-    const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
+    const toReports = (message: ReportsMessage) => {
+      const heard: ReportsHeard = { type: 'reports.heard', linkId: link.id, message };
+      if (greeting !== null) sendFrom(self, system.get(reportsName), heard);
+    };
+    const [sentChunks, heardChunks] = [new LinkChunks(), new LinkChunks()];
     const end = () => {
       over = true;
       links.drop(link.id);
@@ -148,8 +155,10 @@ export function wireActor(needs: WireNeeds) {
         else if (event.type === 'replaced' || event.type === 'set-aside') {
           const heard = { type: 'replaced.heard', linkId: link.id, message: event };
           if (greeting !== null) sendFrom(self, system.get(replacedName), heard);
-        } else if (event.type !== 'reports') pass(event);
-        else if (greeting !== null) toReports({ type: 'reports.heard', linkId: link.id, message: event });
+        } else if (event.type === 'chunk') {
+          if (greeting !== null) heardChunks.receive(event);
+        } else if (event.type === 'reports') toReports(heardChunks.complete(event));
+        else pass(event);
       },
       isMember: () => hasShownRoster || isKnownMember(system, link),
       malformed: (detail) => {
@@ -186,6 +195,7 @@ export function wireActor(needs: WireNeeds) {
       } else if (event.type === 'probe') {
         link.send(encodeProbe(event));
       } else {
+        if (event.type === 'reports') for (const line of sentChunks.linesBefore(event)) link.send(line);
         link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
       }
     };

@@ -12,6 +12,7 @@ import {
   memberFingerprints,
   pinsOf,
   roleExposuresOf,
+  scopeOf,
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Payload, Retry, Version, Writable } from '../../src/protocol/types.ts';
@@ -99,6 +100,10 @@ function prepare(
   };
   if (audit !== undefined) commit.audit = audit;
   if (message !== undefined) commit.message = message;
+  if (standing.role === 'leader' && before !== null && shared === undefined && !replacesSameSeq) {
+    const previous = { seq: before.payload.seq, signature: before.signed.signature };
+    commit.scope = { ...scopeOf(before.payload, payload, diff), previous };
+  }
   const isPatched =
     before !== null &&
     needs.patches.get(shelved.signed.payload)?.base === before.hash &&

@@ -191,10 +191,10 @@ export interface MemberStanding extends NextSteps {
   readonly lost?: boolean;
   /** The version after which it was lost, also an earlier one; null if it was not. */
   readonly lost_after?: number | null;
-  /** The version that is the likely cause of its loss or its failure; null when no version is to blame. */
+  /** The version that is the likely cause of its loss or its first trouble; null when no version is to blame. */
   readonly cause_seq?: number | null;
-  /** Why apps of the member are not up to date, each with a sentence. */
-  readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
+  /** Why apps of the member are not up to date, each with a sentence and the version that is its likely cause. */
+  readonly troubles?: readonly (AppTrouble & { readonly text: string; readonly cause_seq?: number })[];
   /** The release and the features of its program; null for an older program and without a report. */
   readonly program?: string | null;
   readonly features?: readonly string[] | null;
@@ -364,7 +364,7 @@ export interface NodeControl extends TrialControl, SignersControl {
   params(): Verdict<readonly ParamStatus[], Refusal>;
   peers(): Verdict<readonly PeerStatus[], Refusal>;
   /** Answers outside a grove too. Times in its words are of the zone (an IANA name; default: the node's own). */
-  rollout(timeZone?: string): Rollout;
+  rollout(timeZone?: string, failedParams?: readonly string[]): Rollout;
   /** The members of `rollout` that have these fingerprints. */
   standings(fingerprints: ReadonlySet<string>): readonly MemberStanding[];
   /** Null on a node that does not lead. */

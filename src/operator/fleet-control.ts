@@ -13,6 +13,8 @@ export interface RunningValue {
   readonly name: string;
   /** The first 60 characters. Null for a secret. */
   readonly value: string | null;
+  /** The size of a value that is longer, or has several lines. */
+  readonly bytes?: number;
   /** The member has no value of this param, and its signed app runs with the default. */
   readonly is_default?: true;
 }
@@ -32,12 +34,14 @@ export interface MemberApp {
   readonly since?: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /** Of the first three params that the app follows, and up to three defaults. Empty when the report or the history does not have them. */
+  /** Up to eight that differ between members, then others up to three in all, and up to three defaults. Empty when the report or the history does not have them. */
   readonly values: readonly RunningValue[];
   /** `values` or `seq` as text, such as `release=1.6`. */
   readonly runs: string;
   /** Why the app is in this state; null when it is well. */
   readonly reason: string | null;
+  /** The version that is the likely cause of this app's failure. */
+  readonly cause_seq?: number;
   /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
   readonly output?: string;
   /** The output of the failed command stays on the member, because the definition lacks `tell_leader`. */
@@ -51,7 +55,7 @@ export interface FleetApp {
   readonly members_count: number;
   /** How many members are in each state, worst first. */
   readonly states: { readonly [State in FleetState]?: number };
-  /** The ten most common texts of `runs`. */
+  /** The ten most common texts of `runs`. Where other params differ too, those with another value on most members are left out. */
   readonly running: readonly { readonly runs: string; readonly members_count: number }[];
   readonly definitions: readonly (SignedDefinition & { readonly members_count: number })[];
   /** Worst first, from `members_offset` on and at most `members_limit`. */

@@ -3,6 +3,7 @@
  * a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
  */
 
+import type { VersionScope } from '../protocol/index.ts';
 import type { Exposure } from '../protocol/secrets/exposure.ts';
 import type {
   Json,
@@ -107,6 +108,13 @@ export interface PayloadCommit extends FollowedRows {
   readonly audit?: AuditEntry;
   /** For leaders: what the operator said of the version. */
   readonly message?: string;
+  /** For leaders: what the version touched. */
+  readonly scope?: StoredScope;
+}
+
+export interface StoredScope extends VersionScope {
+  /** The version that it was compared with. */
+  readonly previous: Pick<VersionHead, 'seq' | 'signature'>;
 }
 
 export interface AuditEntry {
@@ -263,6 +271,8 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   projectParams(rows: FollowedRows, seq: number): void;
   /** The message of the version with this hash; null unless this node published it with one. */
   messageOf(hash: string): string | null;
+  /** Null for a version that was committed without a scope, with a very large one, or long ago. */
+  scopeAt?(seq: number, signature: string): StoredScope | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group or lost a role. */

@@ -68,6 +68,10 @@ export const linkBufferedBytesMax = 1_048_576;
 export const reportBytesMax = 1_920;
 export const reportLostMax = 8;
 export const reportProblemsMax = 8;
+/** One piece of a report's attachment. */
+export const chunkCharactersMax = 2_000;
+/** Chunks of one report, and of all reports in one line. */
+export const reportChunksMax = 16;
 /** Reports in one line. */
 export const reportsEntriesMax = 16;
 export const reportRankMax = 0xff_ff_ff_ff;
@@ -150,6 +154,7 @@ assert(
 );
 assert(linkBufferedBytesMax >= 2 * (lineBytesMax + 1), 'a link holds the line being sent and the next one');
 assert(announceFirstBytesMax < payloadBytesLeaderMax, 'small payloads are pushed, large ones announced');
+assert(2 * chunkCharactersMax + 32 <= shortLineBytesMax, 'a chunk fits a line with every character escaped');
 const reportOwnBytesMax = 640 + reportLostMax * (64 + timestampCharactersMax + 20) + reportProblemsMax * 35;
 assert(reportOwnBytesMax <= reportBytesMax, 'a report with everything a member may say keeps its bound');
 assert(

@@ -82,7 +82,14 @@ export function completeStore(store: GroveStore): CompleteStore {
   };
   return completed(
     store,
-    { notes: () => ({}), keepNotes: nothing, formerLabels: () => [], care: withoutCare, inForce },
+    {
+      notes: () => ({}),
+      keepNotes: nothing,
+      formerLabels: () => [],
+      scopeAt: () => null,
+      care: withoutCare,
+      inForce,
+    },
     { apps: completeApps(store) },
   );
 }

@@ -22,6 +22,7 @@ import type { RefusedPayloadsTable } from './refused-payloads.ts';
 import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
 import type { MessagesTable } from './version-messages.ts';
+import type { ScopesTable } from './version-scopes.ts';
 
 export interface GroveTables {
   readonly cells: PayloadCells;
@@ -30,6 +31,7 @@ export interface GroveTables {
   readonly params: ParamsTable;
   readonly facts: ParamsTable;
   readonly messages: MessagesTable;
+  readonly scopes: ScopesTable;
   readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
@@ -71,6 +73,7 @@ export function writePayload(
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
+    tables.scopes.keep(commit);
     followParams(tables, commit, commit.version.seq);
     if (current === null) tables.mappings.markJoined(commit.version.seq);
     followMembers(tables, commit);
@@ -182,6 +185,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.params.clear();
   tables.facts.clear();
   tables.messages.clear();
+  tables.scopes.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
   tables.notes?.clear();

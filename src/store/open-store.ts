@@ -38,6 +38,7 @@ import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
 import { StoreError } from './store-error.ts';
 import { messagesTable } from './version-messages.ts';
+import { scopesTable } from './version-scopes.ts';
 
 export interface OpenStoreOptions {
   /** The data directory, made if need be, or `:memory:`. */
@@ -184,6 +185,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     params,
     facts,
     messages: messagesTable(durable),
+    scopes: scopesTable(durable, damage),
     markRetries: retriesWriter(durable),
     mappings: mappingsTable({ durable, relaxed }, (name) => params.param(name) ?? facts.param(name)),
     formerMembers: formerMembersTable(durable),
@@ -244,6 +246,7 @@ function assemble(
     params: tables.params.params,
     projectParams: (rows, seq) => projectParams(durable, tables, rows, seq),
     messageOf: tables.messages.messageOf,
+    scopeAt: tables.scopes.scopeAt,
     formerMembers: tables.formerMembers.formerMembers,
     exposures: tables.formerMembers.exposures,
     history: tables.history.history,

@@ -1,6 +1,6 @@
 /** `grove_reports`: the newest report of each member, kept for the next start. */
 import type { GroveStore, ReportRow } from '../ports/store.ts';
-import { reportText } from '../protocol/index.ts';
+import { type Chunks, chunksOf, reportText, withChunks } from '../protocol/index.ts';
 import type { Report } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
@@ -9,6 +9,7 @@ import { parseJson } from './encoding.ts';
 interface ReportColumns {
   readonly fingerprint: string;
   readonly report_json: string;
+  readonly chunks_json: string;
   readonly heard_at: string;
   readonly since: string;
 }
@@ -24,14 +25,15 @@ export interface ReportsTable extends Pick<GroveStore, 'reports' | 'keepReports'
 export function reportsTable({ durable, relaxed }: Connections, damage: DamageReport): ReportsTable {
   // Only members have a label in the address book: a report that was written after its author was removed is none.
   const select = relaxed.prepare<ReportColumns>(
-    `SELECT fingerprint, report_json, heard_at, since FROM grove_reports
+    `SELECT fingerprint, report_json, chunks_json, heard_at, since FROM grove_reports
        JOIN grove_peers USING (fingerprint) WHERE label IS NOT NULL ORDER BY fingerprint`,
   );
   const upsert = relaxed.prepare(
-    `INSERT INTO grove_reports (fingerprint, count, report_json, heard_at, since)
-     VALUES (@fingerprint, @count, @reportJson, @heardAt, @since)
+    `INSERT INTO grove_reports (fingerprint, count, report_json, chunks_json, heard_at, since)
+     VALUES (@fingerprint, @count, @reportJson, @chunksJson, @heardAt, @since)
      ON CONFLICT (fingerprint) DO UPDATE SET count = excluded.count, report_json = excluded.report_json,
-       heard_at = excluded.heard_at, since = excluded.since WHERE excluded.count >= count`,
+       chunks_json = excluded.chunks_json, heard_at = excluded.heard_at, since = excluded.since
+     WHERE excluded.count >= count`,
   );
   const remove = durable.prepare('DELETE FROM grove_reports WHERE fingerprint = ?');
   const clear = durable.prepare('DELETE FROM grove_reports');
@@ -42,15 +44,17 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
         'grove_reports',
         select.all(),
         ({ fingerprint }) => fingerprint,
-        ({ fingerprint, report_json, heard_at: heardAt, since }): ReportRow => {
-          return { fingerprint, report: parseJson<Report>(report_json, relaxed.path), heardAt, since };
+        ({ fingerprint, report_json, chunks_json, heard_at: heardAt, since }): ReportRow => {
+          const chunks = parseJson<Chunks>(chunks_json, relaxed.path);
+          const report = withChunks(parseJson<Report>(report_json, relaxed.path), chunks);
+          return { fingerprint, report, heardAt, since };
         },
       ),
     keepReports: (rows) => {
       relaxed.write(() => {
         for (const { fingerprint, report, heardAt, since } of rows) {
-          const reportJson = reportText(report);
-          upsert.run({ fingerprint, count: report.count, reportJson, heardAt, since });
+          const [reportJson, chunksJson] = [reportText(report), JSON.stringify(chunksOf(report))];
+          upsert.run({ fingerprint, count: report.count, reportJson, chunksJson, heardAt, since });
         }
       });
     },

@@ -8,6 +8,7 @@ export const fleetStates = [
   'undone',
   'held',
   'not-heard',
+  'unknown',
   'waiting',
   'unwatched',
   'healthy',

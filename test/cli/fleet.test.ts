@@ -1,6 +1,7 @@
 /** `apps fleet` and `members NAME`. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { listedAppsMax } from '../../src/protocol/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
@@ -99,12 +100,13 @@ it('the output of a failed command is shown as harmless text, and never to a key
 
 // i[verify fleet.apps]
 it('a cut list is named, and keeps the app that is in trouble', async () => {
-  for (let count = 0; count < 25; count += 1)
-    await install(westport, `${'a'.repeat(60)}-${count}`, 'password');
+  for (let count = 0; count < listedAppsMax; count += 1)
+    await install(westport, `${'a'.repeat(59)}-${count}`, 'password');
   settle();
   const { apps, apps_gap } = await json('members westport');
   expect([apps[0].app, apps_gap.cause]).toEqual(['web', 'cut']);
   expect((await run('apps fleet')).stdout).toContain('westport: the list of its apps is cut');
+  expect((await run('apps fleet zebra')).stdout).toContain('it is unknown whether a member has zebra');
 });
 
 // i[verify fleet.apps]
@@ -116,4 +118,47 @@ it('a signed app is listed with its digest and signer, also on a member that can
   const { stdout } = await run('apps fleet');
   expect(stdout).toMatch(/^shop +1 +1 refused/m);
   expect(stdout).toMatch(/1 member: definition [0-9a-f]{12}, signed by SHA256:/);
+});
+
+async function installShop(
+  members: readonly TestNode[],
+  values: { readonly [name: string]: string },
+): Promise<void> {
+  const set = Object.entries(values).map(([name, value]) => ({ name, kind: 'multiline' as const, value }));
+  expect(await node.own.change({ kind: 'settings', set })).toMatchObject({ ok: true });
+  const names = Object.keys(values);
+  const all = {
+    params: names.map((name) => ({ name, kind: 'multiline' })),
+    follow: Object.fromEntries(names.map((name) => [name, name])),
+  };
+  for (const member of members) await install(member, 'shop', '', all);
+}
+
+// i[verify fleet.differing]
+it('the values that differ between sites come first, and a long value is shown by its size', async () => {
+  await installShop([nelson, westport], {
+    banner: 'two\nlines',
+    cert: 'A'.repeat(900),
+    dns: 'a',
+    ntp: 'b',
+    tag: '1.5.0',
+  });
+  await run(`set cert ${'B'.repeat(900)} --on nelson`);
+  await run(`set cert ${'C'.repeat(900)} --on westport`);
+  await run('set tag 1.6.0 --on westport');
+  settle();
+  const runs = (tag: string) => new RegExp(`tag=${tag}, cert=\\(900 bytes, #\\w{6}\\), banner=\\(9 bytes\\)`);
+  for (const tag of ['1.5.0', '1.6.0']) expect((await run('apps fleet')).stdout).toMatch(runs(tag));
+  expect((await run('members westport')).stdout).toMatch(runs('1.6.0'));
+});
+
+it('a value that each site has for itself does not hide how many run each release', async () => {
+  const sites = [nelson, westport, await node.addMember('picton'), await node.addMember('reefton')];
+  await installShop(sites, { address: 'none', tag: '1.5.0' });
+  for (const { number, fingerprint } of sites) await run(`set address 10.0.0.${number} --on ${fingerprint}`);
+  await run('set tag 1.6.0 --on westport');
+  settle();
+  const { stdout } = await run('apps fleet shop');
+  expect(stdout).toContain('3 × tag=1.5.0; 1 × tag=1.6.0');
+  expect(stdout).toContain(`tag=1.6.0, address=10.0.0.${westport.number}`);
 });

@@ -312,3 +312,38 @@ it('ends the wait at once with the pattern that a value breaks, and sends nobody
   expect([exitCode, stdout]).toEqual([4, expect.stringContaining('does not match the pattern [a-z]+')]);
   expect(stdout).not.toContain(' on it');
 });
+
+// g[verify report.likely-cause] g[verify report.failure-order]
+it('each failure of a member has its own cause, and a wait names that of its change first', async () => {
+  await node.own.set('port', '80');
+  await follow(westport, 'port', { confirm: true });
+  await fail(westport, { confirm: true });
+  const older = node.own.seq;
+  const setBad = async (name: string) => {
+    const { seq } = node.own;
+    const waiting = run(`set ${name} bad --wait`);
+    await vi.waitUntil(() => node.own.seq > seq, { timeout: 30_000 });
+    settle();
+    return waiting;
+  };
+  const { exitCode, stdout, stderr } = await setBad('port');
+  expect(exitCode).toBe(4);
+  expect(stdout).toMatch(
+    new RegExp(
+      `Westport undid port.*\n.*undo ${older + 1}\`.*greeting has a cause of its own, likely version ${older} `,
+    ),
+  );
+  expect(stdout + stderr).not.toMatch(new RegExp(`undid greeting|undo ${older}\``));
+  const causes = [
+    { app: 'port', cause_seq: older + 1 },
+    { app: 'greeting', cause_seq: older },
+  ];
+  expect(JSON.parse((await run('--json members Westport')).stdout)).toMatchObject({
+    cause_seq: older + 1,
+    troubles: causes,
+    apps: causes.toReversed(),
+  });
+  expect((await setBad('greeting')).stdout).toMatch(
+    new RegExp(`Westport undid greeting.*\n.*undo ${older}\``),
+  );
+});

@@ -98,8 +98,8 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
     case 'set-aside':
       return `set-aside seq=${String(message.payload.seq)}`;
     case 'reports':
+    case 'chunk':
     case 'roster':
-      return 'roster';
     case 'probe':
     case 'enrolment':
       return message.type;

@@ -40,7 +40,7 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
     members_limit: app === undefined ? namedMax : membersMax,
   });
   if (output.json) return output.result(await withAllMembers(context, fleet));
-  if (fleet.apps.length === 0) output.line(`no member reports ${app === undefined ? 'an app' : safe(app)}`);
+  if (fleet.apps.length === 0) output.line(absenceText(fleet, app));
   else output.line(table(output.style, ['APP', 'MEMBERS', 'STATE', 'RUNS'], fleet.apps.map(summaryRow)));
   for (const one of fleet.apps) showApp(output, one, app !== undefined);
   if (fleet.gaps.length > 0) output.line();
@@ -54,6 +54,13 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
     output,
     fleet.apps.flatMap(({ members }) => members),
   );
+}
+
+function absenceText({ gaps }: Fleet, app: string | undefined): string {
+  const name = app === undefined ? 'an app' : safe(app);
+  return gaps.some(({ cause }) => cause === 'cut')
+    ? `it is unknown whether a member has ${name}`
+    : `no member reports ${name}`;
 }
 
 /** One request for each large app, so that no answer keeps the leader busy for long. */
@@ -169,9 +176,14 @@ function adviseTellLeader(output: Output, apps: readonly MemberApp[]): void {
     );
 }
 
-function showReason({ line }: Output, subject: string, { reason, since, output }: MemberApp): void {
+function showReason(
+  { line }: Output,
+  subject: string,
+  { reason, since, cause_seq, output }: MemberApp,
+): void {
   const dated = since == null ? '' : `, since ${sinceText(since)}`;
-  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}${dated}`);
+  const blamed = cause_seq === undefined ? '' : `; the likely cause is version ${cause_seq}`;
+  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}${dated}${blamed}`);
   // Of a command that printed nothing, the output is Grove's own reason again.
   if (output !== undefined && reason?.includes(output) !== true)
     for (const text of terminalText(output.trim()).split('\n')) line(`    | ${text}`);

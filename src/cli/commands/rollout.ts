@@ -2,7 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import type { RequestOf } from '../../operator/contract/methods.ts';
-import { type ChangeProgress, holdsUpWait, refusalOf } from '../../protocol/index.ts';
+import { blamesAny, type ChangeProgress, holdsUpWait, refusalOf } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
@@ -141,8 +141,15 @@ function appsText(style: Style, { followed, waiting, failing }: NonNullable<Roll
   return shown.length === 0 ? '-' : shown.join(', ');
 }
 
-function askRollout({ request }: CommandContext): Promise<RolloutAnswer> {
-  return request('/grove/rollout', { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
+/** `progress`: the leader names the failures of that change first. */
+function askRollout(
+  { request }: CommandContext,
+  progress: ChangeProgress | null = null,
+): Promise<RolloutAnswer> {
+  return request('/grove/rollout', {
+    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    ...(progress?.failed_params && { failed_params: [...progress.failed_params] }),
+  });
 }
 
 /** Null from a node of an earlier version, which has no such answer. */
@@ -194,7 +201,7 @@ export async function awaitRollout(
     try {
       // The printed rollout is asked for last, so that it is no older than the judgement.
       progress = change === null ? null : await ifKnown(context.request('/grove/rollout/change', change));
-      answer = await askRollout(context);
+      answer = await askRollout(context, progress);
       excused = promoted === null || progress !== null ? [] : await askExcused(context, answer, promoted);
     } catch (error) {
       // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
@@ -219,9 +226,23 @@ export async function awaitRollout(
     const headline = answer.sentences[0]?.text ?? '';
     if (headline !== shown) context.output.note(safe(headline, 2_000));
     shown = headline;
-    showFailures(context.output, awaited, shownFailures);
+    showFailures(
+      context.output,
+      awaited.filter((member) => !hasOlderFailure(member, wanted, progress)),
+      shownFailures,
+    );
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
+}
+
+/** While a member takes the awaited change, its first trouble may be that of an earlier one. */
+function hasOlderFailure(
+  { troubles: [first] = [] }: RolloutMember,
+  seq: number,
+  progress: ChangeProgress | null,
+): boolean {
+  if (progress === null || first?.cause_seq === undefined) return false;
+  return first.cause_seq < seq && !blamesAny(first, progress.failed_params ?? []);
 }
 
 // i[impl ctl.wait]

@@ -85,6 +85,7 @@ async function progressOf(
     payload,
     hash: verdicts.wanted.newest.hash,
     members: verdicts.members,
+    followedBy,
     payloadOf: (version) => {
       const stored = newestUpTo(version.seq);
       return stored?.hash === version.hash ? stored.payload : null;
@@ -165,6 +166,8 @@ function unfollowed(parts: ControlSources, names: readonly string[]): readonly U
   const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
   const reports = members.flatMap(({ evidence }) => evidence.heard?.report ?? []).map(detailsOf);
   if (reports.every(({ follows }) => follows === '')) return [];
+  // A report that is cut may follow any name.
+  if (reports.some(({ features, hasAllFollows }) => features !== null && !hasAllFollows)) return [];
   const followersOf = countFollowers(reports);
   const isFollowed = (name: string) => followersOf(name) > 0;
   const spelt = new Set([

@@ -9,18 +9,24 @@ import type {
 } from '../../operator/fleet-control.ts';
 import {
   detailsOf,
+  failureCauses,
   formatTimestamp,
   type JudgedMember,
+  listedAppsOf,
   refusalOf,
   shownSigners,
+  type Wanted,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { fleetStates, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
-import { type Running, readRunning } from './running-values.ts';
-import { turnsOn } from './turns.ts';
+import { causeField } from './member-words.ts';
+import { type RunningApp, readValues } from './running-values.ts';
+import { type Running, RunningWords } from './running-words.ts';
+import { type Turns, turnsOn } from './turns.ts';
+import { effectReader } from './version-effects.ts';
 
 const runningMax = 10;
 
@@ -30,12 +36,19 @@ export function fleetControl(parts: ControlSources): FleetControl {
     member: async (fingerprint, showsOutput) => {
       const turns = turnsOn(parts.clock);
       const payload = currentPayload(parts);
-      const member = verdictsOf(parts.system, parts.clock)?.members.find(({ fp }) => fp === fingerprint);
-      if (payload === null || member === undefined) return null;
+      const verdicts = verdictsOf(parts.system, parts.clock);
+      const member = verdicts?.members.find(({ fp }) => fp === fingerprint);
+      if (payload === null || verdicts === null || member === undefined) return null;
       const { apps, gap, hostname, addresses } = appsOf(member, payload);
-      const runningOf = await readRunning(parts, payload, apps, turns);
-      if (turns.isOver()) await turns.pause();
-      const shown = worstFirst(apps).map((app) => shownApp(parts, app, runningOf(app), showsOutput));
+      const everywhere = await instancesOf(apps, verdicts.members, turns);
+      const valuesOf = await readValues(parts, payload, [...everywhere.values()].flat(), turns);
+      const show = appShower(parts, verdicts.wanted, showsOutput);
+      const shown: MemberApp[] = [];
+      for (const app of worstFirst(apps)) {
+        if (turns.isOver()) await turns.pause();
+        const words = new RunningWords(everywhere.get(app.app)?.map(valuesOf) ?? []);
+        shown.push(show(app, words.ofMember(valuesOf(app), app)));
+      }
       const signers = member.evidence.heard && detailsOf(member.evidence.heard.report).signers;
       return {
         ...(signers && { signers: shownSigners(signers) }),
@@ -47,6 +60,20 @@ export function fleetControl(parts: ControlSources): FleetControl {
       };
     },
   };
+}
+
+/** These apps on all members, by name. One member's line also begins with the values in which it differs from the others. */
+async function instancesOf(apps: readonly CountedApp[], members: readonly JudgedMember[], turns: Turns) {
+  const byName = new Map(apps.map(({ app }): [string, RunningApp[]] => [app, []]));
+  for (const {
+    fp: fingerprint,
+    evidence: { heard },
+  } of apps.length === 0 ? [] : members) {
+    for (const listed of (heard && listedAppsOf(heard.report))?.apps ?? [])
+      byName.get(listed.app)?.push({ fingerprint, listed });
+    if (turns.isOver()) await turns.pause();
+  }
+  return byName;
 }
 
 function forwarderOf(
@@ -69,12 +96,13 @@ async function readFleet(
   if (payload === null) return refusalOf('no-grove');
   const { leader_fp } = payload;
   if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', leader_fp);
-  const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  const verdicts = verdictsOf(parts.system, parts.clock);
+  if (verdicts === null) return refusalOf('no-grove');
   if (turns.isOver()) await turns.pause();
 
   const byName = new Map<string, CountedApp[]>();
   const byGap = new Map<FleetGap['cause'], FleetGap['members'][number][]>();
-  for (const member of judged.toSorted((left, right) => naturalOrder(left.label, right.label))) {
+  for (const member of verdicts.members.toSorted((left, right) => naturalOrder(left.label, right.label))) {
     if (member.verdict.state === 'invited') continue;
     const { apps, gap } = appsOf(member, payload);
     const meant = apps.filter(({ app }) => name === undefined || app === name);
@@ -84,21 +112,24 @@ async function readFleet(
     if (turns.isOver()) await turns.pause();
   }
 
+  const valuesOf = await readValues(parts, payload, [...byName.values()].flat(), turns);
+  const show = appShower(parts, verdicts.wanted, showsOutput);
   const apps: FleetApp[] = [];
   for (const [app, unsorted] of byName) {
     const all = worstFirst(unsorted);
-    const runningOf = await readRunning(parts, payload, all, turns);
-    const members: FleetApp['members'][number][] = [];
-    for (const one of all.slice(members_offset, members_offset + members_limit)) {
-      const { fingerprint, label } = one;
-      members.push({
-        fingerprint,
-        label,
-        ...shownApp(parts, one, runningOf(one), showsOutput),
-      });
+    const words = new RunningWords(all.map(valuesOf));
+    const texts: string[] = [];
+    for (const one of all) {
+      texts.push(words.counted(valuesOf(one), one));
       if (turns.isOver()) await turns.pause();
     }
-    apps.push({ app, ...countsOf(all, runningOf), members });
+    const members: FleetApp['members'][number][] = [];
+    for (const one of all.slice(members_offset, members_offset + members_limit)) {
+      const { fp: fingerprint, label } = one.member;
+      members.push({ fingerprint, label, ...show(one, words.ofMember(valuesOf(one), one)) });
+      if (turns.isOver()) await turns.pause();
+    }
+    apps.push({ app, ...countsOf(all, texts), members });
     if (turns.isOver()) await turns.pause();
   }
   const gaps = [...byGap].map(([cause, members]) => ({
@@ -108,6 +139,17 @@ async function readFleet(
     members: members.slice(0, members_limit),
   }));
   return { ok: true, value: { apps_count: apps.length, apps: apps.sort(worseApp), gaps } };
+}
+
+/** Only the leader names causes. It looks for those of a member once in an answer. */
+function appShower(parts: ControlSources, wanted: Wanted, showsOutput: boolean) {
+  const effectOf = parts.system.standing?.role === 'leader' ? effectReader(parts.store) : () => null;
+  const known = new Map<JudgedMember, ReturnType<typeof failureCauses>>();
+  return (app: CountedApp, running: Running): MemberApp => {
+    const causes = known.get(app.member) ?? failureCauses(app.member, wanted, effectOf);
+    known.set(app.member, causes);
+    return { ...shownApp(parts, app, running, showsOutput), ...causeField(causes, app.app) };
+  };
 }
 
 function shownApp(
@@ -130,14 +172,11 @@ function shownApp(
   };
 }
 
-function countsOf(
-  all: readonly CountedApp[],
-  runningOf: (app: CountedApp) => Running,
-): Omit<FleetApp, 'app' | 'members'> {
+function countsOf(all: readonly CountedApp[], texts: readonly string[]): Omit<FleetApp, 'app' | 'members'> {
   return {
     members_count: all.length,
     states: Object.fromEntries(countEach(all.map(({ state }) => state))),
-    running: countEach(all.map((app) => runningOf(app).runs))
+    running: countEach(texts)
       .sort(([, left], [, right]) => right - left)
       .slice(0, runningMax)
       .map(([runs, members_count]) => ({ runs, members_count })),

@@ -21,11 +21,9 @@ import { type FleetState, fleetStates } from '../../text/index.ts';
 import { withLeftFiles } from './left-file-words.ts';
 import type { RunningApp } from './running-values.ts';
 
-export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state'> {
-  readonly label: string;
+export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state' | 'seq'> {
+  readonly member: JudgedMember;
   readonly definition: SignedDefinition | undefined;
-  /** Absent for an assigned app that the report lacks. */
-  readonly listed?: ListedApp;
   /** By the monotonic clock; null when that is unknown. */
   readonly sinceMs: number | null;
   /** Only the apps that are shown are put into words. */
@@ -37,28 +35,27 @@ export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state'>
 export const gapTexts: { readonly [Cause in FleetGap['cause']]: string } = {
   older: 'does not report its apps',
   unreported: 'has sent no report to this node',
-  cut: 'the list of its apps is cut, because its report has no room for all',
+  cut: 'the list of its apps is cut, because its report has no room for all: the others are unknown',
   without: 'has no apps',
 };
 
 export function appsOf(member: JudgedMember, payload: Payload) {
-  const { fp: fingerprint, label, evidence, verdict } = member;
+  const { fp: fingerprint, evidence, verdict } = member;
   const { heard } = evidence;
   const report = heard?.report;
   const list = report === undefined ? null : listedAppsOf(report);
   const definitions = definitionsOf(payload, fingerprint);
   const apps = (list?.apps ?? []).map((listed): CountedApp => {
-    const { app, seq, follows } = listed;
+    const { app, seq } = listed;
     const state = stateOf(listed, member);
     const troubles = () =>
       report === undefined ? [] : detailsOf(report).troubles.filter((one) => one.app === app);
     return {
       fingerprint,
-      label,
+      member,
       app,
       state,
       seq,
-      follows,
       listed,
       sinceMs: state === 'not-heard' || heard === null ? verdict.sinceMs : appSinceMs(heard, app),
       definition: definitions.get(app),
@@ -67,16 +64,15 @@ export function appsOf(member: JudgedMember, payload: Payload) {
     };
   });
   const isCut = list !== null && list.cutCount > 0;
-  for (const [app, definition] of isCut ? [] : definitions) {
+  for (const [app, definition] of definitions) {
     if (apps.some((one) => one.app === app)) continue;
-    const { state, reason } = unlisted[(report && appObstacle(report)) ?? 'awaited'];
+    const { state, reason } = unlisted[(report && appObstacle(report)) ?? (isCut ? 'cut' : 'awaited')];
     apps.push({
       fingerprint,
-      label,
+      member,
       app,
       state,
       seq: null,
-      follows: '',
       sinceMs: verdict.sinceMs,
       keepsOutput: () => false,
       definition,
@@ -93,6 +89,7 @@ export function appsOf(member: JudgedMember, payload: Payload) {
 const unlisted = {
   'no-app-kind': { state: 'refused', reason: 'its older program cannot run signed apps' },
   'no-signers': { state: 'refused', reason: 'the machine trusts no signer' },
+  cut: { state: 'unknown', reason: "the member's report has no room for this app" },
   awaited: { state: 'waiting', reason: 'the member has not reported this app yet' },
 } as const;
 
@@ -111,6 +108,7 @@ const plainReasons: { readonly [State in FleetState]: string | null } = {
   undone: 'it has undone a change',
   held: 'it is held on site',
   'not-heard': 'the member is off or does not answer',
+  unknown: null,
   waiting: 'it is taking new values, or awaits its health check',
   unwatched: null,
   healthy: null,

@@ -55,8 +55,9 @@ export interface Described {
   readonly runsSignedApps?: boolean;
   /** What the member has sent the leader about the app in its first trouble. */
   readonly reportedApp?: ReportedApp | null;
-  /** The likely cause of a failure. */
+  /** The likely cause of the first trouble, and that of each app. */
   readonly likely?: LikelyCause | null;
+  readonly causes?: ReadonlyMap<string, LikelyCause>;
   readonly healing?: ReportedHealing | null;
 }
 
@@ -313,8 +314,23 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   const next =
     likely === null || likely.isReplaced
       ? remedy
-      : say`the likely cause is ${versionText(likely)}: take it back with ${ctlStep('undo', String(likely.seq))}, or ${remedy ?? 'wait'}`;
+      : say`the likely cause is ${versionText(likely)}: take it back with ${ctlStep('undo', String(likely.seq))}, or ${remedy ?? 'wait'}${otherCauses(member)}`;
   return { ...words, reason, next, text: `${reason}${more}` };
+}
+
+const otherCausesMax = 3;
+
+/** The failures that an undo of the likely cause would leave. */
+function otherCauses({ causes = new Map<string, LikelyCause>(), likely }: Described): string {
+  const others = [...causes].filter(([, { seq }]) => seq !== likely?.seq).slice(0, otherCausesMax);
+  return others
+    .map(([app, cause]) => `; ${app} has a cause of its own, likely ${versionText(cause)}`)
+    .join('');
+}
+
+export function causeField(causes: ReadonlyMap<string, LikelyCause>, app: string): { cause_seq?: number } {
+  const cause = causes.get(app);
+  return cause === undefined ? {} : { cause_seq: cause.seq };
 }
 
 // g[impl report.advice]

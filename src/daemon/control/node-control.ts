@@ -92,7 +92,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
     params: () => inGrove((payload) => withFollowers(parts, ownParams(parts, payload))),
     peers: () => inGrove((payload) => peersOf(parts, payload)),
-    rollout: (timeZone) => rolloutOf(parts, timeZone),
+    rollout: (timeZone, failedParams) => rolloutOf(parts, timeZone, failedParams),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
     rolloutCounts: () => rolloutCountsOf(parts),
     ...createTrialControl(parts),

@@ -2,6 +2,7 @@
 import type { Standing } from '../../../machines/events.ts';
 import type { MemberStanding, RolloutSentence } from '../../operator/index.ts';
 import {
+  blamesAny,
   ctlStep,
   isLater,
   type NextSteps,
@@ -41,10 +42,13 @@ export function leaderSentences(
   current: readonly MemberStanding[],
   members: readonly MemberStanding[],
   ofTrial: readonly RolloutSentence[] = [],
+  failedParams: readonly string[] = [],
 ): RolloutSentence[] {
+  const isAsked = ({ troubles = [] }: MemberStanding) =>
+    Number(troubles.some((one) => blamesAny(one, failedParams)));
   const notable = members
     .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
-    .sort((left, right) => rankOf(left) - rankOf(right));
+    .sort((left, right) => rankOf(left) - rankOf(right) || isAsked(right) - isAsked(left));
   const room = sentencesMax - ofTrial.length;
   const rest = notable.length - room;
   const more: RolloutSentence = {

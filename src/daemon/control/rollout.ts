@@ -10,6 +10,7 @@ import {
   cannotRetry,
   ctlStep,
   detailsOf,
+  failureCauses,
   formatTimestamp,
   type GroveVerdicts,
   groupsByMember,
@@ -20,6 +21,7 @@ import {
   linkedWithinMs,
   listedApp,
   nextSteps,
+  orderedTroubles,
   run,
   say,
   suspectsMax,
@@ -30,7 +32,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
 import { leftFileSentences } from './left-file-words.ts';
-import { describeMember, type LostAfter, type ReportedApp } from './member-words.ts';
+import { causeField, describeMember, type LostAfter, type ReportedApp } from './member-words.ts';
 import {
   doubtSentence,
   leaderSentences,
@@ -57,11 +59,17 @@ interface Scene extends MemberScene {
   readonly offsetMs: number;
   readonly dateOf: (atMs: number) => string;
   readonly effectOf: ReturnType<typeof effectReader>;
+  /** Failures with these params come first. */
+  readonly failedParams: readonly string[];
   opensLeft: number;
 }
 
 /** Null outside a grove. */
-function sceneOf(parts: ControlSources, timeZone?: string): Scene | null {
+function sceneOf(
+  parts: ControlSources,
+  timeZone?: string,
+  failedParams: readonly string[] = [],
+): Scene | null {
   const { system, clock } = parts;
   const { standing } = system.supervisor.getSnapshot().context;
   const verdicts = verdictsOf(system, clock);
@@ -80,6 +88,7 @@ function sceneOf(parts: ControlSources, timeZone?: string): Scene | null {
     say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
     dateOf: (atMs) => formatTimestamp(atMs + offsetMs),
     effectOf: effectReader(parts.store),
+    failedParams,
     opensLeft: opensMax,
   };
 }
@@ -139,8 +148,12 @@ function runsOlderProgram({ evidence: { heard, link } }: JudgedMember): boolean 
 }
 
 // g[impl report.rollout]
-export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
-  const scene = sceneOf(parts, timeZone);
+export function rolloutOf(
+  parts: ControlSources,
+  timeZone?: string,
+  failedParams?: readonly string[],
+): Rollout {
+  const scene = sceneOf(parts, timeZone, failedParams);
   if (scene === null) return outside;
   const { standing, verdicts } = scene;
   const leads = standing.role === 'leader';
@@ -158,7 +171,10 @@ export function rolloutOf(parts: ControlSources, timeZone?: string): Rollout {
   return {
     is_member: true,
     sentences: leads
-      ? [...leaderSentences(current, members, trialSentences(parts)), ...leftFileSentences(verdicts.members)]
+      ? [
+          ...leaderSentences(current, members, trialSentences(parts), failedParams),
+          ...leftFileSentences(verdicts.members),
+        ]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
     seq: leads ? standing.version.seq : Math.max(standing.version.seq, leaderSaid),
     published_at: standing.createdAt,
@@ -200,7 +216,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const details = heard === null ? null : detailsOf(heard.report);
   const isOlder = runsOlderProgram(member);
   const problems = heard?.report.problems ?? [];
-  const troubles = details?.troubles ?? [];
+  const { troubles, causes, likely } = blameOf(scene, member);
   const held = [heard?.report, link?.holds].filter((version) => version !== undefined);
   const seq = held.some(({ hash }) => hash === newest.hash)
     ? newest.seq
@@ -208,8 +224,6 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const askedMs = () => (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
   const current = heard?.report.hash === newest.hash ? troubles : [];
   const groups = scene.groups.get(fingerprint);
-  const isSuspect = leads && (lostAfter !== null || (state === 'failing' && cause !== 'lost-data'));
-  const likely = isSuspect ? likelyCause(member, scene.verdicts.wanted, scene.effectOf) : null;
   const healing = heard === null ? null : healingOf(heard.report);
   const words = describeMember({
     healing,
@@ -223,6 +237,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     sinceText: sinceMs === null || state === 'up-to-date' ? null : scene.say(sinceMs),
     lost: lostOf(scene, member, likely),
     likely,
+    causes,
     isHere,
     reportedApp: reportedAppOf(scene, member, current[0]),
     listsApps: leads && heard !== null && 'runs' in heard.report,
@@ -245,7 +260,11 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     heard_at: heard === null ? null : scene.dateOf(heard.heardMs),
     problems: evidence.hasConflict ? [...problems, 'identity-conflict'] : problems,
     apps: heard?.report.apps ?? null,
-    troubles: troubles.map((trouble) => ({ ...trouble, text: troubleWords(trouble).reason })),
+    troubles: troubles.map((trouble) => ({
+      ...trouble,
+      text: troubleWords(trouble).reason,
+      ...causeField(causes, trouble.app),
+    })),
     program: details?.program ?? null,
     features: details?.features ?? null,
     is_older: isOlder,
@@ -261,6 +280,24 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     text: isOlder ? `${words.text} (older program)` : words.text,
   };
 }
+
+/** The member's troubles in the order in which they are told, the cause of each, and the cause of its loss or its first trouble. */
+function blameOf({ standing, verdicts: { wanted }, effectOf, failedParams }: Scene, member: JudgedMember) {
+  const {
+    evidence: { heard },
+    verdict: { state, cause, lostAfter },
+  } = member;
+  const leads = standing.role === 'leader';
+  const isFailing = leads && state === 'failing' && cause !== 'lost-data';
+  const causes = isFailing ? failureCauses(member, wanted, effectOf) : noCauses;
+  const troubles =
+    heard === null ? [] : orderedTroubles(detailsOf(heard.report).troubles, causes, failedParams);
+  const likely =
+    leads && lostAfter !== null ? likelyCause(member, wanted, effectOf) : causes.get(troubles[0]?.app ?? '');
+  return { troubles, causes, likely: likely ?? null };
+}
+
+const noCauses: ReadonlyMap<string, LikelyCause> = new Map();
 
 /** What the leader can read of why the app in this trouble fails. */
 function reportedAppOf(

@@ -1,128 +1,135 @@
 /** Looks up the values that the members' apps run with. A report names only a version and the digests of params. */
 import { assignedDefinition } from '../../apps/index.ts';
-import type { MemberApp, RunningValue } from '../../operator/fleet-control.ts';
 import {
   allValues,
   assignedApps,
+  digestsIn,
+  hasAllParams,
   isSealed,
-  listsName,
+  type ListedApp,
+  likenessIn,
   memberLabelName,
-  narrowedTo,
+  nameDigest,
   paramOfApp,
   payloadView,
-  printable,
   readableValues,
+  withParamsOnly,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import type { Turns } from './turns.ts';
 
-export type Running = Pick<MemberApp, 'values' | 'runs'>;
-
 export interface RunningApp {
   readonly fingerprint: string;
-  readonly app: string;
-  readonly seq: number | null;
-  /** The digests of the params that the app follows. */
-  readonly follows: string;
+  /** Absent for an assigned app that the report lacks. */
+  readonly listed?: ListedApp;
 }
 
-const valuesMax = 3;
-const valueCharactersMax = 60;
+export interface FollowedValue {
+  readonly name: string;
+  /** Null for a secret. */
+  readonly value: string | null;
+  readonly source: 'shared' | 'own' | 'default';
+}
+
+/** Ascending by name. Members with the same levels share one list. */
+export type FollowedValues = readonly FollowedValue[];
 
 /**
- * An open page asks every few seconds, and reading a stored version of a large grove takes ten milliseconds. So the answers are
- * kept for as long as the payload in force stays.
+ * An open page asks every few seconds, and a stored version of a large grove is slow to read. So the values are kept for as long as
+ * the payload in force and the member's report stay.
  */
-const caches = new WeakMap<Payload, Map<string, Running>>();
-const cachedMax = 50_000;
+const caches = new WeakMap<Payload, WeakMap<ListedApp, FollowedValues>>();
+const noValues: FollowedValues = [];
 
 // i[impl fleet.running]
 /** Reads each version once, and returns the look-up for these apps. */
-export async function readRunning(
+export async function readValues(
   parts: ControlSources,
   current: Payload,
   apps: readonly RunningApp[],
   turns: Turns,
-): Promise<(app: RunningApp) => Running> {
-  const kept = caches.get(current);
-  const cache = kept === undefined || kept.size > cachedMax ? new Map<string, Running>() : kept;
+): Promise<(app: RunningApp) => FollowedValues> {
+  const cache = caches.get(current) ?? new WeakMap<ListedApp, FollowedValues>();
   caches.set(current, cache);
-  const keyOf = ({ fingerprint, app, seq, follows }: RunningApp) => `${fingerprint} ${app} ${seq} ${follows}`;
-  const missing = new Map<number, RunningApp[]>();
-  for (const app of apps) {
-    if (app.seq === null || cache.has(keyOf(app))) continue;
-    if (!missing.has(app.seq)) missing.set(app.seq, []);
-    missing.get(app.seq)?.push(app);
+  const missing = new Map<number, Required<RunningApp>[]>();
+  for (const { fingerprint, listed } of apps) {
+    if (listed?.seq == null || cache.has(listed)) continue;
+    if (!missing.has(listed.seq)) missing.set(listed.seq, []);
+    missing.get(listed.seq)?.push({ fingerprint, listed });
   }
   for (const [seq, unread] of missing) {
     const stored = seq === current.seq ? null : parts.store.payloadAt(seq);
     const payload = seq === current.seq ? current : stored && payloadView(stored.signed.payload);
-    const valuesOf = payload === null ? () => [] : valuesIn(payload);
-    const defaultsOf = payload === null ? () => [] : defaultsIn(payload);
-    const shared = new Map<string, Running>();
+    const valuesOf = payload === null ? () => noValues : valuesIn(payload);
     for (const app of unread) {
-      const values = [...valuesOf(app), ...defaultsOf(app)];
-      const runs =
-        values
-          .map(
-            ({ name, value, is_default }) =>
-              `${name}=${value ?? '(secret)'}${is_default ? ' (default)' : ''}`,
-          )
-          .join(', ') || `version ${seq}`;
-      const running = shared.get(runs) ?? { values, runs };
-      shared.set(runs, running);
-      cache.set(keyOf(app), running);
+      cache.set(app.listed, valuesOf(app));
       if (turns.isOver()) await turns.pause();
     }
   }
-  return (app) => cache.get(keyOf(app)) ?? { values: [], runs: 'no value of the grove' };
+  return ({ listed }) => (listed && cache.get(listed)) ?? noValues;
 }
 
-function valuesIn(payload: Payload): (app: RunningApp) => readonly RunningValue[] {
+type Lookup = (fingerprint: string) => FollowedValues;
+
+function valuesIn(payload: Payload): (app: Required<RunningApp>) => FollowedValues {
   const all = [...allValues(payload), ...(payload.trial?.set ?? [])].filter(({ kind }) => kind !== 'app');
-  const known = [...new Set(all.map(({ name }) => name))].sort();
-  const byFollows = new Map<string, (fingerprint: string) => Payload>();
-  return ({ fingerprint, follows }) => {
-    const narrowed =
-      byFollows.get(follows) ??
-      narrowedTo(payload, new Set(known.filter((name) => listsName(follows, name)).slice(0, valuesMax)));
-    byFollows.set(follows, narrowed);
-    return [...readableValues(narrowed(fingerprint), fingerprint).values()]
-      .sort((left, right) => (left.name < right.name ? -1 : 1))
-      .map((one) => ({
-        name: one.name,
-        value: isSealed(one) ? null : printable(one.value, valueCharactersMax),
-      }));
-  };
-}
-
-// i[impl fleet.defaults]
-/** The leader has the definitions of signed apps only. */
-function defaultsIn(payload: Payload): (app: RunningApp) => readonly RunningValue[] {
-  const lookups = new Map<string, (fingerprint: string) => readonly RunningValue[]>();
-  return ({ fingerprint, app }) => {
-    const value = assignedApps(payload, fingerprint).get(paramOfApp(app));
-    if (value === undefined) return [];
-    const lookup = lookups.get(value) ?? defaultsOfApp(payload, value);
-    lookups.set(value, lookup);
+  const nameOf = new Map([...new Set(all.map(({ name }) => name))].map((name) => [nameDigest(name), name]));
+  /** By the signed definition, and by the reported digests. */
+  const lookups = new Map<string | undefined, Map<string, Lookup>>();
+  return ({ fingerprint, listed }) => {
+    const definition = assignedApps(payload, fingerprint).get(paramOfApp(listed.app));
+    const digests = listed.follows + (listed.alsoFollows ?? '');
+    const known = lookups.get(definition) ?? new Map<string, Lookup>();
+    let lookup = known.get(digests);
+    if (lookup === undefined) {
+      const declared = declaredParams(definition);
+      const reported = [...digestsIn(digests)].flatMap((digest) => nameOf.get(digest) ?? []);
+      const unreported = [...declared.keys()].filter(
+        (name) => !hasAllParams(listed) || declared.get(name) !== null,
+      );
+      lookup = lookupOf(payload, new Set([...reported, ...unreported].sort()), declared);
+      lookups.set(definition, known.set(digests, lookup));
+    }
     return lookup(fingerprint);
   };
 }
 
-function defaultsOfApp(payload: Payload, value: string): (fingerprint: string) => readonly RunningValue[] {
-  const file = assignedDefinition(value);
-  if (!file.ok) return () => [];
+// i[impl fleet.defaults]
+/** The grove params that a signed app follows, each with its default or null. The leader has no definitions of local apps. */
+function declaredParams(definition: string | undefined): ReadonlyMap<string, string | null> {
+  const file = definition === undefined ? null : assignedDefinition(definition);
+  if (file?.ok !== true) return new Map();
   const { params, follow = {} } = file.definition;
-  const defaults = params.flatMap(({ name: own, default_value }): RunningValue[] => {
-    const name = follow[own] ?? memberLabelName;
-    if (name === memberLabelName || default_value === null) return [];
-    return [{ name, value: printable(default_value, valueCharactersMax), is_default: true }];
-  });
-  if (defaults.length === 0) return () => [];
-  const narrowed = narrowedTo(payload, new Set(defaults.map(({ name }) => name)));
+  const followed = params.map(
+    ({ name, default_value }) => [follow[name] ?? memberLabelName, default_value] as const,
+  );
+  return new Map(followed.filter(([name]) => name !== memberLabelName));
+}
+
+function lookupOf(
+  payload: Payload,
+  names: ReadonlySet<string>,
+  defaults: ReadonlyMap<string, string | null>,
+): Lookup {
+  const reduced = withParamsOnly(payload, names);
+  const likenessOf = likenessIn(reduced);
+  const byLikeness = new Map<string, FollowedValues>();
+  const read: Lookup = (fingerprint) => {
+    const values = readableValues(reduced, fingerprint);
+    return [...names].flatMap((name): FollowedValue | [] => {
+      const [set, fallback] = [values.get(name), defaults.get(name)];
+      if (set === undefined) return fallback == null ? [] : { name, value: fallback, source: 'default' };
+      return {
+        name,
+        value: isSealed(set) ? null : set.value,
+        source: set.on === fingerprint ? 'own' : 'shared',
+      };
+    });
+  };
   return (fingerprint) => {
-    const values = readableValues(narrowed(fingerprint), fingerprint);
-    return defaults.filter(({ name }) => !values.has(name)).slice(0, valuesMax);
+    const values = byLikeness.get(likenessOf(fingerprint)) ?? read(fingerprint);
+    byLikeness.set(likenessOf(fingerprint), values);
+    return values;
   };
 }

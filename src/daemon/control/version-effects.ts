@@ -1,11 +1,18 @@
-/** What each stored version did to single members. The answer is kept without the payloads, which are large and slow to read. */
-import type { GroveStore } from '../../ports/index.ts';
+/**
+ * What each stored version did to single members. Payloads are large and slow to read. So a version is read only if its stored scope does not
+ * answer the question, and the result is cached without the payloads.
+ */
+import type { CompleteStore, StoredScope } from '../../ports/index.ts';
 import {
   changedNames,
+  diffPayloads,
   likenessIn,
+  mayConcern,
   payloadView,
+  scopeOf,
   suspectsMax,
   type VersionEffect,
+  withParamsOnly,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 
@@ -14,63 +21,107 @@ export interface StoredEffect extends VersionEffect {
   readonly added: ReadonlySet<string>;
 }
 
+type Head = StoredScope['previous'];
+
 /** By the signatures of the version and of the one before. */
-const caches = new WeakMap<GroveStore, Map<string, StoredEffect>>();
+const caches = new WeakMap<CompleteStore, Map<string, StoredEffect>>();
 const cachedMax = 2 * suspectsMax;
 
+// g[impl store.scopes]
 /** A reader for one answer: it asks the store about each number only once, however many members are judged. */
-export function effectReader(store: GroveStore): (seq: number) => StoredEffect | null {
+export function effectReader(store: CompleteStore): (seq: number) => StoredEffect | null {
   const read = new Map<number, StoredEffect | null>();
+  /** Those that later versions have named. In the history a signature stands behind its payload, and is slow to reach. */
+  const heads = new Map<number, Head>();
+  const newestUpTo = (seq: number) =>
+    heads.get(seq) ?? store.historyHeads({ limit: 1, beforeSeq: seq + 1 })[0];
+  const compare = comparer(store);
+
+  function effectAt(seq: number): StoredEffect | null {
+    const head = newestUpTo(seq);
+    if (head?.seq !== seq) return null;
+    const scope = store.scopeAt(seq, head.signature);
+    const previous = scope?.previous ?? newestUpTo(seq - 1);
+    if (previous === undefined) return null;
+    heads.set(previous.seq, previous);
+    const exact = () => compare(previous, head);
+    if (scope === null) return exact();
+    return {
+      added: new Set(scope.added),
+      canBeUndone: () => exact()?.canBeUndone() ?? false,
+      changedFor: (fp, among) => (mayConcern(scope, fp, among) && exact()?.changedFor(fp, among)) || [],
+    };
+  }
+
   return (seq) => {
-    if (!read.has(seq)) read.set(seq, effectAt(store, seq));
+    if (!read.has(seq)) read.set(seq, effectAt(seq));
     return read.get(seq) ?? null;
   };
 }
 
-function effectAt(store: GroveStore, seq: number): StoredEffect | null {
-  const [head, previous] = store.historyHeads({ limit: 2, beforeSeq: seq + 1 });
-  if (head?.seq !== seq || previous === undefined) return null;
+/** Compares the payloads of two versions; null when one is missing. A search goes down the history, so the earlier payload serves again. */
+function comparer(store: CompleteStore): (previous: Head, head: Head) => StoredEffect | null {
   const cache = caches.get(store) ?? new Map<string, StoredEffect>();
-  const key = `${head.signature} ${previous.signature}`;
-  const cached = cache.get(key);
-  if (cached !== undefined) return cached;
-  const [before, after] = [store.payloadAt(previous.seq), store.payloadAt(seq)];
-  if (before === null || after === null) return null;
-  const effect = effectBetween(payloadView(before.signed.payload), payloadView(after.signed.payload));
-  const [oldest] = cache.keys();
-  if (cache.size >= cachedMax && oldest !== undefined) cache.delete(oldest);
-  caches.set(store, cache.set(key, effect));
-  return effect;
+  caches.set(store, cache);
+  let last: Payload | null = null;
+  const payloadAt = ({ seq }: Head) => {
+    if (last?.seq === seq) return last;
+    const stored = store.payloadAt(seq);
+    if (stored === null) return null;
+    last = payloadView(stored.signed.payload);
+    return last;
+  };
+  return (previous, head) => {
+    const key = `${head.signature} ${previous.signature}`;
+    const cached = cache.get(key);
+    if (cached !== undefined) return cached;
+    const [after, before] = [payloadAt(head), payloadAt(previous)];
+    if (before === null || after === null) return null;
+    const effect = effectBetween(before, after);
+    const [oldest] = cache.keys();
+    if (cache.size >= cachedMax && oldest !== undefined) cache.delete(oldest);
+    cache.set(key, effect);
+    return effect;
+  };
 }
 
 function effectBetween(before: Payload, after: Payload): StoredEffect {
-  const [likenessBefore, likenessAfter] = [likenessIn(before), likenessIn(after)];
-  const cohorts = new Map<string, string[]>();
+  const diff = diffPayloads(before, after);
+  const { places, moved, added } = scopeOf(before, after, diff);
+  // Without the other params, members that differ only in their own values of those fall into one cohort.
+  const values =
+    moved.length > 0 ? [before, after].flatMap((one) => [...(one.values ?? []), ...one.secrets]) : [];
+  const names = new Set([...places, ...values].map(({ name }) => name));
+  const [earlier, later] = [withParamsOnly(before, names), withParamsOnly(after, names)];
+  const likenesses = [earlier, later].map(likenessIn);
+  const byLikeness = new Map<string, string>();
+  const byChange = new Map<string, string[]>();
   for (const { fp } of after.members) {
-    const likeness = `${likenessBefore(fp)} ${likenessAfter(fp)}`;
-    const cohort = cohorts.get(likeness) ?? [];
-    cohorts.set(likeness, cohort);
-    cohort.push(fp);
+    const likeness = likenesses.map((likenessOf) => likenessOf(fp)).join();
+    const changed = byLikeness.get(likeness) ?? changedNames(earlier, later, fp).join();
+    byLikeness.set(likeness, changed);
+    if (!byChange.has(changed)) byChange.set(changed, []);
+    byChange.get(changed)?.push(fp);
   }
-  // Only the members outside the largest cohort are listed.
-  const [most = [], ...others] = [...cohorts.values()].sort((left, right) => right.length - left.length);
-  const namesOf = ([fp]: readonly string[]) => (fp === undefined ? [] : changedNames(before, after, fp));
-  const exceptions = new Map(
-    others.flatMap((cohort) => {
-      const names = namesOf(cohort);
-      return cohort.map((fp) => [fp, names] as const);
-    }),
-  );
-  const earlier = new Set(before.members.map(({ fp }) => fp));
-  const added = new Set(after.members.flatMap(({ fp }) => (earlier.has(fp) ? [] : [fp])));
-  const hasSameMembers = added.size === 0 && earlier.size === after.members.length;
   const [tester] = before.trial?.members ?? [];
   const isAbort =
     after.trial === undefined && tester !== undefined && changedNames(before, after, tester).length > 0;
-  return { changedFor: lookUp(exceptions, namesOf(most)), canBeUndone: hasSameMembers && !isAbort, added };
+  return effectOf(byChange, added, added.length + diff.membersRemoved.length === 0 && !isAbort);
 }
 
-/** A function of its own, so that the result holds on to no payload. */
-function lookUp(exceptions: ReadonlyMap<string, readonly string[]>, usual: readonly string[]) {
-  return (fingerprint: string) => exceptions.get(fingerprint) ?? usual;
+/** A function of its own, so that the result holds on to no payload. `byChange`: members by their changed names, with commas between. */
+function effectOf(
+  byChange: ReadonlyMap<string, readonly string[]>,
+  added: readonly string[],
+  canBeUndone: boolean,
+): StoredEffect {
+  // Only the members outside the largest cohort are listed.
+  const [[usual] = [''], ...others] = [...byChange].sort(([, left], [, right]) => right.length - left.length);
+  const exceptions = new Map(others.flatMap(([changed, members]) => members.map((fp) => [fp, changed])));
+  return {
+    added: new Set(added),
+    canBeUndone: () => canBeUndone,
+    changedFor: (fp, among) =>
+      (exceptions.get(fp) ?? usual).split(',').filter((name) => among?.includes(name) ?? name !== ''),
+  };
 }

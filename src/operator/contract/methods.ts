@@ -11,6 +11,7 @@ import { holdMsMax } from '../../apps/rules/index.ts';
 import type { ChangeProgress } from '../../protocol/gossip/change-progress.ts';
 import {
   capacityBytesMax,
+  failedParamsMax,
   membersMax,
   paramsMax,
   pastedCharactersMax,
@@ -241,11 +242,15 @@ export const contract = {
   },
   /** The node's state in its grove, with problems and advice. */
   '/grove/status': { role: 'read', params: none, result: result<GroveStatus>() },
-  /** Which members have the newest version, and why the others do not. */
+  /** Which members have the newest version, and why the others do not. Failures with one of `failed_params` come first. */
   '/grove/rollout': {
     role: 'read',
     paged: 'members',
-    params: () => z.strictObject({ time_zone: timeZoneSchema.optional() }),
+    params: () =>
+      z.strictObject({
+        time_zone: timeZoneSchema.optional(),
+        failed_params: z.array(paramNameSchema).max(failedParamsMax).optional(),
+      }),
     result: result<Rollout>(),
   },
   /** On the leader: whether the members that a version concerns have confirmed it. With `values`: the last change of those. */

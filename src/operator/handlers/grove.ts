@@ -98,8 +98,8 @@ export const groveMethods = [
     const outcome = await execute(call, { type: 'add-address', fingerprint: named, address }, []);
     return outcome.ok ? { ok: true, value: { fingerprint: named, address } } : outcome;
   }),
-  implement('/grove/rollout', async (call, { time_zone }) => {
-    const rollout = call.control.rollout(time_zone);
+  implement('/grove/rollout', async (call, { time_zone, failed_params }) => {
+    const rollout = call.control.rollout(time_zone, failed_params);
     await pauseAfter(rollout.members);
     return { ok: true, value: rollout };
   }),

@@ -12,14 +12,18 @@
  * confirmed it. If any of those members is known to follow the param, the confirmation has to come from one that follows it.
  */
 
+import { assignedApps, type FollowedBy } from '../levels/assigned-apps.ts';
 import { changedNames, likenessIn, readableValues } from '../levels/member-values.ts';
 import { allValues, differenceOf, isSameValue, placeKey } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
-import type { Payload, Place, Value, Version } from '../types.ts';
+import { paramOfApp } from '../payload/signed-app.ts';
+import type { Payload, Place, ReportFacts, Value, Version } from '../types.ts';
 import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
-import { detailsOf, failsApartFrom, listsName, type ReportDetails } from './report-details.ts';
+import { isInTrouble, listedAppsOf } from './report-apps.ts';
+import { detailsOf, failsApartFrom, type ReportDetails } from './report-details.ts';
+import { listsName } from './report-params.ts';
 
 export interface AwaitedChange {
   readonly before: Payload;
@@ -37,6 +41,8 @@ export interface GroveNow {
   readonly members: readonly JudgedMember[];
   /** An earlier version of this leader's history; null for any other. Slow, and asked only about members that are away. */
   payloadOf(version: Version): Payload | null;
+  /** Without it, only a member's report says which params its signed apps follow. */
+  readonly followedBy?: FollowedBy;
 }
 
 /** Members are named by their fingerprints. */
@@ -51,7 +57,11 @@ export interface ChangeProgress {
   readonly failing_otherwise: readonly string[];
   /** Params whose new value a later version has replaced. */
   readonly overtaken: readonly string[];
+  /** Params of the change with which apps of awaited members fail. Absent when there are none. */
+  readonly failed_params?: readonly string[];
 }
+
+export const failedParamsMax = 32;
 
 /** What the change means for one member. */
 interface Share {
@@ -113,6 +123,7 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     awayStates.includes(verdict.state) && (evidence.heard?.report.seq ?? 0) < seq;
   const unawaited = (members: readonly JudgedMember[]) =>
     members.filter((member) => !awaited.has(member)).map(({ fp }) => fp);
+  const failed = new Set(holding.flatMap(({ member, names }) => blamedAmong(member, names)));
   return {
     state: overtaken.size > 0 ? 'overtaken' : awaited.size > 0 ? unconfirmed : 'confirmed',
     awaited: [...awaited].map(({ fp }) => fp),
@@ -121,6 +132,7 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     ),
     failing_otherwise: unawaited(now.members.filter(({ verdict }) => verdict.state === 'failing')),
     overtaken: [...overtaken],
+    ...(failed.size > 0 && { failed_params: [...failed].slice(0, failedParamsMax) }),
   };
 }
 
@@ -286,7 +298,8 @@ function hasConfirmed(
   const { features, waitingFollows } = detailsOf(report);
   if (features === null || report.problems.some((code) => blindingProblems.includes(code))) return false;
   const fails = report.apps.failing > 0 || report.problems.includes('file-differs');
-  if (fails && !failsApartFrom(report, names)) return false;
+  if (fails && !failsApartFrom(report, names) && !failsInOtherSignedApps(fp, report, names, now))
+    return false;
   if (
     report.apps.waiting > 0 &&
     names.some((name) => waitingFollows === undefined || listsName(waitingFollows, name))
@@ -295,6 +308,31 @@ function hasConfirmed(
   if (report.hash === now.hash) return true;
   const held = awayStates.includes(verdict.state) ? now.payloadOf(report) : null;
   return held !== null && !changedNames(held, now.payload, fp).some((name) => names.includes(name));
+}
+
+// g[impl report.room]
+/** For a report that had no room for the params of its failing apps. Of signed apps the leader knows them itself. */
+function failsInOtherSignedApps(
+  fingerprint: string,
+  report: Omit<ReportFacts, 'lost'>,
+  names: readonly string[],
+  { payload, hash, followedBy }: GroveNow,
+): boolean {
+  if (followedBy === undefined || report.hash !== hash || detailsOf(report).failingFollows !== null)
+    return false;
+  const failing = listedAppsOf(report)?.apps.filter(isInTrouble) ?? [];
+  if (failing.length < report.apps.failing || report.problems.includes('file-differs')) return false;
+  return failing.every(({ app, state, digest }) => {
+    const definition = assignedApps(payload, fingerprint).get(paramOfApp(app));
+    // An app that runs another definition than the assigned one may follow other params.
+    if (definition === undefined || state === 'refused' || digest !== undefined) return false;
+    return ![paramOfApp(app), ...followedBy(definition)].some((name) => names.includes(name));
+  });
+}
+
+function blamedAmong({ evidence: { heard } }: JudgedMember, names: readonly string[]): readonly string[] {
+  const troubles = heard === null ? [] : detailsOf(heard.report).troubles;
+  return troubles.flatMap(({ params = [] }) => params).filter((name) => names.includes(name));
 }
 
 function hasRolledBack({ verdict, evidence }: JudgedMember, names: readonly string[]): boolean {

@@ -4,20 +4,21 @@
  * The newest version is a bad guess: it may be an enrolment, or a change for another group, and an operator who undoes it has two
  * problems. So a version is a suspect only if it gave this member another value, and had not passed there before the trouble began.
  * For a lost member, the version must also have been published shortly before the loss. For a failure the report has to name one of the values that it changed.
+ * Apps fail independently, so each failing app has a cause of its own.
  *
  * What must always hold: `undo` is advised and offered only for the version that this file names.
  */
 import type { JudgedMember } from './grove-verdicts.ts';
 import type { Wanted } from './member-standing.ts';
-import { detailsOf } from './report-details.ts';
+import { type AppTrouble, detailsOf } from './report-details.ts';
 import { hasPassed } from './report-history.ts';
 
 /** What a stored version did. */
 export interface VersionEffect {
-  /** The params to which it gave another value for this member. */
-  changedFor(fingerprint: string): readonly string[];
+  /** The params to which it gave another value for this member. Asking only `among` a few is cheaper. */
+  changedFor(fingerprint: string, among?: readonly string[]): readonly string[];
   /** False for a change of the members and for the abort of a trial, which `undo` does not take back. */
-  readonly canBeUndone: boolean;
+  canBeUndone(): boolean;
 }
 
 /** Null for a number that the history does not have. */
@@ -31,22 +32,66 @@ export interface LikelyCause {
   readonly isReplaced: boolean;
 }
 
-/** Versions that are searched. Reading one of a large grove takes ten milliseconds. */
+/** Versions that are searched. */
 export const suspectsMax = 50;
 /** A member that vanishes this long after its apps took a version may have vanished because of it. */
 const justBeforeMs = 15 * 60_000;
 
 // g[impl report.likely-cause]
+/** Of the member's loss, or else of its latest failure. */
 export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: EffectOf): LikelyCause | null {
-  const changedBy = (seq: number) => effectOf(seq)?.changedFor(member.fp) ?? [];
-  const seq =
-    member.verdict.lostAfter === null
-      ? causeOfFailure(member, changedBy)
-      : lossSuspects(member, wanted).find((suspect) => changedBy(suspect).length > 0);
-  if (seq === undefined || effectOf(seq)?.canBeUndone !== true) return null;
-  const later = new Set(downFrom(wanted.newest.seq, seq).flatMap(changedBy));
-  const changed = changedBy(seq);
-  return { seq, changed, isReplaced: changed.every((name) => later.has(name)) };
+  if (member.verdict.lostAfter === null)
+    return [...failureCauses(member, wanted, effectOf).values()][0] ?? null;
+  const seq = lossSuspects(member, wanted).find((suspect) => effectOf(suspect)?.changedFor(member.fp).length);
+  return causeAt(seq, member, wanted, effectOf);
+}
+
+/** By app, the latest first. An app that no version is to blame for is absent. */
+export function failureCauses(
+  member: JudgedMember,
+  wanted: Wanted,
+  effectOf: EffectOf,
+): ReadonlyMap<string, LikelyCause> {
+  const { heard } = member.evidence;
+  if (heard === null || heard.report.apps.failing === 0) return new Map();
+  const blaming = detailsOf(heard.report).troubles.filter(({ code }) => code !== 'key-awaited');
+  const causes = [...new Set(blaming.map(({ app }) => app))].flatMap((app) => {
+    const troubles = blaming.filter((trouble) => trouble.app === app);
+    const cause = causeAt(startOfFailure(member.fp, heard, troubles, effectOf), member, wanted, effectOf);
+    return cause === null ? [] : [[app, cause] as const];
+  });
+  return new Map(causes.sort(([, left], [, right]) => right.seq - left.seq));
+}
+
+// g[impl report.failure-order]
+/** First the apps that fail with one of `params`, then those with the latest cause. Otherwise the gravest stay first. */
+export function orderedTroubles(
+  troubles: readonly AppTrouble[],
+  causes: ReadonlyMap<string, LikelyCause>,
+  params: readonly string[],
+): readonly AppTrouble[] {
+  const asked = new Set(troubles.filter((trouble) => blamesAny(trouble, params)).map(({ app }) => app));
+  const rankOf = ({ app }: AppTrouble) =>
+    asked.has(app) ? Number.MAX_SAFE_INTEGER : (causes.get(app)?.seq ?? 0);
+  return troubles.toSorted((left, right) => rankOf(right) - rankOf(left));
+}
+
+export function blamesAny({ params = [] }: AppTrouble, names: readonly string[]): boolean {
+  return params.some((name) => names.includes(name));
+}
+
+function causeAt(
+  seq: number | undefined,
+  { fp }: JudgedMember,
+  { newest }: Wanted,
+  effectOf: EffectOf,
+): LikelyCause | null {
+  const effect = seq === undefined ? null : effectOf(seq);
+  if (seq === undefined || effect?.canBeUndone() !== true) return null;
+  const changed = effect.changedFor(fp);
+  const isSetAgain = (name: string) =>
+    downFrom(newest.seq, seq).some((later) => effectOf(later)?.changedFor(fp, [name]).length);
+  return { seq, changed, isReplaced: changed.every(isSetAgain) };
 }
 
 /** The versions that came just before a member vanished and had not passed there, newest first. */
@@ -75,19 +120,20 @@ export function lossSuspects(
 
 // i[impl settings.undo-failed]
 /** The oldest of the values that an app could not take began the failure, and the others came on top. */
-function causeOfFailure(
-  { evidence: { heard } }: JudgedMember,
-  changedBy: (seq: number) => readonly string[],
+function startOfFailure(
+  fingerprint: string,
+  heard: NonNullable<JudgedMember['evidence']['heard']>,
+  blaming: readonly AppTrouble[],
+  effectOf: EffectOf,
 ): number | undefined {
-  if (heard === null || heard.report.apps.failing === 0) return undefined;
-  const blaming = detailsOf(heard.report).troubles.filter(({ code }) => code !== 'key-awaited');
   const open = new Set(blaming.flatMap(({ params = [] }) => params));
   // A health check notices late, so the member had called the version good. It names only values that no check has passed with.
   const isLate = blaming.some(({ code, params }) => code === 'app-unhealthy' && params !== undefined);
   let found: number | undefined;
   for (const seq of downFrom(heard.report.seq, isLate ? 0 : (heard.passedSeq ?? 0))) {
     if (open.size === 0) break;
-    for (const name of changedBy(seq)) if (open.delete(name)) found = seq;
+    for (const name of effectOf(seq)?.changedFor(fingerprint, [...open]) ?? [])
+      if (open.delete(name)) found = seq;
   }
   return found;
 }

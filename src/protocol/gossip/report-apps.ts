@@ -1,14 +1,16 @@
 /**
  * The list of apps in a report.
  *
- * A member on a metered line sends this list with every report, so it is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
+ * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
  * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
  * first params, the start of its signed definition's digest, and the digests of its other params. The version is empty when it is that of the report.
+ * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
-import { utf8Length } from '../encoding/bytes.ts';
 import { isName } from '../payload/names.ts';
 import type { Json, ReportFacts } from '../types.ts';
+import { attachmentReader, type ReportFields } from './report-attachments.ts';
+import { attachedParams, digestCharacters } from './report-params.ts';
 
 const stateLetters = {
   refused: 'x',
@@ -32,8 +34,10 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
-  /** The digests of its other params, for an app with three or more. Absent in reports of release 0.3.0, and when the app has too many params. */
+  /** The digests of its other params, for an app with three or more. Absent in reports of release 0.3.0, and when they had no room. */
   readonly alsoFollows?: string;
+  /** The report had no room for the app's params. */
+  readonly areParamsCut?: true;
   /** The first twelve digits of the digest of the signed definition that runs. Absent when the assigned definition runs. */
   readonly digest?: string;
   /** Why the app fails, for `openReason`. */
@@ -63,7 +67,7 @@ export interface ListedApps {
 /** This node's list of apps, with the version of its report. */
 export type OwnApps = ListedApps & { readonly seq: number };
 
-/** More entries than this never fit a report. */
+/** So many entries fit an attachment, whatever their names. */
 export const listedAppsMax = 160;
 const digestDigits = 12;
 const addressesMax = 2;
@@ -73,48 +77,53 @@ const flagLetters = { hasOwnReason: 'g', tellsLeader: 't', failsChecks: 'f', fai
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */
 const noOthers = '-';
+/** The last entry of a list without params. Earlier releases cannot read it, and so call the list cut instead of taking its apps to follow nothing. */
+const withoutParams = '~';
+const firstParamsCharacters = 3 * digestCharacters;
 const hostnamePattern = /^[\w.-]{1,64}$/;
 
 export function isInTrouble({ state, health }: ListedApp): boolean {
   return (state !== 'running' && state !== 'waiting') || health === 'unhealthy';
 }
 
-/** The room that the fields of an empty, cut list need. */
-export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
+/** Divides the digests of all params of an app as an entry has them. */
+export function entryParams(digests: string): Pick<ListedApp, 'follows' | 'alsoFollows'> {
+  if (digests.length < firstParamsCharacters) return { follows: digests };
+  return {
+    follows: digests.slice(0, firstParamsCharacters),
+    alsoFollows: digests.slice(firstParamsCharacters),
+  };
+}
+
+/** Whether the entry names every param that its app follows. */
+export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp): boolean {
+  return areParamsCut !== true && (alsoFollows !== undefined || follows.length < firstParamsCharacters);
+}
 
 // g[impl report.app-list]
-/** Room goes to the apps in trouble, then to their reasons, the host name, the other apps and the addresses. */
-export function appFields(own: OwnApps, bytesMax: number): { readonly [field: string]: Json } {
-  let room = bytesMax - appFieldsBytesMin;
-  if (room < 0) return {};
-  const takesRoom = (text: string) => {
-    const fits = utf8Length(text) <= room;
-    if (fits) room -= utf8Length(text);
-    return fits;
-  };
-  const fitting = (apps: readonly ListedApp[]) =>
-    apps.filter((app) => takesRoom(`${entryOf(app, own.seq)},`));
-  const troubled = own.apps.filter(isInTrouble);
-  const first = fitting(troubled);
-  const reasons: string[] = [];
-  for (const [index, { sealedReason }] of first.entries()) {
-    if (sealedReason === undefined) continue;
-    // A reason has the position of its app.
-    const added = [...Array<string>(index - reasons.length).fill(''), sealedReason];
-    if (takesRoom(JSON.stringify({ reasons: added }))) reasons.push(...added);
-  }
-  const host = own.hostname ?? '';
-  const hasHost = hostnamePattern.test(host) && takesRoom(`,"host":"${host}"`);
-  const others = first.length < troubled.length ? [] : fitting(own.apps.filter((app) => !isInTrouble(app)));
-  const addr = own.addresses?.slice(0, addressesMax).join() ?? '';
-  const hasAddresses = addr !== '' && takesRoom(JSON.stringify({ addr }));
-  const cutCount = own.cutCount + own.apps.length - first.length - others.length;
+/** The list of the first `count` apps. Even with `none`, an app in trouble has its first params, whose values an operator will ask for. */
+export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
+  const entries = own.apps.slice(0, count).map((listed) => {
+    const { alsoFollows: _others, ...first } = listed;
+    const shortened = params === 'first' || isInTrouble(listed) ? first : { ...first, follows: '' };
+    return entryOf(params === 'all' ? listed : shortened, own.seq);
+  });
   return {
-    runs: [...first, ...others].map((app) => entryOf(app, own.seq)).join(),
-    ...(cutCount > 0 && { runs_cut: cutCount }),
-    ...(hasHost && { host }),
-    ...(hasAddresses && { addr }),
-    ...(reasons.length > 0 && { reasons }),
+    runs: [...entries, ...(params === 'none' ? [withoutParams] : [])].join(),
+    runs_cut: own.cutCount + own.apps.length - count || undefined,
+  };
+}
+
+/** A reason has the position of its app. */
+export function reasonFields(apps: readonly ListedApp[]): ReportFields {
+  const end = apps.findLastIndex((app) => app.sealedReason !== undefined) + 1;
+  return end === 0 ? {} : { reasons: apps.slice(0, end).map(({ sealedReason = '' }) => sealedReason) };
+}
+
+export function hostFields({ hostname, addresses = [] }: ListedApps): ReportFields {
+  return {
+    ...(hostnamePattern.test(hostname ?? '') && { host: hostname }),
+    ...(addresses.length > 0 && { addr: addresses.slice(0, addressesMax).join() }),
   };
 }
 
@@ -133,6 +142,13 @@ function entryOf(listed: ListedApp, reportSeq: number): string {
   return parts.join(':').replace(/:+$/, '');
 }
 
+const attachedStates = attachmentReader('states', (fields) => fields);
+
+/** The fields about the states of apps: those of the attachment `states`, or else the report's own. */
+export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): ReportFields {
+  return attachedStates(report) ?? report;
+}
+
 const known = new WeakMap<object, ListedApps | null>();
 
 /** Null for a program that does not report its apps. */
@@ -149,14 +165,21 @@ export function listedApp(
   return report && app !== undefined ? listedAppsOf(report)?.apps.find((one) => one.app === app) : undefined;
 }
 
-function readList(fields: { readonly [field: string]: Json }, seq: number): ListedApps | null {
-  const { runs, runs_cut, host, addr, reasons } = fields;
+function readList(fields: ReportFields, seq: number): ListedApps | null {
+  const { host, addr } = fields;
+  const { runs, runs_cut, reasons } = stateFieldsOf(fields);
   if (typeof runs !== 'string') return null;
   const entries = runs === '' ? [] : runs.split(',');
+  const lacksParams = entries.at(-1) === withoutParams;
+  if (lacksParams) entries.pop();
+  const byApp = attachedParams(fields)?.byApp;
   const apps = new Map<string, ListedApp>();
-  for (const [index, entry] of entries.entries()) {
+  for (const [index, entry] of entries.slice(0, listedAppsMax).entries()) {
     const listed = readEntry(entry, seq, Array.isArray(reasons) ? reasons[index] : '');
-    if (listed !== null) apps.set(listed.app, listed);
+    if (listed === null) continue;
+    const digests = byApp?.get(listed.app);
+    const cut = lacksParams && !isInTrouble(listed) && ({ areParamsCut: true } as const);
+    apps.set(listed.app, { ...listed, ...(digests === undefined ? cut : entryParams(digests)) });
   }
   return {
     apps: [...apps.values()],

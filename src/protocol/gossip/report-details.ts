@@ -3,15 +3,16 @@
  * hold names, codes and numbers, never a value, and the output of a command only sealed for the leader. Version 0.1.0 forwards them without reading
  * them, so a field of the wrong form is ignored and does not spoil its report.
  */
-import { utf8Length } from '../encoding/bytes.ts';
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { type RecoveryKeyPlace, readRecoveryKeyPlace } from '../leaders/recovery-key-place.ts';
 import { isFingerprint, isName } from '../payload/names.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
-import { appFields, appFieldsBytesMin, isInTrouble, type OwnApps } from './report-apps.ts';
-import { dismissedNamedMax, type Healing, healedField } from './report-healing.ts';
-import { type LeftFile, type LeftFiles, leftFields, readLeftFiles } from './report-left-files.ts';
+import { type OwnApps, stateFieldsOf } from './report-apps.ts';
+import type { ReportFields } from './report-attachments.ts';
+import type { Healing } from './report-healing.ts';
+import { type LeftFile, type LeftFiles, readLeftFiles } from './report-left-files.ts';
+import { attachedParams, digestsIn, isDigests, listsName, nameDigest } from './report-params.ts';
 
 /** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
 export const programFeatures: readonly string[] = [
@@ -21,6 +22,7 @@ export const programFeatures: readonly string[] = [
   'retry',
   'records',
   'capacity',
+  'chunks',
 ];
 
 /** Why one app does not run with the grove's values. */
@@ -98,6 +100,10 @@ export interface OwnDetails {
   readonly healed?: Healing;
   /** Of the leader: the ids of dismissed losses whose members do not know that yet. */
   readonly dismissed?: readonly string[];
+  /** Of the leader: the program of some member drops attachments. */
+  readonly isMixed?: boolean;
+  /** Attachments reach the leader, so the report need not repeat them. */
+  readonly isBrief?: boolean;
 }
 
 /** The details of a report as they were read. `features` is null for an older program. */
@@ -129,102 +135,15 @@ export interface ReportDetails {
   readonly leftFiles?: LeftFiles;
 }
 
-export type DetailFields = { readonly [field: string]: Json };
+export type DetailFields = ReportFields;
 
+/** Troubles in a report itself, and in its attachment. */
 export const troublesMax = 8;
+export const attachedTroublesMax = 32;
 export const troubleParamsMax = 3;
-const conflictsMax = 2;
+export const conflictsMax = 2;
 const featuresMax = 32;
-const takesSecondsMax = 86_400;
-export const digestCharacters = 5;
-/** Room for the fields of every report and the counts of a trial, which a hub with many lost members must still send. */
-const judgedBytesMin = 350;
-
-// g[impl report.details]
-/** The fields for a report that has `bytesMax` left. Empty lists are left out; a trial, conflicts and troubles get room first. */
-export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
-  const fields = stateFields(own, bytesMax);
-  if (own.required === undefined) return fields;
-  // These names serve only a warning, so they get the room that is left.
-  const room = Math.max(0, bytesMax - bytesOf({ ...fields, required: '' }));
-  const required = own.required
-    .slice(0, Math.floor(room / digestCharacters))
-    .map(nameDigest)
-    .join('');
-  return required === '' ? fields : { ...fields, required };
-}
-
-function stateFields(own: OwnDetails, bytesMax: number): DetailFields {
-  const { listed } = own;
-  if (listed === undefined) return judgedFields(own, bytesMax);
-  // The apps in trouble keep up to half of the room, however many params the node follows.
-  const urgentMax = Math.min(bytesMax / 2, bytesMax - judgedBytesMin);
-  const urgent = appFields({ ...listed, apps: listed.apps.filter(isInTrouble) }, urgentMax);
-  const room = bytesMax - bytesOf(urgent) - appFieldsBytesMin;
-  const judged = judgedFields(own, room);
-  const fields = { ...judged, ...leftFields(own.leftFiles ?? [], room - bytesOf(judged)) };
-  return { ...fields, ...appFields(listed, bytesMax - bytesOf(fields)) };
-}
-
-function bytesOf(value: unknown): number {
-  return utf8Length(JSON.stringify(value));
-}
-
-/** The fields by which the leader judges the member, its trial and a change. */
-function judgedFields(own: OwnDetails, bytesMax: number): DetailFields {
-  const { program, boot, takesSeconds } = own;
-  const features = own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures;
-  const fields: { [field: string]: Json } = { boot, features, program };
-  if (own.upstream !== undefined) fields.witness = `${own.upstream.prefix}:${own.upstream.boot}`;
-  const { recoveryKey = 'unknown' } = own;
-  if (recoveryKey !== 'unknown')
-    fields.recovery_key = recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper;
-  if (takesSeconds > 0) fields.takes = Math.min(takesSecondsMax, Math.ceil(takesSeconds));
-  let room = bytesMax - bytesOf(fields) - ',"follows":"","follows_cut":true'.length;
-  const healed = own.healed && healedField(own.healed, room - ',"healed":'.length);
-  if (healed != null) {
-    fields.healed = healed;
-    room -= bytesOf({ healed });
-  }
-  if (own.trial !== undefined) {
-    const { trouble: _trouble, ...counts } = own.trial;
-    const trial = [own.trial, counts].find((said) => bytesOf({ trial: said }) <= room);
-    if (trial !== undefined) {
-      fields.trial = trial as unknown as Json;
-      room -= bytesOf({ trial });
-    }
-  }
-  if (own.signers != null && bytesOf({ signers: own.signers }) <= room) {
-    fields.signers = own.signers;
-    room -= bytesOf({ signers: own.signers });
-  }
-  const addList = (field: string, list: readonly (string | AppTrouble)[]) => {
-    const fitting = [...list];
-    while (fitting.length > 0 && bytesOf({ [field]: fitting }) > room) fitting.pop();
-    if (fitting.length === 0) return;
-    fields[field] = fitting as Json;
-    room -= bytesOf({ [field]: fitting });
-  };
-  addList('conflicts', own.conflicts.slice(0, conflictsMax));
-  addList('dismissed', own.dismissed?.slice(0, dismissedNamedMax) ?? []);
-  addList('troubles', own.troubles.slice(0, troublesMax));
-  const follows = own.follows.slice(0, Math.max(0, Math.floor(room / digestCharacters)));
-  if (follows.length > 0) fields.follows = follows.map(nameDigest).join('');
-  if (follows.length < own.follows.length) fields.follows_cut = true;
-  room -= follows.length * digestCharacters;
-  // All or nothing: a part of the list would clear a param that a failing app follows.
-  const failing = own.failingFollows?.map(nameDigest).join('');
-  if (failing !== undefined && bytesOf({ failing_follows: failing }) <= room) {
-    fields.failing_follows = failing;
-    room -= bytesOf({ failing_follows: failing });
-  }
-  const checked = (own.checked ?? []).map(nameDigest).join('');
-  if (checked !== '' && bytesOf({ checked }) <= room) fields.checked = checked;
-  const waiting = own.waitingFollows?.map(nameDigest).join('');
-  if (waiting !== undefined && bytesOf({ ...fields, waiting_follows: waiting }) <= bytesMax)
-    fields.waiting_follows = waiting;
-  return fields;
-}
+export const takesSecondsMax = 86_400;
 
 const known = new WeakMap<object, ReportDetails>();
 
@@ -236,13 +155,14 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 }
 
 function readDetails(fields: DetailFields): ReportDetails {
-  const { program, features, boot, conflicts, troubles, follows = '', follows_cut, takes, trial } = fields;
-  const waiting = fields.waiting_follows;
+  const { program, features, boot, conflicts, takes, trial } = fields;
+  const { troubles, failing_follows: failing, waiting_follows: waiting } = stateFieldsOf(fields);
+  const params = attachedParams(fields);
+  const { follows = '', checked, required } = params ?? fields;
   const recoveryKey = readRecoveryKeyPlace(fields.recovery_key);
   const signers = readReportedSigners(fields.signers);
   const leftFiles = readLeftFiles(fields);
   const words = Array.isArray(features) ? listOf(features, featuresMax).filter(isWord) : null;
-  const { failing_follows: failing, checked, required } = fields;
   return {
     program: typeof program === 'string' && /^[\w.+-]{1,32}$/.test(program) ? program : null,
     features: words,
@@ -251,13 +171,14 @@ function readDetails(fields: DetailFields): ReportDetails {
     ...(recoveryKey !== 'unknown' && { recoveryKey }),
     ...(signers !== null && { signers }),
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
-    troubles: listOf(troubles, troublesMax).flatMap(readTrouble),
+    troubles: listOf(troubles, attachedTroublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',
-    hasAllFollows: words !== null && isDigests(follows) && follows_cut === undefined,
+    hasAllFollows:
+      words !== null && isDigests(follows) && (params !== null || fields.follows_cut === undefined),
     failingFollows: isDigests(failing) ? failing : null,
     ...(isDigests(waiting) && { waitingFollows: waiting }),
-    ...(isDigests(checked) ? { checked } : {}),
-    ...(isDigests(required) && { required }),
+    ...(isDigests(checked) && checked !== '' ? { checked } : {}),
+    ...(isDigests(required) && required !== '' && { required }),
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
     ...(leftFiles && { leftFiles }),
@@ -272,6 +193,17 @@ export function knowsLevels(report: Pick<ReportFacts, 'seq'>): boolean {
 /** Whether a report shows a program that reads no payload above the default size. */
 export function lacksCapacity(report: Pick<ReportFacts, 'seq'> | undefined): boolean {
   return report !== undefined && detailsOf(report).features?.includes('capacity') !== true;
+}
+
+/** Whether the author's program reads and forwards attachments. */
+export function knowsAttachments(report: Pick<ReportFacts, 'seq'>): boolean {
+  return detailsOf(report).features?.includes('chunks') === true;
+}
+
+// g[impl report.mixed]
+/** Whether this report of the leader says that attachments reach it by every route. */
+export function allowsBrief(ofLeader: Pick<ReportFacts, 'seq'> | undefined): boolean {
+  return ofLeader !== undefined && knowsAttachments(ofLeader) && !('mixed' in ofLeader);
 }
 
 function readTriedApps(value: Json): TriedApps | null {
@@ -328,32 +260,6 @@ export function countFollowers(reports: readonly ReportDetails[]): (name: string
 export function failsApartFrom(report: Pick<ReportFacts, 'seq'>, names: readonly string[]): boolean {
   const { failingFollows } = detailsOf(report);
   return failingFollows !== null && !names.some((name) => listsName(failingFollows, name));
-}
-
-/** Whether a list of digests in a report has this param. */
-export function listsName(digests: string, name: string): boolean {
-  const digest = nameDigest(name);
-  for (let at = 0; at < digests.length; at += digestCharacters)
-    if (digests.startsWith(digest, at)) return true;
-  return false;
-}
-
-function digestsIn(digests: string): ReadonlySet<string> {
-  return new Set(digests.match(new RegExp(`.{${digestCharacters}}`, 'g')));
-}
-
-function isDigests(value: Json | undefined): value is string {
-  return isText(value) && value.length % digestCharacters === 0;
-}
-
-const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-
-/** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
-export function nameDigest(name: string): string {
-  let hash = 0x81_1c_9d_c5;
-  for (let index = 0; index < name.length; index += 1)
-    hash = Math.imul(hash ^ name.charCodeAt(index), 0x01_00_01_93);
-  return [26, 20, 14, 8, 2].map((shift) => digestAlphabet[(hash >>> shift) & 63]).join('');
 }
 
 function listOf(value: Json | undefined, most: number): readonly Json[] {

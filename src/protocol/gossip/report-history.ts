@@ -4,7 +4,7 @@
  */
 import { problemEntry } from '../problems/problem.ts';
 import type { Report, ReportFacts } from '../types.ts';
-import { listedApp, listedAppsOf, unhealthyApps } from './report-apps.ts';
+import { listedApp, listedAppsOf, stateFieldsOf, unhealthyApps } from './report-apps.ts';
 import { detailsOf } from './report-details.ts';
 
 /** Times are by the monotonic clock of the node that keeps the report. */
@@ -88,7 +88,7 @@ function changedApps(
 ): NonNullable<ReportHistory['appsSince']> {
   const { appsSince = [] } = before;
   // Most reports repeat the list, and are not read here.
-  if (Reflect.get(before.report, 'runs') === Reflect.get(report, 'runs')) return appsSince;
+  if (stateFieldsOf(before.report).runs === stateFieldsOf(report).runs) return appsSince;
   const earlier = new Map(listedAppsOf(before.report)?.apps.map((one) => [one.app, one]));
   return (listedAppsOf(report)?.apps ?? []).flatMap(({ app, state, health }) => {
     const was = earlier.get(app);

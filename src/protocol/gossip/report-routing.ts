@@ -16,7 +16,13 @@
  * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
  */
 import { utf8Length } from '../encoding/bytes.ts';
-import { reportsEntriesMax, reportsEnvelopeBytes, reportsLinesMax, shortLineBytesMax } from '../limits.ts';
+import {
+  reportChunksMax,
+  reportsEntriesMax,
+  reportsEnvelopeBytes,
+  reportsLinesMax,
+  shortLineBytesMax,
+} from '../limits.ts';
 import type { Report, ReportsMessage } from '../types.ts';
 import { ByFingerprint } from './by-fingerprint.ts';
 import {
@@ -30,7 +36,8 @@ import {
 } from './next-hop.ts';
 import { type Greeting, isLeading, type RelayLink, RelayPart, type ReportsVerified } from './relay-part.ts';
 import { reportText } from './report.ts';
-import { detailsOf, upstreamPrefixOf } from './report-details.ts';
+import { namedChunks } from './report-attachments.ts';
+import { allowsBrief, detailsOf, upstreamPrefixOf } from './report-details.ts';
 import { dismissedIn } from './report-healing.ts';
 
 export interface RoutingState {
@@ -222,11 +229,11 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // The leader's report, flooded over every link.
 
   // g[impl terms.key-place] g[impl healing.dismissed]
-  /** The leader floods its report after its rest; at once with what a successor must know. */
+  /** The leader floods its report after its rest; at once with what cannot wait. */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
     if (!isLeading(this.facts)) this.#queue([this.facts.fingerprint]);
-    else if (flood === 'idle' || isNewsForSuccessor(report, flooded ?? report)) this.#beginFlood();
+    else if (flood === 'idle' || isUrgent(report, flooded ?? report)) this.#beginFlood();
     else this.state.flood = 'pending';
   }
 
@@ -426,8 +433,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 }
 
-/** The recovery key has moved, or an operator has dismissed a loss. */
-function isNewsForSuccessor(report: Report, earlier: Report): boolean {
+/** A successor must know that the recovery key has moved or a loss was dismissed, and every member that attachments may get lost. */
+function isUrgent(report: Report, earlier: Report): boolean {
+  if (allowsBrief(earlier) && !allowsBrief(report)) return true;
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
   const told = dismissedIn(earlier);
   return keyPlaceOf(report) !== keyPlaceOf(earlier) || dismissedIn(report).some((id) => !told.includes(id));
@@ -436,11 +444,13 @@ function isNewsForSuccessor(report: Report, earlier: Report): boolean {
 /** As many reports as fit one line; the first always does. */
 function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
   const entries: Report[] = [];
+  const chunks = new Set<string>();
   let bytes = reportsEnvelopeBytes;
   for (const report of reports) {
     if (report === undefined) continue;
     bytes += utf8Length(reportText(report)) + 1;
-    if (bytes > shortLineBytesMax) break;
+    for (const digest of namedChunks(report)) chunks.add(digest);
+    if (bytes > shortLineBytesMax || chunks.size > reportChunksMax) break;
     entries.push(report);
   }
   return entries;

@@ -14,7 +14,9 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
 import type { Json, Report, ReportFacts } from '../types.ts';
-import { detailFields, type OwnDetails } from './report-details.ts';
+import { chunksOf, withChunks } from './report-attachments.ts';
+import type { OwnDetails } from './report-details.ts';
+import { detailFields } from './report-layout.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -41,8 +43,9 @@ const signatureBytes = ',"signature":""'.length + 128;
 /** Adds as many details as fit the report, and keeps the canonical order. */
 function withDetails<Required extends object>(required: Required, details: OwnDetails): Required {
   const room = reportBytesMax - signatureBytes - utf8Length(JSON.stringify(required));
-  const fields = Object.entries({ ...required, ...detailFields(details, room) });
-  return Object.fromEntries(fields.sort(([left], [right]) => (left < right ? -1 : 1))) as Required;
+  const added = detailFields(details, room);
+  const fields = Object.entries({ ...required, ...added }).sort(([left], [right]) => (left < right ? -1 : 1));
+  return withChunks(Object.fromEntries(fields) as Required, chunksOf(added));
 }
 
 /** The signed bytes: the canonical form of all parsed fields except the signature. */

@@ -19,3 +19,15 @@ export function narrowedTo(payload: Payload, names: ReadonlySet<string>): (finge
   const narrowed = withOnly(payload, names);
   return () => narrowed;
 }
+
+/** The payload without the values of other params, so that `likenessIn` tells members apart only by these. */
+export function withParamsOnly(payload: Payload, names: ReadonlySet<string>): Payload {
+  const isKept = ({ name }: { readonly name: string }) => names.has(name);
+  const { params, secrets, values = [] } = payload;
+  return {
+    ...payload,
+    params: params.filter(isKept),
+    secrets: secrets.filter(isKept),
+    values: values.filter(isKept),
+  };
+}

@@ -4,8 +4,9 @@
  */
 import { appObstacle } from '../gossip/app-readiness.ts';
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
-import { listedAppsOf } from '../gossip/report-apps.ts';
-import { detailsOf, digestCharacters, listsName, troubleParamsMax } from '../gossip/report-details.ts';
+import { hasAllParams, listedAppsOf } from '../gossip/report-apps.ts';
+import { detailsOf } from '../gossip/report-details.ts';
+import { listsName } from '../gossip/report-params.ts';
 import {
   arrivingApps,
   assignedApps,
@@ -185,10 +186,10 @@ const idleCodes: readonly string[] = ['not-installed', 'value-missing'];
 export function appsFollowing({ evidence: { heard } }: JudgedMember, { name }: Place): readonly string[] {
   if (heard === null) return [];
   const { troubles } = detailsOf(heard.report);
-  return (listedAppsOf(heard.report)?.apps ?? []).flatMap(({ app, follows, alsoFollows }) => {
-    const isUnsure = alsoFollows === undefined && follows.length >= troubleParamsMax * digestCharacters;
+  return (listedAppsOf(heard.report)?.apps ?? []).flatMap((listed) => {
+    const { app, follows, alsoFollows = '' } = listed;
     const isIdle = troubles.some((trouble) => trouble.app === app && idleCodes.includes(trouble.code));
-    return (isUnsure || listsName(follows + (alsoFollows ?? ''), name)) && !isIdle ? [app] : [];
+    return (!hasAllParams(listed) || listsName(follows + alsoFollows, name)) && !isIdle ? [app] : [];
   });
 }
 

@@ -1,7 +1,8 @@
 /** Chooses the members of a trial, at its start and for each later wave. The same grove always gives the same choice. */
 import type { JudgedMember } from '../gossip/grove-verdicts.ts';
 import { listedAppsOf } from '../gossip/report-apps.ts';
-import { detailsOf, knowsLevels, listsName } from '../gossip/report-details.ts';
+import { detailsOf, knowsLevels } from '../gossip/report-details.ts';
+import { listsName } from '../gossip/report-params.ts';
 import type { Payload, Place, Wave, Widening } from '../types.ts';
 import {
   appsFollowing,

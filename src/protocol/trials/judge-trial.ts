@@ -17,7 +17,8 @@
 
 import type { GroveVerdicts } from '../gossip/grove-verdicts.ts';
 import { listedApp, type SealedReason } from '../gossip/report-apps.ts';
-import { detailsOf, listsName, troubleParamsMax } from '../gossip/report-details.ts';
+import { detailsOf, troubleParamsMax } from '../gossip/report-details.ts';
+import { listsName } from '../gossip/report-params.ts';
 import { withOwnReason } from '../gossip/trouble-words.ts';
 import type { FollowedBy } from '../levels/assigned-apps.ts';
 import { describePlaces } from '../levels/level-rules.ts';

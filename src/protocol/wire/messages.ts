@@ -54,6 +54,7 @@ import type {
   Writable,
 } from '../types.ts';
 import { parseAbortReason } from './abort-reasons.ts';
+import { type ChunkMessage, readChunk } from './link-chunks.ts';
 import { peekCapacity } from './peek-type.ts';
 import { type ProbeMessage, readProbe } from './probe-message.ts';
 
@@ -70,7 +71,13 @@ export interface MalformedLine {
 }
 
 export type MessageVerdict = Verdict<
-  GroveMessage | PatchMessage | ProbeMessage | EnrolmentMessage | RosterMessage | UnknownMessage,
+  | GroveMessage
+  | PatchMessage
+  | ProbeMessage
+  | ChunkMessage
+  | EnrolmentMessage
+  | RosterMessage
+  | UnknownMessage,
   MalformedLine
 >;
 
@@ -121,6 +128,10 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
       return readPeers(value);
     case 'reports':
       return readReports(value);
+    case 'chunk': {
+      const chunk = readChunk(value);
+      return chunk === null ? badField('chunk', 'text') : { ok: true, value: chunk };
+    }
     case 'abort':
       return readAbort(value);
     case 'probe': {
@@ -428,7 +439,7 @@ function readAbort(value: JsonObject): Read<AbortMessage> {
 }
 
 function badField(
-  type: (GroveMessage | EnrolmentMessage | RosterMessage)['type'],
+  type: (GroveMessage | ChunkMessage | EnrolmentMessage | RosterMessage)['type'],
   field: string,
 ): { ok: false; reason: MalformedLine } {
   return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);

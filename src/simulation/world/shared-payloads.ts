@@ -54,8 +54,13 @@ export function sharePayloads(limits: PayloadLimits): SharedPayloads {
 function wholeMessage(message: MessageVerdict, library: PayloadLibrary, work: PayloadWork): WholeMessage {
   if (!message.ok) return message;
   const { value } = message;
-  // No check is about rosters, probes or enrolments that are passed on.
-  if (value.type === 'roster' || value.type === 'probe' || value.type === 'enrolment')
+  // No check is about rosters, chunks, probes or enrolments that are passed on.
+  if (
+    value.type === 'roster' ||
+    value.type === 'chunk' ||
+    value.type === 'probe' ||
+    value.type === 'enrolment'
+  )
     return { ok: true, value: { type: 'unknown', name: value.type } };
   if (value.type !== 'patch') return { ok: true, value };
   const base = library.find(value.base);

@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  appFields,
-  detailFields,
-  detailsOf,
-  type ListedApp,
-  listedAppsOf,
-} from '../../../src/protocol/index.ts';
+import { detailFields, detailsOf, type ListedApp, listedAppsOf } from '../../../src/protocol/index.ts';
+import { appFields } from '../../../src/released/exports/report-apps.ts';
 
 const roomBytes = 1_400;
 const well = (app: string): ListedApp => ({
@@ -17,12 +12,13 @@ const well = (app: string): ListedApp => ({
 });
 const names = (count: number) => Array.from({ length: count }, (_, index) => `name-${index}`);
 
+/** As a leader reads the list that gets no attachments. */
 function sent(apps: readonly ListedApp[], follows: readonly string[] = []) {
   const listed = { apps, cutCount: 0, hostname: 'till.example.org', seq: 9 };
   const own = { program: '0.3.0', boot: '1', conflicts: [], troubles: [], follows, takesSeconds: 0, listed };
   const fields = detailFields(own, roomBytes);
   expect(JSON.stringify(fields).length).toBeLessThanOrEqual(roomBytes);
-  return listedAppsOf({ ...fields, seq: 9 });
+  return listedAppsOf({ ...structuredClone(fields), seq: 9 });
 }
 
 // g[verify report.app-list]
@@ -68,7 +64,7 @@ describe('the list of apps in a report', () => {
         },
         bytes,
       );
-      const report = { ...fields, seq: 9 };
+      const report = { ...structuredClone(fields), seq: 9 };
       expect(JSON.stringify(fields).length).toBeLessThanOrEqual(bytes);
       expect(detailsOf(report).trial).toEqual(trial);
       expect(listedAppsOf(report)?.apps[0]).toMatchObject({ app: 'name-0', isReasonCut: true });

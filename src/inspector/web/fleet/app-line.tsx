@@ -17,6 +17,7 @@ const tones: { readonly [State in FleetState]: string } = {
   undone: 'bad',
   held: 'warn',
   'not-heard': 'warn',
+  unknown: 'warn',
   waiting: 'busy',
   unwatched: 'quiet',
   healthy: 'good',
@@ -40,7 +41,7 @@ interface AppLineProps {
 }
 
 export function AppLine({
-  app: { app, state, since, runs, reason, output, needs_tell_leader, definition },
+  app: { app, state, since, runs, reason, cause_seq, output, needs_tell_leader, definition },
   member,
   status,
   children,
@@ -60,6 +61,7 @@ export function AppLine({
       </span>
       <span>{isRetriable(state) && <RetryButton status={status} app={app} member={member} />}</span>
       {reason !== null && <p class="app-reason">{reason}</p>}
+      {cause_seq !== undefined && <p class="app-reason faint">The likely cause is version {cause_seq}.</p>}
       {output !== undefined && reason?.includes(output) !== true && <pre class="app-output">{output}</pre>}
       {needs_tell_leader && (
         <p class="app-reason faint">

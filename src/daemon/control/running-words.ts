@@ -1,0 +1,129 @@
+/**
+ * Chooses the few of an app's values that a line has room for. An operator compares sites, so the params that differ between them come
+ * first. Of those, a release that divides the fleet in two says more than an address that is different on every site.
+ */
+import type { MemberApp, RunningValue } from '../../operator/fleet-control.ts';
+import { printable, sha256Hex, utf8Bytes, utf8Length } from '../../protocol/index.ts';
+import type { FollowedValue, FollowedValues } from './running-values.ts';
+
+export type Running = Pick<MemberApp, 'values' | 'runs'>;
+type Version = Pick<MemberApp, 'state' | 'seq'>;
+
+const differingMax = 8;
+/** Params that are the same everywhere fill a line up to this number. As many defaults may follow. */
+const valuesMin = 3;
+const valueCharactersMax = 60;
+const digestDigits = 6;
+/** A param with so few different values can be counted by value, however small the fleet is. */
+const variantsCountedMin = 3;
+
+interface Spread {
+  /** Different values among the members. Having none counts as one. */
+  readonly variants: number;
+  /** Every member that has a value has it as its own. */
+  readonly isOwn: boolean;
+}
+
+// i[impl fleet.differing]
+/** The words for the values of one app. */
+export class RunningWords {
+  readonly #spreads: ReadonlyMap<string, Spread>;
+  /** The params with another value on nearly every site. A count by those would hide the other differences. */
+  readonly #uncounted: ReadonlySet<string>;
+  readonly #counted = new Map<FollowedValues, string>();
+
+  /** `fleet` has the app's values on each of its members. */
+  constructor(fleet: readonly FollowedValues[]) {
+    this.#spreads = spreadsOf(fleet);
+    const differing = [...this.#spreads].filter(([, { variants }]) => variants > 1);
+    const individual = differing.filter(
+      ([, { variants }]) => variants > Math.max(variantsCountedMin, fleet.length / 2),
+    );
+    this.#uncounted = new Set(individual.length < differing.length ? individual.map(([name]) => name) : []);
+  }
+
+  ofMember(all: FollowedValues, app: Version): Running {
+    const chosen = this.#choose(all);
+    return { values: chosen.map(shownValue), runs: this.#textOf(chosen) || versionText(app) };
+  }
+
+  /** The text by which the members are counted. */
+  counted(all: FollowedValues, app: Version): string {
+    const text =
+      this.#counted.get(all) ??
+      this.#textOf(this.#choose(all.filter(({ name }) => !this.#uncounted.has(name))));
+    this.#counted.set(all, text);
+    return text || versionText(app);
+  }
+
+  #spreadOf({ name }: FollowedValue): Spread {
+    return this.#spreads.get(name) ?? { variants: 1, isOwn: false };
+  }
+
+  #choose(all: FollowedValues): FollowedValues {
+    const differing = all
+      .filter((one) => this.#spreadOf(one).variants > 1)
+      .sort((left, right) => {
+        const [ours, theirs] = [this.#spreadOf(left), this.#spreadOf(right)];
+        return ours.variants - theirs.variants || Number(ours.isOwn) - Number(theirs.isOwn);
+      });
+    const same = all.filter((one) => !differing.includes(one));
+    return [
+      ...differing.slice(0, differingMax),
+      ...same
+        .filter(({ source }) => source !== 'default')
+        .slice(0, Math.max(0, valuesMin - differing.length)),
+      ...same.filter(({ source }) => source === 'default').slice(0, valuesMin),
+    ];
+  }
+
+  #textOf(values: FollowedValues): string {
+    const texts = values.map((one) => {
+      const text = valueText(one.value, this.#spreadOf(one).variants > 1);
+      return `${one.name}=${text}${one.source === 'default' ? ' (default)' : ''}`;
+    });
+    return texts.join(', ');
+  }
+}
+
+function spreadsOf(fleet: readonly FollowedValues[]): ReadonlyMap<string, Spread> {
+  const lists = [...new Set(fleet)].filter((values) => values.length > 0);
+  const byName = new Map<string, FollowedValue[]>();
+  for (const list of lists)
+    for (const one of list) {
+      if (!byName.has(one.name)) byName.set(one.name, []);
+      byName.get(one.name)?.push(one);
+    }
+  const spreadOf = (values: FollowedValues) => ({
+    variants: new Set(values.map(({ value }) => value)).size + Number(values.length < lists.length),
+    isOwn: values.every(({ source }) => source === 'own'),
+  });
+  return new Map([...byName].map(([name, values]) => [name, spreadOf(values)]));
+}
+
+/** Two certificates often have one size, so long values that differ also get the start of their SHA-256. */
+function valueText(value: string | null, differs: boolean): string {
+  if (value === null) return '(secret)';
+  if (!isLong(value)) return printable(value, valueCharactersMax);
+  const digest = differs ? `, #${sha256Hex(utf8Bytes(value)).slice(0, digestDigits)}` : '';
+  return `(${utf8Length(value)} bytes${digest})`;
+}
+
+function isLong(value: string): boolean {
+  return value.length > valueCharactersMax || value.includes('\n');
+}
+
+function shownValue({ name, value, source }: FollowedValue): RunningValue {
+  return {
+    name,
+    value: value === null ? null : printable(value, valueCharactersMax),
+    ...(value !== null && isLong(value) && { bytes: utf8Length(value) }),
+    ...(source === 'default' && { is_default: true }),
+  };
+}
+
+/** Stands in for values that the leader cannot name. */
+function versionText({ state, seq }: Version): string {
+  if (state === 'unknown') return 'unknown';
+  return seq === null ? 'no value of the grove' : `version ${seq}`;
+}

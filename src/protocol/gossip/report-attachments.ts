@@ -1,0 +1,105 @@
+/**
+ * The parts of a report that travel beside it.
+ *
+ * A report has 1,920 bytes, which earlier releases enforce, and is sent again after every publish. The lists of a site with many apps are
+ * longer than that, rarely change, and are the same on most sites. So such a list is an attachment: a JSON object whose text is cut into
+ * chunks. The report names the chunks by their digests, and a link carries each chunk once (`wire/link-chunks.ts`).
+ *
+ * What must always hold:
+ * - A chunk is found only by its digest, so the report's signature covers its attachments.
+ * - A report is true without its attachments, which an earlier release drops: its own fields then say that they are cut.
+ */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { encodeBase64url } from '../encoding/base64url.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
+import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
+import type { Json } from '../types.ts';
+
+export type ReportFields = { readonly [field: string]: Json };
+/** Texts by their digests. */
+export type Chunks = { readonly [digest: string]: string };
+
+/** Each of the two attachments that this program writes gets half of a report's chunks. */
+export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
+const digestBytes = 12;
+const digestCharacters = (digestBytes / 3) * 4;
+
+/** A symbol, so that a report's chunks are no part of its JSON, and no peer can put any there. */
+const chunksKey = Symbol('chunks');
+
+// g[impl report.attachments]
+/** The report's field `attached` for these attachments by name, and their chunks. Their texts must be ASCII. */
+export function attach(attachments: { readonly [name: string]: ReportFields }) {
+  const attached: { [name: string]: string } = {};
+  const chunks: { [digest: string]: string } = {};
+  for (const [name, attachment] of Object.entries(attachments)) {
+    const texts = slicesOf(JSON.stringify(attachment), chunkCharactersMax);
+    const entries = texts.map((text) => [chunkDigest(text), text] as const);
+    attached[name] = entries.map(([digest]) => digest).join('');
+    Object.assign(chunks, Object.fromEntries(entries));
+  }
+  return { attached, chunks };
+}
+
+export function chunkDigest(text: string): string {
+  return encodeBase64url(sha256(utf8Bytes(text)).subarray(0, digestBytes));
+}
+
+/** The chunks of this report that are at hand. */
+export function chunksOf(report: object): Chunks {
+  return Reflect.get(report, chunksKey) ?? {};
+}
+
+/** The report with those of its missing chunks that `available` has. */
+export function withChunks<Said extends object>(report: Said, available: Chunks): Said {
+  const held = chunksOf(report);
+  const found = namedChunks(report).filter(
+    (one) => Object.hasOwn(available, one) && !Object.hasOwn(held, one),
+  );
+  if (found.length === 0) return report;
+  const added = Object.fromEntries(found.map((digest) => [digest, available[digest]]));
+  return { ...report, [chunksKey]: { ...held, ...added } };
+}
+
+/** The digests that a report names, also for attachments that only a later program reads. */
+export function namedChunks(report: object): readonly string[] {
+  return Object.values(attachedIn(report)).flatMap(digestsIn).slice(0, reportChunksMax);
+}
+
+/** Different attachments of one name that stay parsed. The sites of a fleet share a few. */
+const cachedMax = 64;
+
+/** Returns the function that reads one attachment of a report. That function gives null when the attachment is absent, incomplete or malformed. */
+export function attachmentReader<Content>(
+  name: string,
+  read: (attachment: ReportFields) => Content | null,
+): (report: object) => Content | null {
+  const cache = new Map<string, Content | null>();
+  return (report) => {
+    const [digests, chunks] = [digestsIn(attachedIn(report)[name]), chunksOf(report)];
+    if (digests.length === 0 || !digests.every((digest) => Object.hasOwn(chunks, digest))) return null;
+    const key = digests.join();
+    if (!cache.has(key)) {
+      const parsed = parseStrictJson(utf8Bytes(digests.map((digest) => chunks[digest]).join('')));
+      if (cache.size >= cachedMax) cache.clear();
+      cache.set(key, parsed.ok && isObject(parsed.value) ? read(parsed.value) : null);
+    }
+    return cache.get(key) ?? null;
+  };
+}
+
+function attachedIn(report: object): ReportFields {
+  const attached: Json | undefined = Reflect.get(report, 'attached');
+  return isObject(attached) ? attached : {};
+}
+
+function digestsIn(value: Json | undefined): readonly string[] {
+  return typeof value === 'string' ? slicesOf(value, digestCharacters).slice(0, reportChunksMax) : [];
+}
+
+export function slicesOf(text: string, length: number): readonly string[] {
+  return Array.from({ length: Math.ceil(text.length / length) }, (_, index) =>
+    text.slice(index * length, (index + 1) * length),
+  );
+}

@@ -1,0 +1,236 @@
+/**
+ * Which of a node's details go into its report, and which into the attachments.
+ *
+ * Short lists of apps and params stand in the report. Long ones are attached. An earlier release neither reads nor forwards
+ * attachments, so while the grove has such a member, the report also has as much of the lists as fits, the most important first.
+ *
+ * What must always hold: a reader can tell a cut list from a whole one, also a reader of an earlier release.
+ */
+import { utf8Length } from '../encoding/bytes.ts';
+import type { Json } from '../types.ts';
+import { hostFields, isInTrouble, type ListedApp, reasonFields, runsFields } from './report-apps.ts';
+import { attach, attachmentBytesMax, type ReportFields, withChunks } from './report-attachments.ts';
+import {
+  conflictsMax,
+  type DetailFields,
+  type OwnDetails,
+  programFeatures,
+  takesSecondsMax,
+  troublesMax,
+} from './report-details.ts';
+import { dismissedNamedMax, healedField } from './report-healing.ts';
+import { leftFields } from './report-left-files.ts';
+import { digestCharacters, nameDigests, paramsAttachment } from './report-params.ts';
+
+/** Lists of apps and params up to this size are repeated in every report. */
+const inlineBytesMax = 400;
+/** So many troubles get room before the states of the apps that are well. */
+const urgentTroublesMax = 3;
+
+// g[impl report.details] g[impl report.attachments]
+/** The fields for a report that has `bytesMax` left, with the chunks of their attachments. */
+export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
+  const { listed } = own;
+  const lists = listsOf(own);
+  const whole = filled(nodeFields(own), Number.POSITIVE_INFINITY, [
+    ...nodeSteps(own),
+    ...inlineSteps(own, lists),
+  ]);
+  const { runs, follows, checked, required } = whole;
+  const isLong = own.isBrief === true && bytesOf([runs, follows, checked, required]) > inlineBytesMax;
+  if (!isLong && bytesOf(whole) <= bytesMax && own.troubles.length <= troublesMax) return whole;
+
+  const attachments = listed === undefined ? {} : attachmentsOf(own, listed.apps, lists);
+  const { attached, chunks } = attach(attachments);
+  const steps = own.isBrief && 'params' in attachments ? siteSteps(own) : inlineSteps(own, lists);
+  const fields = filled({ ...nodeFields(own), ...lists.cutMarks }, bytesMax, [
+    ...nodeSteps(own),
+    (room) => listed && room.put({ attached }),
+    ...steps,
+  ]);
+  return withChunks(fields, chunks);
+}
+
+function attachmentsOf(own: OwnDetails, apps: readonly ListedApp[], lists: Lists) {
+  const params = paramsAttachment({
+    byApp: new Map(apps.map(({ app, follows, alsoFollows = '' }) => [app, follows + alsoFollows])),
+    follows: nameDigests(own.follows),
+    checked: nameDigests(own.checked),
+    required: nameDigests(own.required),
+  });
+  const states = filled({}, attachmentBytesMax, [
+    lists.troubles(troublesMax),
+    lists.states,
+    lists.someApps(apps.length),
+    lists.troubles(own.troubles.length),
+    lists.reasons(troublesMax),
+    ...lists.unsettledFollows,
+    lists.reasons(apps.length),
+  ]);
+  return { ...(bytesOf(params) <= attachmentBytesMax && { params }), states };
+}
+
+/** The fields that every report has room for. */
+function nodeFields({
+  program,
+  boot,
+  takesSeconds,
+  upstream,
+  recoveryKey = 'unknown',
+  ...own
+}: OwnDetails): Fields {
+  return {
+    boot,
+    features: own.hasSigners ? [...programFeatures, 'signed-apps'] : programFeatures,
+    program,
+    ...(upstream !== undefined && { witness: `${upstream.prefix}:${upstream.boot}` }),
+    ...(recoveryKey !== 'unknown' && {
+      recovery_key: recoveryKey === 'out' ? recoveryKey : recoveryKey.keeper,
+    }),
+    ...(takesSeconds > 0 && { takes: Math.min(takesSecondsMax, Math.ceil(takesSeconds)) }),
+    ...(own.isMixed && { mixed: true }),
+  };
+}
+
+/** By these fields the leader judges the member itself and its trial. */
+function nodeSteps({ healed, trial, signers, conflicts, dismissed = [] }: OwnDetails): readonly Step[] {
+  const { trouble: _trouble, ...counts } = trial ?? {};
+  return [
+    (room) =>
+      healed && room.put({ healed: healedField(healed, room.bytesLeft - ',"healed":'.length) ?? undefined }),
+    (room) => trial && (room.put({ trial: trial as unknown as Json }) || room.put({ trial: counts })),
+    (room) => signers && room.put({ signers }),
+    listStep('conflicts', conflicts.slice(0, conflictsMax)),
+    listStep('dismissed', dismissed.slice(0, dismissedNamedMax)),
+  ];
+}
+
+/** These fields are only shown. */
+function siteSteps({ listed, leftFiles = [] }: OwnDetails): readonly Step[] {
+  if (listed === undefined) return [];
+  const { host, addr } = hostFields(listed);
+  return [
+    (room) => room.put(leftFields(leftFiles, room.bytesLeft)),
+    (room) => room.put({ host }),
+    (room) => room.put({ addr }),
+  ];
+}
+
+// g[impl report.room]
+function inlineSteps(own: OwnDetails, lists: Lists): readonly Step[] {
+  const [follows, required] = [nameDigests(own.follows), nameDigests(own.required)];
+  const apps = own.listed?.apps ?? [];
+  const troubledCount = apps.filter(isInTrouble).length;
+  return [
+    lists.someApps(Math.min(troubledCount, urgentTroublesMax)),
+    lists.troubles(urgentTroublesMax),
+    lists.states,
+    lists.troubles(troublesMax),
+    lists.someApps(troubledCount),
+    lists.reasons(1),
+    (room) => room.put({ follows: follows || undefined, follows_cut: undefined }),
+    ...lists.unsettledFollows,
+    lists.reasons(apps.length),
+    (room) => room.put({ checked: nameDigests(own.checked) || undefined }),
+    ...siteSteps(own),
+    lists.someApps(apps.length),
+    lists.appParams,
+    digestsStep('follows', follows),
+    digestsStep('required', required),
+  ];
+}
+
+type Lists = ReturnType<typeof listsOf>;
+
+/** The steps that the report and the attachment `states` share. A later step of one list only adds to what an earlier step has put. */
+function listsOf({ listed, troubles, failingFollows, waitingFollows }: OwnDetails) {
+  const apps =
+    listed?.apps.toSorted((left, right) => Number(isInTrouble(right)) - Number(isInTrouble(left))) ?? [];
+  const runs = (count: number, params: 'none' | 'first' | 'all') =>
+    listed === undefined ? {} : runsFields({ ...listed, apps }, count, params);
+  const listedCount = ({ fields }: Room) =>
+    fields.runs === undefined ? 0 : apps.length + (listed?.cutCount ?? 0) - Number(fields.runs_cut ?? 0);
+  return {
+    cutMarks: { ...runs(0, 'first'), follows_cut: true },
+    troubles: (most: number) => listStep('troubles', troubles.slice(0, most) as unknown as readonly Json[]),
+    states: (room: Room) => room.put(runs(apps.length, 'none')),
+    someApps: (most: number) => (room: Room) =>
+      room.putMost(most, (count) => runs(count, 'first'), listedCount(room)),
+    appParams: (room: Room) => room.put(runs(apps.length, 'all')) || room.put(runs(apps.length, 'first')),
+    reasons: (most: number) => (room: Room) =>
+      room.putMost(Math.min(most, listedCount(room)), (count) => reasonFields(apps.slice(0, count))),
+    // All or nothing: a part of such a list would clear a param that a failing or waiting app follows.
+    unsettledFollows: [
+      (room: Room) => failingFollows && room.put({ failing_follows: nameDigests(failingFollows) }),
+      (room: Room) => waitingFollows && room.put({ waiting_follows: nameDigests(waitingFollows) }),
+    ],
+  };
+}
+
+function listStep(field: string, items: readonly Json[]): Step {
+  return (room) => room.putMost(items.length, (count) => ({ [field]: items.slice(0, count) }));
+}
+
+function digestsStep(field: string, digests: string): Step {
+  const firstOf = (count: number) => ({ [field]: digests.slice(0, count * digestCharacters) });
+  return (room) => room.putMost(digests.length / digestCharacters, firstOf);
+}
+
+/** An undefined value removes the field. */
+type Fields = { readonly [field: string]: Json | undefined };
+type Step = (room: Room) => unknown;
+
+function filled(fields: Fields, bytesMax: number, steps: readonly Step[]): ReportFields {
+  const room = new Room(fields, bytesMax);
+  for (const step of steps) step(room);
+  return room.fields;
+}
+
+/** Fields whose JSON keeps within a size. */
+class Room {
+  readonly fields: { [field: string]: Json } = {};
+  bytesLeft: number;
+
+  constructor(fields: Fields, bytesMax: number) {
+    this.bytesLeft = bytesMax - '}'.length;
+    this.#write(fields, this.#growth(fields));
+  }
+
+  /** Adds or replaces these fields, all or none. Returns whether they fit. */
+  put(fields: Fields): boolean {
+    const growth = this.#growth(fields);
+    if (growth > this.bytesLeft) return false;
+    this.#write(fields, growth);
+    return true;
+  }
+
+  /** Puts the fields for the highest count above `least` that fits, by bisection. */
+  putMost(most: number, fieldsOf: (count: number) => Fields, least = 0): void {
+    let [fitting, tooMany] = [least, most + 1];
+    for (let count = most; count > fitting; count = Math.floor((fitting + tooMany) / 2)) {
+      if (this.put(fieldsOf(count))) fitting = count;
+      else tooMany = count;
+    }
+  }
+
+  #growth(fields: Fields): number {
+    const sizeOf = (field: string, value?: Json) =>
+      value === undefined ? 0 : `,"${field}":`.length + bytesOf(value);
+    return Object.entries(fields).reduce(
+      (sum, [field, value]) => sum + sizeOf(field, value) - sizeOf(field, this.fields[field]),
+      0,
+    );
+  }
+
+  #write(fields: Fields, growth: number): void {
+    this.bytesLeft -= growth;
+    for (const [field, value] of Object.entries(fields)) {
+      if (value === undefined) delete this.fields[field];
+      else this.fields[field] = value;
+    }
+  }
+}
+
+function bytesOf(value: unknown): number {
+  return utf8Length(JSON.stringify(value));
+}

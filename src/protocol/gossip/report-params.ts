@@ -1,0 +1,83 @@
+/**
+ * The grove params that a member's apps follow. A report names a param by a digest of five characters. The attachment `params` has
+ * them app by app, and changes only with a definition or a mapping.
+ */
+import { isObject } from '../encoding/strict-json.ts';
+import type { Json } from '../types.ts';
+import { attachmentReader, type ReportFields, slicesOf } from './report-attachments.ts';
+
+export const digestCharacters = 5;
+
+/** Each list is a text of digests. */
+export interface FollowedParams {
+  readonly byApp: ReadonlyMap<string, string>;
+  readonly follows: string;
+  /** Followed by an app with a health check. */
+  readonly checked: string;
+  /** Followed by a required app param. */
+  readonly required: string;
+}
+
+/** The bits of a digit in `uses`. */
+const useBits = { checked: 1, required: 2 };
+
+// g[impl report.attachments]
+/** The three lists of all apps would repeat each digest, so the attachment has one digit for each param in their place. */
+export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
+  // A report lists the apps in trouble first, and a failure must not change this attachment.
+  const apps = Object.fromEntries([...byApp].sort(([left], [right]) => (left < right ? -1 : 1)));
+  const ofApps = digestsIn(Object.values(apps).join(''));
+  const others = [...digestsIn(follows)].filter((digest) => !ofApps.has(digest));
+  const [checked, required] = [digestsIn(lists.checked), digestsIn(lists.required)];
+  const uses = [...ofApps, ...others]
+    .sort()
+    .map((one) => (checked.has(one) ? useBits.checked : 0) | (required.has(one) ? useBits.required : 0));
+  return { apps, others: others.join(''), uses: uses.join('') };
+}
+
+export const attachedParams = attachmentReader('params', ({ apps, others, uses }): FollowedParams | null => {
+  if (!isObject(apps) || !isDigests(others) || typeof uses !== 'string') return null;
+  const byApp = new Map<string, string>();
+  for (const [app, digests] of Object.entries(apps)) {
+    if (!isDigests(digests)) return null;
+    byApp.set(app, digests);
+  }
+  const all = [...digestsIn([...byApp.values(), others].join(''))].sort();
+  const having = (bit: number) => all.filter((_, index) => Number(uses[index]) & bit).join('');
+  return {
+    byApp,
+    follows: all.join(''),
+    checked: having(useBits.checked),
+    required: having(useBits.required),
+  };
+});
+
+/** Whether a list of digests in a report has this param. */
+export function listsName(digests: string, name: string): boolean {
+  const digest = nameDigest(name);
+  for (let at = digests.indexOf(digest); at !== -1; at = digests.indexOf(digest, at + 1))
+    if (at % digestCharacters === 0) return true;
+  return false;
+}
+
+export function digestsIn(digests: string): ReadonlySet<string> {
+  return new Set(slicesOf(digests, digestCharacters));
+}
+
+export function isDigests(value: Json | undefined): value is string {
+  return typeof value === 'string' && value.length % digestCharacters === 0;
+}
+
+export function nameDigests(names: readonly string[] = []): string {
+  return names.map(nameDigest).join('');
+}
+
+const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+
+/** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
+export function nameDigest(name: string): string {
+  let hash = 0x81_1c_9d_c5;
+  for (let index = 0; index < name.length; index += 1)
+    hash = Math.imul(hash ^ name.charCodeAt(index), 0x01_00_01_93);
+  return [26, 20, 14, 8, 2].map((shift) => digestAlphabet[(hash >>> shift) & 63]).join('');
+}

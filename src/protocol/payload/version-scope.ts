@@ -1,0 +1,60 @@
+/**
+ * What a version may have changed for single members, in a few bytes. The leader stores this with each version. To find the version that
+ * set one value, it then reads no payloads but those of the few versions whose scope has that value.
+ *
+ * What must always hold: a value outside the scope is the same before and after the version.
+ */
+import { placeOf } from '../levels/places.ts';
+import { secretsOf } from '../secrets/secrets.ts';
+import type { Payload, Place, Secret } from '../types.ts';
+import { listChanges, type PayloadDiff } from './payload-diff.ts';
+
+export interface VersionScope {
+  /** Only a member's own value has a level here. Any other may concern every member. */
+  readonly places: readonly Place[];
+  /** Fingerprints of the members that joined or left a group, or the readers of a secret. */
+  readonly moved: readonly string[];
+  /** Fingerprints of the new members. */
+  readonly added: readonly string[];
+}
+
+// g[impl store.scopes]
+export function scopeOf(before: Payload, after: Payload, diff: PayloadDiff): VersionScope {
+  const changes = listChanges(diff);
+  const set = changes.flatMap((one) =>
+    'name' in one ? placeOf({ name: one.name, on: one.member?.fingerprint }) : [],
+  );
+  const tried = [before, after].flatMap(({ trial }) => (trial ? [...trial.set, ...trial.unset] : []));
+  const moved = changes.flatMap((one) => ('group' in one && 'fingerprint' in one ? one.fingerprint : []));
+  const names = new Set(tried.map(({ name }) => name));
+  const earlier = new Map(secretsOf(before).map((secret) => [secret.name, secret]));
+  for (const secret of secretsOf(after)) {
+    const readers = changedReaders(earlier.get(secret.name) ?? secret, secret);
+    if (readers === 'all') names.add(secret.name);
+    else moved.push(...readers);
+  }
+  return {
+    places: [...set, ...[...names].map((name) => ({ name }))],
+    moved: [...new Set(moved)],
+    added: diff.membersAdded.map(({ fp }) => fp),
+  };
+}
+
+function changedReaders({ for: before }: Secret, { for: after }: Secret): readonly string[] | 'all' {
+  if (before === after) return [];
+  if (before === undefined || after === undefined) return 'all';
+  const changed = new Set(before.map(({ fp }) => fp));
+  for (const { fp } of after) if (!changed.delete(fp)) changed.add(fp);
+  return [...changed];
+}
+
+/** Whether the version may have changed one of these params for the member; without `among`, any param. */
+export function mayConcern(
+  { places, moved }: VersionScope,
+  fingerprint: string,
+  among?: readonly string[],
+): boolean {
+  const isMeant = ({ name, on = fingerprint }: Place) =>
+    on === fingerprint && (among?.includes(name) ?? true);
+  return moved.includes(fingerprint) || places.some(isMeant);
+}

@@ -1,0 +1,73 @@
+/**
+ * Carries the chunks of reports' attachments over one direction of a link, each only once.
+ *
+ * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the link in a table, as in HPACK.
+ * The lines of a link arrive in order, and both ends change their tables by the same lines. So the sender knows which chunks the
+ * receiver has, and nothing is asked for or confirmed.
+ */
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { chunkDigest, chunksOf, namedChunks, withChunks } from '../gossip/report-attachments.ts';
+import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
+import type { Json, Report, ReportsMessage } from '../types.ts';
+
+export interface ChunkMessage {
+  readonly type: 'chunk';
+  readonly text: string;
+}
+
+/** Chunks that a table keeps after a `reports` line. Until the next such line it has room for the new chunks of that line too. */
+const keptMax = 2 * reportChunksMax;
+
+// g[impl message.chunk]
+export class LinkChunks {
+  /** By digest, the least recently named first. */
+  readonly #texts = new Map<string, string>();
+
+  /** For the sender: the lines that must go before this message. */
+  linesBefore({ entries }: ReportsMessage): readonly Uint8Array[] {
+    const lines: Uint8Array[] = [];
+    for (const [digest, text] of entries.flatMap((report) => Object.entries(chunksOf(report)))) {
+      if (this.#texts.has(digest)) continue;
+      this.#add(digest, text);
+      lines.push(utf8Bytes(JSON.stringify({ type: 'chunk', text })));
+    }
+    this.#use(entries);
+    return lines;
+  }
+
+  receive({ text }: ChunkMessage): void {
+    this.#add(chunkDigest(text), text);
+  }
+
+  /** For the receiver: the message whose reports have their chunks. */
+  complete(message: ReportsMessage): ReportsMessage {
+    if (this.#texts.size === 0) return message;
+    const available = Object.fromEntries(this.#texts);
+    this.#use(message.entries);
+    return { ...message, entries: message.entries.map((report) => withChunks(report, available)) };
+  }
+
+  #add(digest: string, text: string): void {
+    this.#texts.set(digest, text);
+    this.#keepLast(keptMax + reportChunksMax);
+  }
+
+  #use(reports: readonly Report[]): void {
+    for (const digest of reports.flatMap(namedChunks)) {
+      const text = this.#texts.get(digest);
+      this.#texts.delete(digest);
+      if (text !== undefined) this.#texts.set(digest, text);
+    }
+    this.#keepLast(keptMax);
+  }
+
+  #keepLast(count: number): void {
+    for (const digest of [...this.#texts.keys()].slice(0, -count)) this.#texts.delete(digest);
+  }
+}
+
+/** Null for the wrong form. Only printable ASCII is sure to fit a short line when it is handed on. */
+export function readChunk({ text }: { readonly [field: string]: Json }): ChunkMessage | null {
+  const isChunk = typeof text === 'string' && text.length <= chunkCharactersMax && /^[ -~]+$/.test(text);
+  return isChunk ? { type: 'chunk', text } : null;
+}

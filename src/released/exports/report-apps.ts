@@ -1,0 +1,16 @@
+/** Exports of version 0.3.0 that the program no longer uses. */
+import { type DetailFields, detailFields, type OwnApps } from '../../protocol/index.ts';
+
+/** The room that the fields of an empty, cut list need. */
+export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
+
+const listFields = ['runs', 'runs_cut', 'host', 'addr', 'reasons'];
+
+/** The fields of a report that list its apps, as far as they fit. */
+export function appFields(listed: OwnApps, bytesMax: number): DetailFields {
+  if (bytesMax < appFieldsBytesMin) return {};
+  const node = { program: '', boot: '', conflicts: [], troubles: [], follows: [], takesSeconds: 0 };
+  const nodeBytes = JSON.stringify(detailFields(node, Number.POSITIVE_INFINITY)).length;
+  const fields = detailFields({ ...node, listed }, nodeBytes + bytesMax);
+  return Object.fromEntries(Object.entries(fields).filter(([field]) => listFields.includes(field)));
+}

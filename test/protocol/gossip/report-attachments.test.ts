@@ -1,0 +1,154 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { attach } from '../../../src/protocol/gossip/report-attachments.ts';
+import {
+  chunksOf,
+  detailFields,
+  detailsOf,
+  digestsIn,
+  entryParams,
+  hasAllParams,
+  LinkChunks,
+  type ListedApp,
+  listedAppsOf,
+  nameDigests,
+  type OwnDetails,
+  parseMessage,
+  utf8Bytes,
+  withChunks,
+} from '../../../src/protocol/index.ts';
+import type { Report, ReportsMessage } from '../../../src/protocol/types.ts';
+
+const names = (prefix: string, count: number) =>
+  Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
+
+function site(appsCount: number, paramsCount: number, failingCount: number) {
+  const paramsOf = (some: readonly ListedApp[]) => some.flatMap(({ app }) => names(app, paramsCount));
+  const apps = names('service', appsCount).map(
+    (app, index): ListedApp => ({
+      app,
+      health: 'healthy',
+      ...entryParams(nameDigests(names(app, paramsCount))),
+      ...(index < failingCount
+        ? { state: 'undone', seq: 4, sealedReason: 'x'.repeat(626) }
+        : { state: 'running', seq: 9 }),
+    }),
+  );
+  const failing = apps.slice(0, failingCount);
+  return {
+    ...{ program: '0.5.0', boot: '1'.repeat(20), conflicts: [], takesSeconds: 60 },
+    troubles: failing.map(({ app }) => ({
+      app,
+      code: 'app-rolled-back',
+      step: 'confirm',
+      params: [`${app}-0`],
+    })),
+    follows: ['app-signed', ...paramsOf(apps)],
+    checked: paramsOf(apps.slice(1)),
+    required: paramsOf(apps.slice(0, 2)),
+    failingFollows: paramsOf(failing),
+    listed: { apps, cutCount: 0, hostname: 'till', seq: 9 },
+  } satisfies OwnDetails;
+}
+
+const sites = fc.tuple(fc.nat(40), fc.nat(30), fc.nat(10)).map((counts) => site(...counts));
+const rooms = fc.integer({ min: 500, max: 1_430 });
+const reportOf = (own: OwnDetails, bytesMax: number) => ({ ...detailFields(own, bytesMax), seq: 9 });
+const withoutChunks = <Sent>(sent: Sent): Sent => JSON.parse(JSON.stringify(sent));
+
+// g[verify report.attachments]
+it('a report keeps its size, and with its attachments says everything', () => {
+  fc.assert(
+    fc.property(sites, rooms, fc.boolean(), (own, bytesMax, isBrief) => {
+      const fields = detailFields({ ...own, isBrief }, bytesMax);
+      expect(JSON.stringify(fields).length).toBeLessThanOrEqual(bytesMax);
+      const report = { ...fields, seq: 9 };
+      expect(listedAppsOf(report)?.apps).toEqual(own.listed.apps);
+      expect(detailsOf(report)).toMatchObject({ troubles: own.troubles, hasAllFollows: true });
+      for (const list of ['follows', 'checked', 'required', 'failingFollows'] as const)
+        expect([...digestsIn(detailsOf(report)[list] ?? '')].sort().join()).toBe(
+          [...digestsIn(nameDigests(own[list]))].sort().join(),
+        );
+    }),
+  );
+});
+
+// g[verify report.room]
+it('without its attachments a report calls no cut list whole', () => {
+  fc.assert(
+    fc.property(sites, rooms, fc.boolean(), (own, bytesMax, isBrief) => {
+      const report = withoutChunks(reportOf({ ...own, isBrief }, bytesMax));
+      const { apps = [], cutCount = 0 } = listedAppsOf(report) ?? {};
+      expect(apps.length + cutCount).toBe(own.listed.apps.length);
+      for (const [index, app] of apps.entries()) {
+        const { follows, alsoFollows, sealedReason } = own.listed.apps[index] ?? {};
+        if (hasAllParams(app)) expect([app.follows, app.alsoFollows]).toEqual([follows, alsoFollows]);
+        if (!app.isReasonCut) expect(app.sealedReason).toBe(sealedReason);
+      }
+      const { follows, hasAllFollows, failingFollows } = detailsOf(report);
+      if (hasAllFollows) expect(follows).toBe(nameDigests(own.follows));
+      expect([null, nameDigests(own.failingFollows)]).toContain(failingFollows);
+    }),
+  );
+});
+
+it('a later program may add attachments, fields and parts of an entry', () => {
+  const { attached, chunks } = attach({ states: { runs: 'shop:whz:7::::1790000000', more: 1 }, later: {} });
+  const report = withChunks({ seq: 9, attached }, chunks);
+  expect(listedAppsOf(report)).toMatchObject({
+    apps: [{ app: 'shop', state: 'waiting', seq: 7 }],
+    cutCount: 0,
+  });
+  expect(chunksOf(report)).toEqual(chunks);
+});
+
+it('an attachment of the wrong form is ignored', () => {
+  const { attached, chunks } = attach({ params: { apps: { shop: 7 }, others: '', uses: '' } });
+  for (const field of [attached, 7, { params: 'constructor' }]) {
+    const report = withChunks({ seq: 9, features: [], follows_cut: true, attached: field }, chunks);
+    expect(detailsOf(report)).toMatchObject({ follows: '', hasAllFollows: false });
+  }
+});
+
+function messageOf(numbers: readonly number[]): ReportsMessage {
+  const entries = numbers.map((number) => {
+    const { attached, chunks } = attach({ states: { number } });
+    return withChunks({ attached }, chunks) as unknown as Report;
+  });
+  return { type: 'reports', rank: 1, entries };
+}
+
+// g[verify message.chunk]
+it('the receiver has the chunks of every report, however many the link has carried', () => {
+  const lines = fc.array(fc.array(fc.nat(80), { maxLength: 16, size: 'max' }), {
+    minLength: 20,
+    maxLength: 30,
+  });
+  fc.assert(
+    fc.property(lines, (all) => {
+      const [sender, receiver] = [new LinkChunks(), new LinkChunks()];
+      for (const message of all.map(messageOf)) {
+        for (const line of sender.linesBefore(message))
+          receiver.receive(JSON.parse(Buffer.from(line).toString()));
+        expect(receiver.complete(withoutChunks(message)).entries.map(chunksOf)).toEqual(
+          message.entries.map(chunksOf),
+        );
+      }
+    }),
+    { numRuns: 20 },
+  );
+});
+
+it('a changed chunk belongs to no report, and a link keeps only its last chunks', () => {
+  const receiver = new LinkChunks();
+  const held = (number: number) =>
+    receiver.complete(withoutChunks(messageOf([number]))).entries.map(chunksOf);
+  for (let number = 0; number < 100; number += 1)
+    receiver.receive({ type: 'chunk', text: `{"number":${number}}` });
+  receiver.receive({ type: 'chunk', text: '{"number":100,"runs":""}' });
+  expect([held(0), held(100), held(99)]).toEqual([[{}], [{}], messageOf([99]).entries.map(chunksOf)]);
+});
+
+it.each([7, '', 'ä', 'x'.repeat(2_001)])('a chunk of the wrong form is malformed (%#)', (text) => {
+  expect(parseMessage(utf8Bytes(JSON.stringify({ type: 'chunk', text })))).toMatchObject({ ok: false });
+});
