@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy lines traffic start field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
+ * `npm run bench [-- transport node apps convergence lossy lines traffic reports start field scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
  * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
  * `--part NAME` runs only that part of `field`, `lines` or `scale`. `--released DIR` takes a built checkout of the release.
  */
@@ -38,6 +38,7 @@ const benches = {
   start: async (settings) => (await import('./start/bench.mjs')).benchStart(settings.start),
   traffic: async (settings, log) =>
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
+  reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log, values.released),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values),
@@ -68,11 +69,11 @@ const log = (text) => process.stderr.write(`${text}\n`);
 const all = Object.keys(benches).filter((name) => name !== 'lossy'); // convergence has its table
 const names = positionals.length > 0 ? positionals : all;
 const settings = (values.quick && quick) || (values.long && long) || usual;
-const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'start', 'inspector'];
+const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'reports', 'start', 'inspector'];
 
 cleanUpAtTheEnd();
 buildProgram();
-if (names.some((name) => name !== 'field' && name !== 'scale')) installBenchDependencies();
+if (names.some((name) => !['field', 'reports', 'scale'].includes(name))) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 const machine = describeMachine();
 const sections = [];
