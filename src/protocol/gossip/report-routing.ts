@@ -36,7 +36,7 @@ import {
 } from './next-hop.ts';
 import { type Greeting, isLeading, type RelayLink, RelayPart, type ReportsVerified } from './relay-part.ts';
 import { reportText } from './report.ts';
-import { namedChunks } from './report-attachments.ts';
+import { chunksOf, namedChunks } from './report-attachments.ts';
 import { allowsBrief, detailsOf, upstreamPrefixOf } from './report-details.ts';
 import { dismissedIn } from './report-healing.ts';
 
@@ -338,10 +338,15 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const { outbox } = this.state;
     const handed: HandedBatch[] = [];
     let taken = 0;
-    while (handed.length < reportsLinesMax && taken < outbox.length) {
+    // When a whole fleet fails at once, its reasons must not fill the link faster than reports alone would.
+    const chunks = new Set<string>();
+    const chunkLines = () =>
+      Math.floor([...chunks].reduce((sum, { length }) => sum + length, 0) / shortLineBytesMax);
+    while (handed.length + chunkLines() < reportsLinesMax && taken < outbox.length) {
       const authors = outbox.slice(taken, taken + reportsEntriesMax);
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
+      for (const text of entries.flatMap((report) => Object.values(chunksOf(report)))) chunks.add(text);
       const counts = Object.fromEntries(entries.map(({ count }, index) => [authors[index] ?? '', count]));
       const batch = batches + handed.length + 1;
       handed.push({ linkId, batch, counts, age: 'new' });

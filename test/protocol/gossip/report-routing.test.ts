@@ -1,5 +1,6 @@
 /** How reports find their way to the leader. */
 import { describe, expect, it } from 'vitest';
+import { attach } from '../../../src/protocol/gossip/report-attachments.ts';
 import {
   ByFingerprint,
   encodeMessage,
@@ -8,6 +9,7 @@ import {
   type RelayOutput,
   relayTimes,
   shortLineBytesMax,
+  withChunks,
 } from '../../../src/protocol/index.ts';
 import { leader } from '../fixtures.ts';
 import {
@@ -398,4 +400,51 @@ it('a member that becomes the leader while reports wait for a way confirms the n
   expect(outputs).toContainEqual(
     expect.objectContaining({ linkId: 'a', message: expect.objectContaining({ confirms: 1 }) }),
   );
+});
+
+// g[verify message.chunk]
+it('reports with long attachments get a line each, and do not all leave at once', () => {
+  const reports = [one, other, far].map((fingerprint) => {
+    const list = Array.from({ length: 440 }, (_, index) => `${fingerprint} ${index}`);
+    const { attached, chunks } = attach({ states: { list } });
+    return { fingerprint, report: withChunks({ ...reportOf(fingerprint, 5), attached }, chunks) };
+  });
+  const linked = run(member, greeted('a', one), leaderFrom('a', 1)).state;
+  const { state, outputs } = run(linked, numbersFrom('a', { reports }), { type: 'relay.due' });
+  expect(sent(outputs)).toEqual([
+    ['a', ['one']],
+    ['a', ['other']],
+  ]);
+  expect(sent(run(state, { type: 'relay.due' }).outputs)).toEqual([['a', ['far']]]);
+});
+
+// g[verify report.mixed]
+it('the leader tells at once of a member that drops attachments, and a member with attachments reports again', () => {
+  const said = (author: string, count: number, more: object = {}) => ({
+    ...reportOf(author, count),
+    features: ['chunks'],
+    ...more,
+  });
+  const made = (report: ReturnType<typeof said>) => ({ type: 'report.made', report, now }) as const;
+  const heard = (fingerprint: string, report: ReturnType<typeof reportOf>) =>
+    numbersFrom('a', { reports: [{ fingerprint, report }] });
+  const [uniform, mixed] = [said(leader.fingerprint, 10), said(leader.fingerprint, 11, { mixed: true })];
+  const due = { type: 'report.due' } as const;
+  const again = { do: 'make-report', isForced: true };
+
+  const leading = run(
+    { ...member, fingerprint: leader.fingerprint, rank: 0 },
+    greeted('a', one),
+    due,
+    made(uniform),
+  ).state;
+  expect(run(leading, heard(one, said(one, 5)), due).outputs).not.toContainEqual(again);
+  expect(run(leading, heard(one, reportOf(one, 5)), due).outputs).toContainEqual(again);
+  expect(sent(run(leading, made(mixed)).outputs)).toEqual([['a', ['leader']]]);
+
+  const following = run(member, greeted('a', one), heard(leader.fingerprint, uniform), due).state;
+  const after = (more: object) =>
+    run(following, made(said(own, 5, more)), heard(leader.fingerprint, mixed), due).outputs;
+  expect(after({ attached: attach({ states: {} }).attached })).toContainEqual(again);
+  expect(after({})).not.toContainEqual(again);
 });
