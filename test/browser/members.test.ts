@@ -43,6 +43,9 @@ describe('the members view', () => {
     // Until all members have reported the change, rows move between pages, and a row that comes back is folded.
     await page.getByRole('button', { name: '60 up to date' }).waitFor();
     await page.getByRole('button', { name: 'More about site-2', exact: true }).click();
+    await expect
+      .poll(() => page.locator('[data-app-line="wireguard on site-2"] .mono').textContent())
+      .toMatch(/^vpn-address=10\.200\.0\.3/);
     await page.getByRole('button', { name: 'Groups of site-2' }).click();
     await page.getByLabel('Remove from a group').check();
     await page.getByRole('button', { name: 'Remove from the group' }).click();

@@ -1,28 +1,37 @@
 /**
- * A large grove without its machines: a real leader whose members exist as keys. One of them is linked over the real transport, and
+ * The reference fleet without its machines: a real leader whose members exist as keys. One of them is linked over the real transport, and
  * hands on a signed report of each for every version, as a hub does.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { followedBy } from '../../src/apps/index.ts';
 import { startNode } from '../../src/daemon/index.ts';
-import { packageVersion } from '../../src/operator/index.ts';
-import { formatTimestamp, signReport } from '../../src/protocol/index.ts';
+import { type NodeControl, packageVersion } from '../../src/operator/index.ts';
+import {
+  appOfParam,
+  entryParams,
+  fingerprintOfKey,
+  formatTimestamp,
+  LinkChunks,
+  nameDigests,
+  type PayloadSigner,
+  signReport,
+} from '../../src/protocol/index.ts';
+import type { Report } from '../../src/protocol/types.ts';
+import { sharedSettings, siteSettings } from '../../src/simulation/reference-fleet.ts';
+import { openStore } from '../../src/store/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { hostileEndpoint, openLink, signerOf } from '../processes/hostile-peer.ts';
 import { connectLocally, type Daemon, type Place } from '../processes/support.ts';
 import { startInspected } from './nodes.ts';
 
 const actor = { kind: 'program', id: 'test', display: 'test' } as const;
-const details = {
-  program: packageVersion(),
-  boot: '77',
-  conflicts: [],
-  troubles: [],
-  follows: [],
-  takesSeconds: 0,
-};
+const shared = sharedSettings(signerOf(createEphemeralIdentity()));
+const recipes = shared.change.set ?? [];
+
+type Status = { readonly grove_id: string; readonly current_seq: number; readonly payload_hash: string };
 
 /** So many fit into a line of 4 KiB. */
-const reportsPerLine = 5;
+const reportsPerLine = 4;
 
 export interface LargeGrove {
   readonly leader: Daemon;
@@ -32,34 +41,20 @@ export interface LargeGrove {
 /** The leader is called office, and the `count` others site-1, site-2 and so on. */
 export async function growLargeGrove(place: Place, count: number): Promise<LargeGrove> {
   const hub = createEphemeralIdentity();
-  const identities = [hub, ...Array.from({ length: count - 1 }, () => createEphemeralIdentity())];
-  const founder = await startNode({ dataDir: place.directory('office'), listen: ['127.0.0.1:0'] });
-  await founder.control.execute({ type: 'init', label: 'office' }, actor);
-  const newcomers = identities.map(({ fingerprint: fp }, index) => ({
-    fp,
-    wanted: `site-${index + 1}`,
-    isNumbered: false,
-  }));
-  const enrolled = await founder.control.execute(
-    { type: 'change', change: { kind: 'enrol', newcomers } },
-    actor,
-  );
-  await founder.close();
-  if (!enrolled.ok) throw new Error(enrolled.reason.message);
+  const sites = [hub, ...Array.from({ length: count - 1 }, () => createEphemeralIdentity())].map(signerOf);
+  await foundFleet(place.directory('office'), sites);
 
   const leader = await startInspected(place, 'office');
   const endpoint = await hostileEndpoint(hub);
   const link = await openLink(endpoint, { address: leader.listening[0], fingerprint: leader.fingerprint });
   const client = await connectLocally(leader.dataDir);
+  const chunks = new LinkChunks();
   let reported = 0;
   async function reportAll(): Promise<void> {
     const answer = await client.request('/grove/status', {});
     if (!answer.ok) throw new Error(answer.reason.message);
-    const {
-      grove_id,
-      current_seq: seq,
-      payload_hash: hash,
-    } = answer.value as { grove_id: string; current_seq: number; payload_hash: string };
+    const status = answer.value as Status;
+    const { grove_id, current_seq: seq, payload_hash: hash } = status;
     if (seq === reported) return;
     reported = seq;
     const own = {
@@ -78,13 +73,15 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
         reports: true,
       }),
     );
-    const facts = { seq, hash, lost: [], problems: [], apps: { followed: 0, waiting: 0, failing: 0 } };
-    const about = { groveId: grove_id, at: formatTimestamp(Date.now()), count: Date.now() };
+    const reportOf = reportsAt(status);
     for (let first = 0; first < count; first += reportsPerLine) {
-      const entries = identities
-        .slice(first, first + reportsPerLine)
-        .map((one) => signReport(facts, about, signerOf(one), details));
-      link.send(JSON.stringify({ type: 'reports', rank: 1, entries }));
+      const message = {
+        type: 'reports',
+        rank: 1,
+        entries: sites.slice(first, first + reportsPerLine).map(reportOf),
+      } as const;
+      for (const line of chunks.linesBefore(message)) link.send(Buffer.from(line).toString());
+      link.send(JSON.stringify(message));
       // Lines leave only between turns. On a busy machine, signing all reports in one turn outlasts the leader's wait for the hello.
       await nextTurn();
     }
@@ -102,4 +99,77 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
       await endpoint.close();
     },
   };
+}
+
+/** The recipes are for the group `sites`, so that no real node of a test is asked to run them. */
+async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Promise<void> {
+  const add = sites.map(({ publicKey }) => fingerprintOfKey(publicKey));
+  const newcomers = add.map((fp, index) => ({ fp, wanted: `site-${index + 1}`, isNumbered: false }));
+  const status = await execute(dataDir, [
+    { type: 'init', label: 'office' },
+    { type: 'change', change: { kind: 'capacity', bytes: 4 * 1_048_576 } },
+    { type: 'change', change: { kind: 'enrol', newcomers } },
+  ]);
+  // The leader seals secrets for the keys in its members' reports.
+  const store = openStore({ directory: dataDir });
+  store.keepReports(
+    sites
+      .map(reportsAt(status))
+      .map((report) => ({
+        fingerprint: fingerprintOfKey(report.key),
+        report,
+        heardAt: report.at,
+        since: report.at,
+      })),
+  );
+  store.close();
+  const set = recipes.map((recipe) => ({ ...recipe, on: 'sites' }));
+  const change = { ...shared.change, set, groups: [{ name: 'sites', add, remove: [] }] };
+  await execute(dataDir, [
+    { type: 'change', force: true, ...shared, change },
+    { type: 'change', force: true, ...siteSettings(add) },
+  ]);
+}
+
+async function execute(
+  dataDir: string,
+  commands: readonly Parameters<NodeControl['execute']>[0][],
+): Promise<Status> {
+  const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
+  try {
+    for (const command of commands) {
+      const outcome = await node.control.execute(command, actor);
+      if (!outcome.ok) throw new Error(outcome.reason.message);
+    }
+    return node.control.status() as Status;
+  } finally {
+    await node.close();
+  }
+}
+
+/** Signs the report of a site on which every recipe is healthy with this version. */
+function reportsAt({
+  grove_id: groveId,
+  current_seq: seq,
+  payload_hash: hash,
+}: Status): (site: PayloadSigner) => Report {
+  const apps = recipes.map(({ name, value }) => ({
+    ...({ app: appOfParam(name) ?? name, state: 'running', health: 'healthy', seq } as const),
+    ...entryParams(nameDigests(followedBy(value))),
+  }));
+  const details = {
+    ...{ program: packageVersion(), boot: '77', hasSigners: true, isBrief: true },
+    ...{ conflicts: [], troubles: [], takesSeconds: 0 },
+    follows: recipes.flatMap(({ name, value }) => [name, ...followedBy(value)]),
+    listed: { apps, cutCount: 0, hostname: null, seq },
+  };
+  const facts = {
+    seq,
+    hash,
+    lost: [],
+    problems: [],
+    apps: { followed: apps.length, waiting: 0, failing: 0 },
+  };
+  const about = { groveId, at: formatTimestamp(Date.now()), count: Date.now() };
+  return (site) => signReport(facts, about, site, details);
 }

@@ -1,9 +1,14 @@
 /** The library of scenarios, each with a seed or two: no check finds anything. More seeds: `grove-sim --scenario … --seeds N`. */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { listedAppsOf } from '../../src/protocol/index.ts';
+import { payloadOnDisk } from '../../src/simulation/checks/values-by-the-rules.ts';
 import type { Played } from '../../src/simulation/plan/index.ts';
+import { referenceApps } from '../../src/simulation/reference-fleet.ts';
 import { scenarioNamed, scenarios } from '../../src/simulation/scenarios/index.ts';
+import { referenceFleet } from '../../src/simulation/scenarios/large.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
+import { knownReports } from '../../src/simulation/world/known-reports.ts';
 import { isLongRun, variations } from '../long-run.ts';
 
 /** Smaller groves than the defaults keep the whole library below a minute. */
@@ -26,6 +31,7 @@ const onlyInLongRun = [
     'apps-second-fault',
     'stolen-leader-key',
     'everything',
+    'reference-fleet',
     'six-minutes-offline',
     'six-minutes-offline-strict',
   ],
@@ -100,3 +106,18 @@ describe('a member that was off for six minutes while the leader published', () 
     expect(world.events.get('grove.payload-rejected')).toBeGreaterThan(0);
   });
 });
+
+it.each(variations(nodesDefault, referenceFleet.nodes))(
+  'every site of a reference fleet of %i gets its values, and the leader has the reason of each of its apps',
+  (nodes) => {
+    const { world, violations } = playScenario(referenceFleet, { seed: 1, nodes });
+    onTestFinished(() => world.close());
+    expect(violations).toEqual([]);
+    expect(payloadOnDisk(world.node(1))?.values).toHaveLength(4 * (nodes - 1));
+    const explained = [...knownReports(world.leader)].map(([, { report }]) =>
+      listedAppsOf(report)?.apps.flatMap(({ app, sealedReason }) => (sealedReason === undefined ? [] : app)),
+    );
+    expect(explained).toEqual(Array(nodes).fill(referenceApps));
+  },
+  600_000,
+);

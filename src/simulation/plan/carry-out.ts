@@ -46,6 +46,7 @@ export function carryOut(world: World, action: Action, state: PlanState): void {
     case 'secret':
       setSecret(world, action);
       return;
+    case 'capacity':
     case 'group':
     case 'settings':
     case 'trial':

@@ -36,6 +36,8 @@ export type LevelDeed =
         readonly waves?: readonly (readonly number[] | number)[];
       };
     }
+  /** The leader sets the limit of a version's size. */
+  | { readonly do: 'capacity'; readonly bytes: number }
   /** A person decides on the leader's trial, if it has one. */
   | { readonly do: 'trial'; readonly step: 'promote' | 'abort' | 'resume' };
 
@@ -76,12 +78,14 @@ export const levelSchemas = [
       })
       .optional(),
   }),
+  z.strictObject({ at, do: z.literal('capacity'), bytes: z.int().min(0) }),
   z.strictObject({ at, do: z.literal('trial'), step: z.enum(['promote', 'abort', 'resume']) }),
 ] as const;
 
 export function carryOutOnLevels(world: World, deed: LevelDeed): void {
   if (deed.do === 'settings') changeSettings(world, deed);
   else if (deed.do === 'trial') decideTrial(world, deed.step);
+  else if (deed.do === 'capacity') world.leader.change({ kind: 'capacity', bytes: deed.bytes });
   else {
     const [add, remove] = [fingerprintsOf(world, deed.add), fingerprintsOf(world, deed.remove)];
     world.leader.change({ kind: 'settings', groups: [{ name: deed.group, add, remove }] });

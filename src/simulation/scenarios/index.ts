@@ -17,7 +17,7 @@ import { fullDisks, slowDisks } from './disks.ts';
 import { everything, everythingBriefly } from './everything.ts';
 import { behindNat } from './hubs.ts';
 import { joinThroughEveryMember, leaveAndRejoin } from './joins.ts';
-import { thousandNodes } from './large.ts';
+import { referenceFleet, thousandNodes } from './large.ts';
 import { leaderChanges } from './leaders.ts';
 import { forkingLeader, liars } from './liars.ts';
 import { lostHubs } from './lost-hubs.ts';
@@ -109,6 +109,7 @@ export const scenarios: readonly Scenario[] = [
   signedApps,
   damagedStores,
   thousandNodes,
+  referenceFleet,
 ];
 
 export function scenarioNamed(name: string): Scenario | undefined {

@@ -1,5 +1,8 @@
-/** A grove of a thousand nodes, the size that the product is built for. */
-import type { Action } from '../plan/index.ts';
+/** Groves of the size that the product is built for. */
+import type { Place } from '../../protocol/types.ts';
+import type { Action, Deed } from '../plan/index.ts';
+import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
+import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';
 import type { Scenario } from './scenario.ts';
 import { at, followers, publishes, second } from './steps.ts';
 
@@ -36,3 +39,45 @@ export const thousandNodes: Scenario = {
     };
   },
 };
+
+const sitesAtOnce = 50;
+
+/** Simulated machines cannot run recipes. They trust no signer, and so each reports ten refused apps with their reasons. */
+export const referenceFleet: Scenario = {
+  name: 'reference-fleet',
+  about:
+    'The reference fleet outgrows the default limit while a site is off; then links break and the leader restarts.',
+  nodes: 200,
+  nodesInTurn: 12,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const sites = followers(nodes);
+    const absent = random.pick(sites) ?? 1;
+    const batches = Array.from({ length: Math.ceil(sites.length / sitesAtOnce) }, (_, index) => {
+      const first = index * sitesAtOnce;
+      return siteSettings(sites.slice(first, first + sitesAtOnce).map(String), first + 1);
+    });
+    const deeds: readonly Deed[] = [
+      settingsOf(sharedSettings(simulatedSigner('recipes', new SignatureVerdicts()))),
+      { do: 'stop', node: absent },
+      { do: 'capacity', bytes: 4 * 1_048_576 },
+      ...batches.map(settingsOf),
+      { do: 'break-links', share: 0.1 },
+      { do: 'crash', node: 0 },
+      { do: 'start', node: 0 },
+      { do: 'start', node: absent },
+      { do: 'settings', set: [{ name: 'site-name', on: absent, value: 'moved.example.org' }] },
+    ];
+    return { plan: deeds.flatMap((deed, index) => at((index + 1) * 2 * everyMs, deed)) };
+  },
+};
+
+/** A plan names a site by its node's number, which the fixture was given in place of a fingerprint. */
+function settingsOf({ change: { set = [], secrets = [] } }: FleetChange): Deed {
+  const planned = ({ name, on }: Place) => (on === undefined ? { name } : { name, on: Number(on) });
+  return {
+    do: 'settings',
+    set: set.map((one) => ({ ...planned(one), value: one.value })),
+    secrets: secrets.map(planned),
+  };
+}
