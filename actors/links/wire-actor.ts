@@ -24,12 +24,21 @@ import type {
 import type { Clock, Link } from '../../src/ports/index.ts';
 import {
   announceFirstBytesMax,
+  type ChunkMessage,
   closeCodes,
+  countedValues,
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
   isListed,
+  jsonValuesMax,
+  LinkChunks,
+  lineBytesMax,
   type ProbeMessage,
+  payloadBytesMax,
+  type RosterMessage,
+  readCapacity,
+  tooOldForCapacity,
   utf8Bytes,
 } from '../../src/protocol/index.ts';
 import type {
@@ -42,14 +51,22 @@ import type {
 import { callbackActor, lastingInbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { patchBaseOf } from '../payloads/payload-shelf.ts';
+import { patchBaseOf, type ShelvedPayload } from '../payloads/payload-shelf.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
+import { isProvedMember } from './introductions.ts';
 import { SendSlots } from './send-slots.ts';
 
-type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock'>;
+type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock' | 'signer'>;
 
 /** Messages that bypass the peer actor. */
-type SideMessage = ReportsMessage | ProbeMessage | ReplacedMessage | SetAsideMessage | EnrolmentMessage;
+type SideMessage =
+  | ReportsMessage
+  | ChunkMessage
+  | ProbeMessage
+  | ReplacedMessage
+  | SetAsideMessage
+  | EnrolmentMessage
+  | RosterMessage;
 
 export function wireActor(needs: WireNeeds) {
   const { links, shelf, ports, work, counters } = needs;
@@ -67,10 +84,16 @@ export function wireActor(needs: WireNeeds) {
         return;
       }
       let over = false;
-      let hasGreeted = false;
+      /** The peer's first hello. */
+      let greeting: HelloMessage | null = null;
+      let hasShownRoster = false;
       let isClosing = false;
       /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
-      const toReports = (event: ReportsHeard) => sendFrom(self, system.get(reportsName), event);
+      const toReports = (message: ReportsMessage) => {
+        const heard: ReportsHeard = { type: 'reports.heard', linkId: link.id, message };
+        if (greeting !== null) sendFrom(self, system.get(reportsName), heard);
+      };
+      const [sentChunks, heardChunks] = [new LinkChunks(), new LinkChunks()];
       const end = () => {
         over = true;
         links.drop(link.id);
@@ -82,8 +105,15 @@ export function wireActor(needs: WireNeeds) {
         const payload = shelf.get(wanted);
         // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
         if (payload === null) return;
+        const [isOlder, joins] = [greeting?.large !== true, greeting?.our_seq === 0];
+        // g[impl capacity.older-programs]
+        if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
+          if (joins) return link.close(closeCodes.aborted, tooOldForCapacity);
+          // The peer would close the link, over which its report tells the leader of its program.
+          if (!fitsDefault(payload)) return;
+        }
         const { base, baseSeq = 0 } = wanted;
-        const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload);
+        const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
         const line = patch ?? payload.line;
         // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
         const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
@@ -92,6 +122,7 @@ export function wireActor(needs: WireNeeds) {
           held = wanted;
           return;
         }
+        if (line.length > lineBytesMax && !joins && payload.roster !== null) link.send(payload.roster);
         link.send(line);
         if (!over && link.waitingBytes > 0) slots.take(link, size);
       };
@@ -109,8 +140,8 @@ export function wireActor(needs: WireNeeds) {
         else sendPayload(wanted);
       };
       const pass = (event: WireToPeer) => {
+        if (event.type === 'hello') greeting ??= event;
         tell(event);
-        if (event.type === 'hello') hasGreeted = true;
       };
 
       link.open({
@@ -120,6 +151,8 @@ export function wireActor(needs: WireNeeds) {
           const event = inbox.readNow(() => eventOf(bytes, needs, now));
           if (event === null) return;
           if (event.type === 'version') tell(withLeaderKey(event, link));
+          else if (event.type === 'roster')
+            hasShownRoster ||= isProvedMember(needs, system, link.fingerprint, event);
           else if (event.type === 'probe')
             sendFrom<ProbeHeard>(self, system.get(probesName), {
               type: 'probe.heard',
@@ -134,10 +167,13 @@ export function wireActor(needs: WireNeeds) {
             });
           else if (event.type === 'replaced' || event.type === 'set-aside') {
             const heard = { type: 'replaced.heard', linkId: link.id, message: event };
-            if (hasGreeted) sendFrom(self, system.get(replacedName), heard);
-          } else if (event.type !== 'reports') pass(event);
-          else if (hasGreeted) toReports({ type: 'reports.heard', linkId: link.id, message: event });
+            if (greeting !== null) sendFrom(self, system.get(replacedName), heard);
+          } else if (event.type === 'chunk') {
+            if (greeting !== null) heardChunks.receive(event);
+          } else if (event.type === 'reports') toReports(heardChunks.complete(event));
+          else pass(event);
         },
+        isMember: () => hasShownRoster || isKnownMember(system, link),
         malformed: (detail) => {
           counters.malformedLines += 1;
           tell({ type: 'wire.malformed', detail });
@@ -172,6 +208,7 @@ export function wireActor(needs: WireNeeds) {
         } else if (event.type === 'probe') {
           link.send(encodeProbe(event));
         } else {
+          if (event.type === 'reports') for (const line of sentChunks.linesBefore(event)) link.send(line);
           link.send(event.type === 'hello' ? lineOfHello(event) : work.encodeMessage(event));
         }
       };
@@ -194,6 +231,16 @@ function sendSlotsOf(system: AnyActorRef['system'], clock: Clock): SendSlots {
     clock,
     lastingInbox(() => system.get(endpointName)),
   );
+}
+
+/** A node without a payload has links only to the nodes that its invite or its record names. */
+function isKnownMember(system: AnyActorRef['system'], { fingerprint }: Link): boolean {
+  const { standing } = noticesOf(system).supervisor;
+  return standing === null || isListed(standing.members, fingerprint);
+}
+
+function fitsDefault({ canonical, payload }: ShelvedPayload): boolean {
+  return canonical.length <= payloadBytesMax && countedValues(payload) <= jsonValuesMax;
 }
 
 function isRemoved(system: AnyActorRef['system'], { fingerprint }: Link): boolean {

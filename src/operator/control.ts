@@ -191,10 +191,10 @@ export interface MemberStanding extends NextSteps {
   readonly lost?: boolean;
   /** The version after which it was lost, also an earlier one; null if it was not. */
   readonly lost_after?: number | null;
-  /** The version that is the likely cause of its loss or its failure; null when no version is to blame. */
+  /** The version that is the likely cause of its loss or its first trouble; null when no version is to blame. */
   readonly cause_seq?: number | null;
-  /** Why apps of the member are not up to date, each with a sentence. */
-  readonly troubles?: readonly (AppTrouble & { readonly text: string })[];
+  /** Why apps of the member are not up to date, each with a sentence and the version that is its likely cause. */
+  readonly troubles?: readonly (AppTrouble & { readonly text: string; readonly cause_seq?: number })[];
   /** The release and the features of its program; null for an older program and without a report. */
   readonly program?: string | null;
   readonly features?: readonly string[] | null;
@@ -279,6 +279,8 @@ export interface HistoryEntry {
   readonly next_leader?: NamedMember;
   /** This version names the recovery key of the grove for the first time. */
   readonly names_recovery_key?: true;
+  /** This version sets the grove's capacity. */
+  readonly capacity_bytes?: number;
   /** What this version asks members to try again, such as `shop on clinic-7`. */
   readonly retry?: string;
   /** The version before is not stored here, so `changes` is empty. */
@@ -362,7 +364,7 @@ export interface NodeControl extends TrialControl, SignersControl {
   params(): Verdict<readonly ParamStatus[], Refusal>;
   peers(): Verdict<readonly PeerStatus[], Refusal>;
   /** Answers outside a grove too. Times in its words are of the zone (an IANA name; default: the node's own). */
-  rollout(timeZone?: string): Rollout;
+  rollout(timeZone?: string, failedParams?: readonly string[]): Rollout;
   /** The members of `rollout` that have these fingerprints. */
   standings(fingerprints: ReadonlySet<string>): readonly MemberStanding[];
   /** Null on a node that does not lead. */
@@ -390,7 +392,7 @@ export interface NodeControl extends TrialControl, SignersControl {
    * linked member. With `app-kind`: those whose program knows no signed apps. With `records`: those whose
    * program reads definitions as 0.3.0 does.
    */
-  olderMembers(feature?: 'levels' | 'app-kind' | 'records'): Promise<readonly NamedMember[]>;
+  olderMembers(feature?: 'levels' | 'app-kind' | 'records' | 'capacity'): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

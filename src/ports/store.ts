@@ -3,11 +3,13 @@
  * a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
  */
 
+import type { VersionScope } from '../protocol/index.ts';
 import type { Exposure } from '../protocol/secrets/exposure.ts';
 import type {
   Json,
   Member,
   Param,
+  Payload,
   Report,
   RequestActor,
   Role,
@@ -68,6 +70,8 @@ export interface PayloadCommit extends FollowedRows {
   readonly version: Version;
   /** The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to `version.hash`. */
   readonly canonical: Uint8Array;
+  /** The typed view of `canonical`. */
+  readonly payload?: Payload;
   readonly signature: string;
   /** The members of the payload, for the projections. */
   readonly members: readonly Member[];
@@ -104,6 +108,13 @@ export interface PayloadCommit extends FollowedRows {
   readonly audit?: AuditEntry;
   /** For leaders: what the operator said of the version. */
   readonly message?: string;
+  /** For leaders: what the version touched. */
+  readonly scope?: StoredScope;
+}
+
+export interface StoredScope extends VersionScope {
+  /** The version that it was compared with. */
+  readonly previous: Pick<VersionHead, 'seq' | 'signature'>;
 }
 
 export interface AuditEntry {
@@ -242,6 +253,8 @@ export interface LeadingKeyRow {
 /** The optional methods are those that a store written for 0.2.0 lacks. */
 export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   membership(): Membership | null;
+  /** The payload of the membership, which is read and verified only once. All callers share it. */
+  inForce?(): PayloadInForce | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;
   /** The same without waiting for the disk: it survives a killed process at once, and a power failure a second later. */
@@ -258,6 +271,8 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   projectParams(rows: FollowedRows, seq: number): void;
   /** The message of the version with this hash; null unless this node published it with one. */
   messageOf(hash: string): string | null;
+  /** Null for a version that was committed without a scope, with a very large one, or long ago. */
+  scopeAt?(seq: number, signature: string): StoredScope | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group or lost a role. */
@@ -326,3 +341,7 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
 
 /** A store as the inside of a node sees it. */
 export type CompleteStore = Omit<Required<GroveStore>, 'apps'> & { readonly apps: CompleteAppStore };
+
+export interface PayloadInForce extends Pick<Membership, 'current' | 'leaderKey' | 'revokedAtSeq'> {
+  readonly payload: Payload;
+}

@@ -9,7 +9,15 @@ import * as z from 'zod';
 import { appDefinitionSchema } from '../../apps/definition-schema.ts';
 import { holdMsMax } from '../../apps/rules/index.ts';
 import type { ChangeProgress } from '../../protocol/gossip/change-progress.ts';
-import { membersMax, paramsMax, pastedCharactersMax } from '../../protocol/index.ts';
+import {
+  capacityBytesMax,
+  failedParamsMax,
+  membersMax,
+  paramsMax,
+  pastedCharactersMax,
+  payloadBytesLeaderMax,
+  type RoomUse,
+} from '../../protocol/index.ts';
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
@@ -234,11 +242,15 @@ export const contract = {
   },
   /** The node's state in its grove, with problems and advice. */
   '/grove/status': { role: 'read', params: none, result: result<GroveStatus>() },
-  /** Which members have the newest version, and why the others do not. */
+  /** Which members have the newest version, and why the others do not. Failures with one of `failed_params` come first. */
   '/grove/rollout': {
     role: 'read',
     paged: 'members',
-    params: () => z.strictObject({ time_zone: timeZoneSchema.optional() }),
+    params: () =>
+      z.strictObject({
+        time_zone: timeZoneSchema.optional(),
+        failed_params: z.array(paramNameSchema).max(failedParamsMax).optional(),
+      }),
     result: result<Rollout>(),
   },
   /** On the leader: whether the members that a version concerns have confirmed it. With `values`: the last change of those. */
@@ -272,6 +284,15 @@ export const contract = {
     role: 'admin',
     params: () => z.strictObject({ seq: seqSchema }),
     result: result<Changed>(),
+  },
+  /** The room in a version, and what takes it. */
+  '/grove/capacity': { role: 'read', params: none, result: result<RoomUse>() },
+  /** Raises or lowers the limit on the size of a version, in a new version. */
+  '/grove/capacity/set': {
+    role: 'admin',
+    params: () =>
+      z.strictObject({ bytes_max: countSchema(payloadBytesLeaderMax, capacityBytesMax), ...changeOptions }),
+    result: result<Changed & { readonly bytes_max: number }>(),
   },
 
   // Members
