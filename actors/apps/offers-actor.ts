@@ -184,7 +184,9 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
   const { ports, assignments, files } = round;
   const { apps } = ports.store;
   assignments.begin(definition, leftValuesFor(round, definition), formatTimestamp(ports.clock.now()));
-  files.added();
+  // An app that a healing has revived may have nothing to run, and then only a comparison finds an edit.
+  if (storedApp(ports, text.app).owed === null) files.changed(text.app);
+  else files.added();
   return [
     { type: 'app.happened', events: creationEvents(definition, groveActor(apps.groveId() ?? '', text.seq)) },
     { type: 'app.found', seed: { ...seedOf(storedApp(ports, text.app), []), work: true } },

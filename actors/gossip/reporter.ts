@@ -26,7 +26,7 @@ import type { HealthReader } from '../apps/health-records.ts';
 import type { RefusedFile } from '../apps/live-apps.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
 import type { NodePorts } from '../grove-ports.ts';
-import { openHealing } from '../payloads/healing-notes.ts';
+import { openHealing, storageCodes } from '../payloads/healing-notes.ts';
 import type { PayloadShelf } from '../payloads/payload-shelf.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
@@ -258,11 +258,8 @@ export class Reporter {
       () => openHealing(ports.store),
       () => null,
     );
-    const { disk, damage } = ports.store.care.condition();
     const ofNode = [
-      ...(disk === null ? [] : [`disk-${disk}`]),
-      ...(damage === null ? [] : ['store-damaged']),
-      ...(supervisor().wayBack == null ? [] : ['version-lost']),
+      ...storageCodes(ports.store.care.condition(), supervisor().wayBack != null),
       ...(followsRemoved ? ['removed-key-leads'] : []),
       ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),

@@ -1,8 +1,14 @@
-/** Reads and ends the notes that a healing leaves in the store. */
+/** Reads and ends the notes that a healing leaves in the store, and says what a report tells of the store. */
 import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.ts';
+import type { StoreCondition } from '../../src/ports/store-care.ts';
 
 /** The member has its version again. A signed app that this version does not assign will not come back. */
-export function endWayBack(store: CompleteStore): void {
+export function endWayBack(store: CompleteStore, createdAt: string): void {
+  // Local apps that have waited for the grove's values.
+  for (const { definition, installed } of store.notes().lostApps ?? []) {
+    const first = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+    if (definition !== undefined) store.apps.createApp({ definition, installed, createdAt, ...first });
+  }
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
   const { lostApps, unconfirmedApps } = store.notes();
@@ -28,13 +34,28 @@ export function floorOfWayBack(store: CompleteStore): GroveFloor | null {
 }
 
 // g[impl healing.told]
-/** The last healing, without the lost parts that are back, such as the apps of `apps_dir`. */
+/** The last healing, without the lost values that were set again. */
 export function openHealing(store: CompleteStore): Healing | null {
   const { apps } = store;
   const { healing = null } = store.notes();
   const isBack = ({ app, param }: Healing['lost'][number]) =>
-    param === undefined
-      ? apps.app(app) !== null
-      : apps.values(app).some(({ name, value }) => name === param && value !== null);
+    apps.values(app).some(({ name, value }) => name === param && value !== null);
   return healing && { ...healing, lost: healing.lost.filter((part) => !isBack(part)) };
+}
+
+// g[impl healing.unwritable] g[impl healing.unrecorded]
+/** The codes of the store's problems. A copy in memory may lack a version that the disk still has, and so claims no loss. */
+export function storageCodes(
+  { disk, access, unwritable, unrecorded, damage }: StoreCondition,
+  lacksVersion: boolean,
+): readonly string[] {
+  return [
+    ...(disk === null ? [] : [`disk-${disk}`]),
+    ...(access === 'denied' ? ['store-denied'] : []),
+    // Also beside `store-denied`, which a leader of 0.4.0 does not know.
+    ...(access === undefined ? [] : ['store-unreadable']),
+    ...(damage === null ? [] : ['store-damaged']),
+    ...(unrecorded === undefined ? [] : ['record-unwritable']),
+    ...(lacksVersion && unwritable === null ? ['version-lost'] : []),
+  ];
 }

@@ -151,7 +151,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
       receive((event) =>
         whenStoreFails(
           () => {
-            if (event.type === 'way-back.ended') endWayBack(store);
+            if (event.type === 'way-back.ended') endWayBack(store, formatTimestamp(ports.clock.now()));
             else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },

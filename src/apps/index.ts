@@ -36,7 +36,7 @@ export { signalQuietly } from './leftover-processes.ts';
 export { comparedTexts } from './render-file.ts';
 export { type ResolvedApp, resolveApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
-export { openSecretBox, secretKeyFileName } from './secret-box.ts';
+export { isSealedWith, openSecretBox, readSecretKey, secretKeyFileName } from './secret-box.ts';
 export {
   checkAppValue,
   isUnchangedSince,

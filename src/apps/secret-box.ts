@@ -66,6 +66,15 @@ export function openSecretBox(dataDirectory: string): SecretBox {
   };
 }
 
+/** The key in a data directory. Null when its file is gone or has another size. */
+export function readSecretKey(dataDirectory: string): KeyVerdict {
+  return readKey(join(dataDirectory, secretKeyFileName));
+}
+
+export function isSealedWith(key: Buffer, sealed: string): boolean {
+  return sealedPattern.exec(sealed)?.[1] === keyId(key).toString('base64url');
+}
+
 const howToRecover = 'restore it from a backup, or set the secret anew';
 
 interface Sealed {

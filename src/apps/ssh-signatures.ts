@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
-import { isCode } from '../files/index.ts';
+import { isCode, isDiskFull } from '../files/index.ts';
 import {
   printable,
   readSignedApp,
@@ -15,6 +15,7 @@ import {
   type Verdict,
 } from '../protocol/index.ts';
 import { withLineFeeds } from '../text/index.ts';
+import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
 
 const verifyTimeoutMs = 30_000;
@@ -90,7 +91,7 @@ export async function fingerprintOfKeyFile(keyFile: string, environment: Environ
 
 /** `ssh-keygen` gets a list of its own, so a line with options in root's file can never count. */
 function checkSignature({ text, signature }: SignedApp, trusted: SignerKey | null, environment: Environment) {
-  return inTemporaryDirectory(async (directory) => {
+  const checkIn = async (directory: string) => {
     const [signatureFile, signersFile] = [join(directory, 'signature'), join(directory, 'signers')];
     await writeFile(signatureFile, signature);
     if (trusted !== null) await writeFile(signersFile, `signer ${trusted.key}\n`);
@@ -100,11 +101,19 @@ function checkSignature({ text, signature }: SignedApp, trusted: SignerKey | nul
       text,
       scrubEnvironment(environment),
     );
+  };
+  return inTemporaryDirectory(checkIn).catch((error: unknown) => {
+    // The app may be the one that makes room.
+    if (!isDiskFull(error)) throw error;
+    return inTemporaryDirectory(checkIn, memoryDirectoryDefault);
   });
 }
 
-async function inTemporaryDirectory<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
-  const directory = await mkdtemp(join(tmpdir(), 'seedling-signature-'));
+async function inTemporaryDirectory<Result>(
+  work: (directory: string) => Promise<Result>,
+  parent = tmpdir(),
+): Promise<Result> {
+  const directory = await mkdtemp(join(parent, 'seedling-signature-'));
   try {
     return await work(directory);
   } finally {

@@ -1,7 +1,8 @@
 /** Looks for damage in the files that a backup would be made of. Changes nothing. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { inDataDirectory, UnsafeLinkError } from '../files/index.ts';
+import { readSecretKey, secretKeyFileName } from '../apps/index.ts';
+import { dropPageCache, inDataDirectory, UnsafeLinkError } from '../files/index.ts';
 import {
   findDamage,
   isHealable,
@@ -19,16 +20,16 @@ export interface Examined {
   readonly damage: string | null;
   /** The node heals a damaged database at its next start. */
   readonly heals: boolean;
-  /** Paths of the copies of the record, and of the key in it, that are not whole. */
+  /** Paths of the copies of the record, and of the keys in it, that are not whole. */
   readonly damagedCopies: readonly string[];
 }
 
 /** Null where no node has run, and where the database cannot be opened for another reason than damage. */
 export function examineNode(directory: string): Examined | null {
+  const names = [...recordFiles, keyFileName, secretKeyFileName];
+  dropPageCache(names.map((name) => join(directory, name)));
   try {
-    const { record, damagedCopies } = inDataDirectory(directory, [...recordFiles, keyFileName], () =>
-      readCopies(directory),
-    );
+    const { record, damagedCopies } = inDataDirectory(directory, names, () => readCopies(directory));
     if (record === null && !existsSync(join(directory, databaseFileName))) return null;
     return { damage: findDamage(directory), heals: isHealable(record?.node), damagedCopies };
   } catch (error) {
@@ -45,8 +46,14 @@ function readCopies(directory: string) {
   const names = [
     ...recordFiles.filter((_, index) => copies[index] === null),
     ...(isKeyWhole(directory, record) ? [] : [keyFileName]),
+    ...(isAppsKeyWhole(directory, record) ? [] : [secretKeyFileName]),
   ];
   return { record, damagedCopies: names.map((name) => join(directory, name)) };
+}
+
+function isAppsKeyWhole(directory: string, { machine }: StoredRecord): boolean {
+  const found = readSecretKey(directory);
+  return machine.appsKey === undefined || !found.ok || found.value?.toString('base64') === machine.appsKey;
 }
 
 function isKeyWhole(directory: string, { machine }: StoredRecord): boolean {

@@ -1,8 +1,20 @@
-/** `oi.address`: where commands on this machine find the node. A full disk delays it, and keeps nothing else from working. */
+/**
+ * `oi.address`: where commands on this machine find the node. A full disk may have no block for it, so a node that stops keeps the file
+ * under a spare name. Without that file a full disk delays `oi.address`, and keeps nothing else from working.
+ */
 
-import { rmSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  ftruncateSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { isCode, replaceFileDurably } from '../files/index.ts';
+import { isCode, isDiskFull, replaceFileDurably } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { errorText, problemOf } from '../protocol/index.ts';
@@ -10,6 +22,8 @@ import type { NodeLog } from './log.ts';
 
 /** Delay before a failed write is tried again. */
 export const addressFileRetryMs = 5_000;
+
+const spareName = 'reserve.address';
 
 export interface AddressFile {
   /** The problem to report while the file cannot be written. */
@@ -23,19 +37,28 @@ export interface AddressFileOptions {
   readonly listening: readonly string[];
   readonly clock: Clock;
   readonly log: NodeLog;
+  /** Keeps the file's block for the next start. */
+  readonly keepsSpare?: boolean;
 }
 
 // i[impl daemon.address-file]
 /** Writes the file at once. If that fails, it reports a problem and retries. */
-export function writeAddressFile({ dataDir, listening, clock, log }: AddressFileOptions): AddressFile {
+export function writeAddressFile({
+  dataDir,
+  listening,
+  clock,
+  log,
+  keepsSpare,
+}: AddressFileOptions): AddressFile {
   const path = join(dataDir, addressFileName);
+  const spare = join(dataDir, spareName);
   const bytes = Buffer.from(`${listening.join('\n')}\n`);
   let problem: Problem | null = null;
   let retry: unknown = null;
 
   function attempt(): void {
     try {
-      replaceFileDurably(path, bytes, 0o600);
+      replaceOrReuse(path, spare, bytes);
     } catch (error) {
       const reason = errorText(error);
       problem = problemOf('no-address-file', { path, reason, retryMs: addressFileRetryMs });
@@ -52,11 +75,32 @@ export function writeAddressFile({ dataDir, listening, clock, log }: AddressFile
     remove: () => {
       clock.clearTimeout(retry);
       // After a failed write, a file with this name was written by somebody else and stays.
+      if (problem !== null) return;
       try {
-        if (problem === null) rmSync(path, { force: true });
+        if (keepsSpare) renameSync(path, spare);
+        else rmSync(path);
       } catch (error) {
-        if (!isCode(error, 'EROFS')) throw error;
+        if (isDiskFull(error)) rmSync(path);
+        else if (!isCode(error, 'EROFS', 'ENOENT')) throw error;
       }
     },
   };
+}
+
+function replaceOrReuse(path: string, spare: string, bytes: Buffer): void {
+  try {
+    replaceFileDurably(path, bytes, 0o600);
+  } catch (error) {
+    // A killed node has left its block under the first name.
+    if (isDiskFull(error) && existsSync(path)) renameSync(path, spare);
+    if (!isDiskFull(error) || !existsSync(spare)) throw error;
+    const file = openSync(spare, constants.O_WRONLY | constants.O_NOFOLLOW);
+    try {
+      writeFileSync(file, bytes);
+      ftruncateSync(file, bytes.length);
+    } finally {
+      closeSync(file);
+    }
+    renameSync(spare, path);
+  }
 }

@@ -5,7 +5,15 @@ import { join } from 'node:path';
 import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
 import { isService, localKeyFileName } from '../operator/index.ts';
-import { databaseFiles, loadStore, type NodeStore, openStore, recordFiles } from '../store/index.ts';
+import {
+  databaseFiles,
+  deleteDamagedCopies,
+  loadStore,
+  type NodeStore,
+  openStore,
+  recordFiles,
+  spareLogName,
+} from '../store/index.ts';
 import {
   fingerprintFileName,
   hasIdentity,
@@ -15,7 +23,7 @@ import {
 } from '../transport/index.ts';
 
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
-const copiedSecrets = [...recordFiles, keyFileName, localKeyFileName, tokenFileName];
+const copiedSecrets = [...recordFiles, spareLogName, keyFileName, localKeyFileName, tokenFileName];
 
 // i[impl daemon.new-identity]
 /**
@@ -40,6 +48,9 @@ function replaceKeys(dataDir: string): readonly string[] {
     // The database comes first: after a crash in between, the command can be run again.
     const wasMember = leaveGrove(store, dataDir);
     store.enrolments.forgetIdentity();
+    // The old key opens the secrets in the payloads of free pages and of damaged databases.
+    store.space.vacuum();
+    deleteDamagedCopies(dataDir);
     for (const name of copiedSecrets) rmSync(join(dataDir, name), { force: true });
     lines = [
       `new identity fingerprint=${loadIdentity(dataDir).fingerprint}`,

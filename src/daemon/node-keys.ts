@@ -1,7 +1,8 @@
 /** The node's key, its second copy in the record, and the other files beside the database that a disk may damage. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFileDurably } from '../files/index.ts';
+import { secretKeyFileName } from '../apps/index.ts';
+import { dropPageCache, replaceFileDurably } from '../files/index.ts';
 import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
 import type { StoreCare } from '../ports/index.ts';
 import { type MachineRecord, readRecord, type StoredRecord } from '../store/index.ts';
@@ -13,6 +14,7 @@ import {
   loadIdentity,
   loadIdentityFile,
 } from '../transport/index.ts';
+import type { AppsKey } from './apps-key.ts';
 import type { NodeLog } from './log.ts';
 
 /** Two keys that were made apart share more of their 32 bytes once in five million times. */
@@ -38,7 +40,13 @@ export function loadNodeIdentity(dataDir: string, record: StoredRecord | null, l
   return identity;
 }
 
-export function mendKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
+/** For the regular check, which has to read the disk. */
+export function checkKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
+  dropPageCache([keyFileName, localKeyFileName, secretKeyFileName].map((name) => join(dataDir, name)));
+  mendKeyFiles(dataDir, identity, log);
+}
+
+function mendKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
   // Loading writes `oi.fingerprint` when that is wrong.
   mendKey(join(dataDir, keyFileName), identity, log, () => loadIdentity(dataDir));
 }
@@ -52,7 +60,8 @@ export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): st
   try {
     ensureLocalOperatorKey(dataDir);
   } catch (error) {
-    if (care.condition().disk === null) throw error;
+    const { disk, unwritable } = care.condition();
+    if (disk === null && unwritable === null) throw error;
     log.warn(
       { err: error },
       'commands on this machine have no key until the node starts on a disk that takes writes',
@@ -90,12 +99,16 @@ function isNear(found: Buffer, right: Buffer): boolean {
   return found.subarray(-32).filter((byte, index) => byte === seed[index]).length > sharedBytesMax;
 }
 
-export function machineRecordOf(dataDir: string, identity: Identity): () => MachineRecord {
+export function machineRecordOf(dataDir: string, identity: Identity, appsKey: AppsKey): () => MachineRecord {
   const key = bytesOf(identity).toString('base64');
-  return () => ({
-    key,
-    listensEverywhere: existsSync(join(dataDir, listenEverywhereFileName)),
-  });
+  return () => {
+    const sealing = appsKey.mend();
+    return {
+      key,
+      ...(sealing !== null && { appsKey: sealing.toString('base64') }),
+      listensEverywhere: existsSync(join(dataDir, listenEverywhereFileName)),
+    };
+  };
 }
 
 /** Null for a damaged file. Throws `IdentityError` for a mistake that only an operator can have made, such as a wrong mode. */

@@ -42,6 +42,7 @@ import {
 } from '../transport/index.ts';
 import { writeAddressFile } from './address-file.ts';
 import { type AppPorts, createAppPorts } from './app-ports.ts';
+import { AppsKey } from './apps-key.ts';
 import { debugState } from './control/debug-state.ts';
 import { InvitedDials } from './control/invited-dials.ts';
 import { noteEarlierKeyPlace } from './control/kept-recovery-key.ts';
@@ -58,7 +59,7 @@ import {
   loadInspector,
   offerFeeds,
 } from './node-inspector.ts';
-import { keepLocalKey, loadNodeIdentity, machineRecordOf, mendKeyFiles, ownRecord } from './node-keys.ts';
+import { checkKeyFiles, keepLocalKey, loadNodeIdentity, machineRecordOf, ownRecord } from './node-keys.ts';
 import { ipv4Problems } from './problems/ipv4-problem.ts';
 import { leaderClockAhead } from './problems/leader-clock.ts';
 import { networkDiskProblems } from './problems/network-disk.ts';
@@ -158,9 +159,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   try {
     const identity = loadNodeIdentity(dataDir, record, log);
     const wasEverywhere = mendListening(dataDir, record, keeping, log);
-    await keeping.keepRecord(machineRecordOf(dataDir, identity));
+    const appsKey = new AppsKey(dataDir, record, log);
+    await keeping.keepRecord(machineRecordOf(dataDir, identity, appsKey));
     keeping.watch((news) => {
-      if (news === 'checked') mendKeyFiles(dataDir, identity, log);
+      if (news === 'checked') checkKeyFiles(dataDir, identity, log);
     });
     const limits = options.limits === undefined ? {} : { limits: options.limits };
     const endpoint = await createEndpoint({
@@ -183,7 +185,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
         log.debug({ detail: libsodium.reason }, 'no libsodium on this machine: signatures use OpenSSL');
       const instruments = await loadInspector(options);
       const node = assemble(
-        { ...options, log, byDefault },
+        { ...options, log, byDefault, appsKey },
         keeping,
         endpoint,
         createNodeSigner(identity),
@@ -271,7 +273,11 @@ interface AssembledNode extends Omit<StartedNode, 'inspector' | 'metricsUrl'> {
 }
 
 function assemble(
-  options: NodeOptions & { readonly log: NodeLog; readonly byDefault: DefaultListening | null },
+  options: NodeOptions & {
+    readonly log: NodeLog;
+    readonly byDefault: DefaultListening | null;
+    readonly appsKey: AppsKey;
+  },
   keeping: HealingStore,
   endpoint: Endpoint,
   signer: ReturnType<typeof createNodeSigner>,
@@ -301,7 +307,15 @@ function assemble(
   const system = createSystem(
     options,
     [options.inspect, instruments?.inspect].filter((observer) => observer !== undefined),
-    { ...systemPorts, host, transport, store, signer, ...apps.ports },
+    {
+      ...systemPorts,
+      host,
+      transport,
+      store,
+      signer,
+      ...apps.ports,
+      secrets: options.appsKey.guarding(apps.ports.secrets),
+    },
     reachOf(endpoint.listening, advertise).onLoopback,
   );
   apps.system.appsDir = options.appsDir ?? null;
@@ -392,7 +406,13 @@ function assemble(
     const { parts, seq, lostSeq } = repaired;
     system.events.append({ type: 'grove.store-repaired', parts, seq, lost_seq: lostSeq });
   }
-  const addressFile = writeAddressFile({ dataDir, listening: endpoint.listening, clock: systemClock, log });
+  const addressFile = writeAddressFile({
+    dataDir,
+    listening: endpoint.listening,
+    clock: systemClock,
+    log,
+    keepsSpare: true,
+  });
   whenAppsStart(system, () => void definitions.apply(apps.system.appsDir, control.apps));
   system.supervisor.on('grove.retry-asked', ({ param }) => {
     if (param === null) definitions.retry(control.apps);
@@ -438,7 +458,7 @@ function assemble(
   };
 }
 
-/** Calls `begin` when the apps run for the first time, and again after each healing, which may have lost the apps of files. */
+/** Calls `begin` when the apps run for the first time, and whenever they have waited for the store. */
 function whenAppsStart({ supervisor }: NodeSystem, begin: () => void): void {
   let isDue = true;
   const look = ({ context }: ReturnType<typeof supervisor.getSnapshot>) => {
@@ -446,9 +466,6 @@ function whenAppsStart({ supervisor }: NodeSystem, begin: () => void): void {
     isDue = context.appsWait === true;
     if (begins) begin();
   };
-  supervisor.on('grove.store-healed', () => {
-    isDue = true;
-  });
   // `createGroveSystem` reports a failure of the supervisor.
   supervisor.subscribe({ next: look, error: () => {} });
   look(supervisor.getSnapshot());

@@ -64,3 +64,7 @@ export function syncDirectory(path: string): void {
 export function isCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
+
+export function isDiskFull(error: unknown): boolean {
+  return isCode(error, 'ENOSPC', 'EDQUOT');
+}

@@ -1,8 +1,9 @@
 /** Exports of the functions for files and directories. */
 export { makeDirectory } from './directory.ts';
 export { type Disk, diskOf } from './disk.ts';
-export { createFileDurably, isCode, replaceFileDurably, syncDirectory } from './durable-file.ts';
+export { createFileDurably, isCode, isDiskFull, replaceFileDurably, syncDirectory } from './durable-file.ts';
 export { fileReason, writeReason } from './file-reason.ts';
+export { dropPageCache } from './page-cache.ts';
 export { pidFileName, readPid, runningPid } from './pid-file.ts';
 export { expandHome, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
 export {

@@ -19,7 +19,14 @@ import {
   verifySignedApp,
 } from '../apps/index.ts';
 import { type AppDefinition, localAppWins, templateFileBytesMax } from '../apps/rules/index.ts';
-import { fileReason, isCode, readTextFile, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import {
+  fileReason,
+  isCode,
+  isDiskFull,
+  readTextFile,
+  replaceFileDurably,
+  syncDirectory,
+} from '../files/index.ts';
 import type { OfferRefusal, RunningTask } from '../ports/index.ts';
 import { paramOfApp, printable, readSignedApp, type SignedApp, type Verdict } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
@@ -251,12 +258,18 @@ export class SignedApps {
   ): void {
     const record = this.#read(name);
     if (roles.every((role) => record?.[role]?.signature === verified.signature)) return;
-    this.#write(name, {
-      user,
-      running: verified,
-      ...record,
-      ...Object.fromEntries(roles.map((role) => [role, verified])),
-    });
+    try {
+      this.#write(name, {
+        user,
+        running: verified,
+        ...record,
+        ...Object.fromEntries(roles.map((role) => [role, verified])),
+      });
+    } catch (error) {
+      // The app may be the one that makes room. A text that is not noted is only verified again.
+      if (!isDiskFull(error)) throw error;
+      this.#options.warn(this.#unusable(name, error));
+    }
   }
 
   #refuse(hear: Hear, message: string): RunningTask {

@@ -34,6 +34,10 @@ export interface RecordedApp {
   readonly isDefinitionGood: boolean;
   readonly hasWorked: boolean;
   readonly isPrepared: boolean;
+  /** With `on_drift: report`: the app has to run although its values are as before. */
+  readonly isRunPending?: true;
+  /** Of a local app, while it waits in `lostApps`. */
+  readonly definition?: AppDefinition;
   readonly installed: boolean;
   readonly hold: AppHold | null;
   /** Why the wanted state was found bad. */
@@ -50,11 +54,13 @@ export interface HealingNotes {
   readonly recordSerial?: number;
   /** Set until the node has the confirmed version again. */
   readonly wayBack?: WayToGrove | null;
-  /** Apps whose definition has not come back yet. */
+  /** Apps that wait for the grove to bring their definition or their long values. */
   readonly lostApps?: readonly RecordedApp[] | null;
   /** The apps that had an unconfirmed change, until it is undone or the app is back. */
   readonly unconfirmedApps?: readonly RecordedApp[] | null;
   readonly healing?: Healing | null;
+  /** On the leader: when it found that its database had lost writes, and the id for `dismiss`. */
+  readonly lostWrites?: Pick<Healing, 'at' | 'id'> | null;
   /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
   readonly dismissedLosses?: { readonly [fingerprint: string]: string };
 }
@@ -63,6 +69,10 @@ export interface StoreCondition {
   readonly disk: 'full' | 'read-only' | null;
   /** Why the store works on a copy in memory, which ends with the process; null while it writes to its disk. */
   readonly unwritable: string | null;
+  /** Set when the store works on such a copy because of the rights of its files, or because reads fail. */
+  readonly access?: 'denied' | 'unreadable';
+  /** Why the record could not be written, until it could. */
+  readonly unrecorded?: string;
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;
   /** The damage that the last opening of the store has healed. */
@@ -74,7 +84,7 @@ export type StoreNews =
   | 'changed'
   /** A regular check has found every page whole. It is time for the checks that the store cannot make itself. */
   | 'checked'
-  /** The database is damaged, or its disk takes writes again. Repeated until `reopen` is called. */
+  /** The database is damaged, its disk takes writes again, or something lost can be read again. Repeated until `reopen` is called. */
   | 'reopen-due';
 
 export interface StoreCare {

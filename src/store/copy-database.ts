@@ -3,14 +3,15 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { inDataDirectory, isRoot } from '../files/index.ts';
+import { dropPageCache, inDataDirectory, isRoot } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { Connection } from './database.ts';
 import { refuseNewerSchema, shippedMigrations } from './migrate.ts';
 import { openStore } from './open-store.ts';
-import { StoreError, wrapErrors } from './store-error.ts';
+import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from './store-error.ts';
 
 export const databaseName = 'grove.db';
+export const logName = `${databaseName}-wal`;
 export const databaseFiles = ['', '-wal', '-shm', '-journal'].map((ending) => databaseName + ending);
 
 /**
@@ -83,23 +84,26 @@ export function readDatabaseCopy(image: Uint8Array): Membership | null {
 }
 
 // g[impl healing.daily]
-/** Reads every page of a data directory's database, also while its node runs. Returns the damage, or null. Throws `StoreError`. */
+/** Reads every page of a data directory's database from the disk, also while its node runs. Returns the damage, or null. Throws `StoreError`. */
 export function findDamage(directory: string): string | null {
   const path = join(directory, databaseName);
   // SQLite would create a missing database, and delete the log of an empty one.
   const size = statSync(path, { throwIfNoEntry: false })?.size;
   if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
+  dropPageCache([path, join(directory, logName)]);
   try {
-    const source = openSource(directory);
-    try {
-      source.checkPages();
-    } finally {
-      source.close();
-    }
+    withRereads(() => {
+      const source = openSource(directory);
+      try {
+        source.checkPages();
+      } finally {
+        source.close();
+      }
+    });
     return null;
   } catch (error) {
-    if (!(error instanceof StoreError) || error.code !== 'corrupt') throw error;
-    return `${path} is damaged (${String(error.details.reason)})`;
+    if (!mayBeDamage(error)) throw error;
+    return `${path} ${isReadError(error) ? 'cannot be read' : 'is damaged'} (${String(error.details.reason)})`;
   }
 }
 

@@ -29,6 +29,8 @@ export interface ConnectionOptions {
   readonly pageBytes?: number;
   /** Neither the file nor its log is changed. */
   readonly isReadOnly?: boolean;
+  /** The log's index is in memory and needs no file. No other connection can open the database then. */
+  readonly isExclusive?: boolean;
 }
 
 const pagesMax = 0x7fff_ffff;
@@ -57,6 +59,8 @@ export class Connection {
     try {
       // SQLite gives its journal files the mode of the database file, so the mode is set before the first write.
       if (this.path !== ':memory:') wrapErrors(this.path, () => chmodSync(this.path, 0o600));
+      // No other connection can open a database in memory, so no transaction needs to take a lock.
+      if (this.path === ':memory:' || options.isExclusive) this.pragma('locking_mode = exclusive');
       // In memory there may be thousands, most of whose tables hold a few rows.
       if (this.path === ':memory:') this.pragma(`page_size = ${options.pageBytes ?? memoryPageBytes}`);
       // In write-ahead mode SQLite's default does not flush every commit: a power failure could take back a
@@ -68,8 +72,6 @@ export class Connection {
         this.pragma('fullfsync = on');
         this.pragma('checkpoint_fullfsync = on');
       }
-      // No other connection can open a database in memory, so no transaction needs to take a lock.
-      if (this.path === ':memory:') this.pragma('locking_mode = exclusive');
       this.pragma('foreign_keys = on');
       this.pragma(`journal_size_limit = ${writeAheadLogBytesMax}`);
       this.pragma(`wal_autocheckpoint = ${checkpointPages}`);
@@ -189,10 +191,10 @@ export class Connection {
     };
   }
 
-  /** Carries all of the log over into the database, flushed, and begins the log anew. */
-  checkpoint(): void {
+  /** Carries all of the log over into the database, flushed, and begins the log anew. With `RESTART` its file keeps its blocks. */
+  checkpoint(mode: 'TRUNCATE' | 'RESTART' = 'TRUNCATE'): void {
     this.#flushAs(this.#durability);
-    if (this.pragma('wal_checkpoint(TRUNCATE)') === 0) return;
+    if (this.pragma(`wal_checkpoint(${mode})`) === 0) return;
     throw new StoreError(
       'busy',
       `another program reads ${this.path}: close the shell or backup that has it open`,

@@ -2,9 +2,11 @@
 
 export { copyDatabase, databaseFiles, findDamage, loadStore, readDatabaseCopy } from './copy-database.ts';
 export type { PayloadCells } from './encoding.ts';
+export { deleteDamagedCopies } from './healing/damaged-files.ts';
 export { heal } from './healing/heal.ts';
 export { HealingStore } from './healing/healing-store.ts';
-export { isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
+export { spareLogName } from './healing/log-file.ts';
+export { hasLocalState, isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
 export {
   type MachineRecord,
   readRecord,

@@ -39,12 +39,15 @@ export const flushDelayMs = 950;
 export const memoryPageBytes = 1_024;
 /** SQLite's own cache, which would fill 16 MB with history and events. The system caches the file too. */
 export const cacheKibibytes = 256;
-/** The write-ahead log is cut back to this size after a checkpoint. */
-export const writeAheadLogBytesMax = 16 * 1024 * 1024;
+/** The write-ahead log is cut back to this size after a checkpoint. It includes a member's reserve for the largest payload. */
+export const writeAheadLogBytesMax = 48 * 1024 * 1024;
 /** Pages of the log after which SQLite carries them over into the database, and everything waits for the disk twice. */
 export const checkpointPages = 4_000;
 /** After this many flushed transactions the log is carried over, and written again from its start. */
 export const rewindAfterWrites = 16;
+
+/** A read that fails is made this often at once. */
+export const readAttemptsMax = 3;
 
 /** A starting node asks for the directory lock this often, this long each time, before it gives up without knowing the holder. */
 export const lockAttemptsMax = 20;

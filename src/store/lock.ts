@@ -6,7 +6,15 @@
 import { chmodSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { isCode, isLink, makeDirectory, pidFileName, readPid, runningPid } from '../files/index.ts';
+import {
+  isCode,
+  isDiskFull,
+  isLink,
+  makeDirectory,
+  pidFileName,
+  readPid,
+  runningPid,
+} from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
@@ -35,7 +43,7 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
       announce(directory, log);
     } catch (error) {
       // Without `lock.pid` the lock holds all the same.
-      if (!isCode(error, 'ENOSPC', 'EDQUOT')) {
+      if (!isDiskFull(error)) {
         database.close();
         throw error;
       }

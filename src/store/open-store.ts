@@ -18,6 +18,7 @@ import { floorsTable } from './floors.ts';
 import { forkEvidenceTable } from './fork-evidence.ts';
 import { formerMembersTable } from './former-members.ts';
 import { notesTable } from './grove-notes.ts';
+import { type DatabaseSpace, databaseSpace } from './healing/database-space.ts';
 import { type Recording, recordingOf } from './healing/recording.ts';
 import { revivingApps } from './healing/revive-app.ts';
 import { type HistoryReading, historyTable } from './history.ts';
@@ -62,12 +63,15 @@ export interface OpenStoreOptions {
   readonly isUsed?: boolean;
   /** Reads every page first, and refuses a damaged or empty database. */
   readonly checksPages?: boolean;
+  /** For a disk without room for `grove.db-shm`. No other process can read the database then. */
+  readonly isExclusive?: boolean;
 }
 
 export type NodeStore = CompleteStore & {
   readonly operatorKeys: OperatorKeyStore;
   readonly enrolments: EnrolmentStore;
   readonly recording: Recording;
+  readonly space: DatabaseSpace;
   /** The whole database as it is now: a backup, to open another one in memory from. */
   image(): Uint8Array;
   /** Null when nothing was damaged. */
@@ -147,7 +151,8 @@ function connect(options: OpenStoreOptions): Connections {
   const bound = options.databaseBytesMax === undefined ? {} : { databaseBytesMax: options.databaseBytesMax };
   const image = options.image === undefined ? {} : { image: options.image };
   if (options.isUsed === true) refuseEmpty(path);
-  const durable = new Connection({ path, durability: 'full', ...bound, ...image });
+  const { isExclusive = false } = options;
+  const durable = new Connection({ path, durability: 'full', isExclusive, ...bound, ...image });
   try {
     const migrations = shippedMigrations();
     refuseNewerSchema(durable, migrations);
@@ -272,6 +277,7 @@ function assemble(
     apps: revivingApps(durable, appsTable(connections, mappings, tables.params.assigned), notes),
     care: plainCare,
     recording: recordingOf(durable, tables),
+    space: databaseSpace(durable),
     operatorKeys: operatorKeysTable(durable),
     enrolments: enrolmentTables(durable),
     image: () => durable.image(),

@@ -2,6 +2,7 @@
 import SqliteDatabase from 'better-sqlite3';
 import type { StoreErrorCode } from '../ports/store.ts';
 import type { Json } from '../protocol/types.ts';
+import { readAttemptsMax } from './limits.ts';
 
 export interface StoreErrorOptions {
   readonly cause?: unknown;
@@ -48,12 +49,34 @@ export function toStoreError(error: unknown, path: string): unknown {
   });
 }
 
+/** The disk did not deliver some bytes, which says nothing about them. SQLite's `CORRUPTFS` stands for any EIO of a read. */
+export function isReadError({ details }: StoreError): boolean {
+  return /^(EIO|SQLITE_IOERR_(READ|CORRUPTFS))$/.test(String(details.reason));
+}
+
+/** Inside a statement SQLite reports a read error as damage, so only a second reading tells the two apart. */
+export function mayBeDamage(error: unknown): error is StoreError {
+  return error instanceof StoreError && (error.code === 'corrupt' || isReadError(error));
+}
+
+// g[impl healing.read-errors]
+/** Repeats a step that meets damage or a read error, and throws the last error. */
+export function withRereads<Result>(step: () => Result): Result {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return step();
+    } catch (error) {
+      if (attempt === readAttemptsMax || !mayBeDamage(error)) throw error;
+    }
+  }
+}
+
 /** Extended result codes start with the name of their family. Null: not the disk's fault but ours (a constraint, a bad statement). */
 function classify(code: string): StoreErrorCode | null {
   // The file shared by readers cannot grow: on a full disk the first thing that fails.
   if (/^(SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)/.test(code)) return 'disk_full';
   if (/^SQLITE_(BUSY|LOCKED)/.test(code)) return 'busy';
-  if (/^SQLITE_(CORRUPT|NOTADB|FORMAT|IOERR_CORRUPTFS)/.test(code)) return 'corrupt';
+  if (/^SQLITE_(CORRUPT|NOTADB|FORMAT)/.test(code)) return 'corrupt';
   if (/^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/.test(code)) return 'io';
   return code.startsWith('SQLITE_') ? null : 'io';
 }

@@ -1,5 +1,5 @@
 /** When the store of a running node writes its record and reads its pages, on a clock that the test moves. */
-import { truncateSync, writeFileSync } from 'node:fs';
+import { statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -17,8 +17,13 @@ async function runningMember() {
   const time = new ManualClock();
   const clock = Object.assign(time, { monotonicMs: () => time.now() });
   const verified = vi.fn(() => true);
-  const keeping = new HealingStore({ directory, clock, record: null, warn: () => {}, verify: verified });
-  onTestFinished(() => keeping.close());
+  function start(): HealingStore {
+    const record = readRecord(directory);
+    const started = new HealingStore({ directory, clock, record, warn: () => {}, verify: verified });
+    onTestFinished(() => started.close());
+    return started;
+  }
+  const keeping = start();
   const { store } = keeping;
   store.commitPayloadUnflushed(payloadCommit(1));
   const machine = () => ({ key: 'a key', listensEverywhere: false });
@@ -43,7 +48,16 @@ async function runningMember() {
     time.advance(dayMs);
     store.care.reopen();
   }
-  return { directory, time, store, serial, pass, confirmed, verified, loseDatabase };
+  const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const create = (name: string) =>
+    store.apps.createApp({
+      definition: appOf(name),
+      installed: true,
+      ...told,
+      createdAt: '2026-05-07T12:00:00Z',
+    });
+  const close = () => keeping.close();
+  return { create, start, close, directory, time, store, serial, pass, confirmed, verified, loseDatabase };
 }
 
 // g[verify healing.seldom]
@@ -104,24 +118,31 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   expect(store.notes()).toMatchObject({ wayBack: { confirmed: { seq: 1 } }, healing: { lost: [] } });
 });
 
-// g[verify healing.told]
-it('a lost app that has come back is no loss when it is removed later', async () => {
-  const { store, loseDatabase } = await runningMember();
-  const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
-  const create = (name: string) =>
-    store.apps.createApp({
-      definition: appOf(name),
-      installed: true,
-      ...told,
-      createdAt: '2026-05-07T12:00:00Z',
-    });
+// g[verify healing.record]
+it('local apps outlive their database, and one that is removed later is no loss', async () => {
+  const { store, loseDatabase, create } = await runningMember();
   create('mail');
   create('web');
   await loseDatabase();
-  expect(store.notes().healing?.lost).toEqual([{ app: 'mail' }, { app: 'web' }]);
-  create('web');
+  expect(store.apps.apps().map(({ definition }) => definition)).toEqual([appOf('mail'), appOf('web')]);
   store.apps.removeApp('web');
-  expect(store.notes().healing?.lost).toEqual([{ app: 'mail' }]);
+  expect(store.notes().healing?.lost).toEqual([]);
+});
+
+// g[verify healing.preallocated]
+it('a member owns spare pages and a log, whose blocks outlive a stop and whose commits do not', async () => {
+  const { directory, store, close, start } = await runningMember();
+  const [path, log] = [join(directory, 'grove.db'), join(directory, 'grove.db-wal')];
+  const { ino } = statSync(log);
+  expect(store.space.heldBytes()).toBeGreaterThan(500_000);
+  expect(statSync(path).blocks * 512).toBeGreaterThanOrEqual(statSync(path).size);
+  const older = store.image();
+  store.commitPayloadUnflushed(payloadCommit(2));
+  await close();
+  writeFileSync(path, older);
+  const started = start().store;
+  expect([started.membership()?.current.seq, started.wasInterrupted]).toEqual([1, false]);
+  expect(statSync(log)).toMatchObject({ ino, size: 2 * 1_048_576 });
 });
 
 // g[verify healing.record]

@@ -509,5 +509,10 @@ function readEntry(run: TaskRun): JournalEntry | null {
 }
 
 export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFailure | null {
-  return failureOf('render', run.parts.journal.write(run.definition, entry));
+  const failure = failureOf('render', run.parts.journal.write(run.definition, entry));
+  if (failure === null || entry?.earlier.length !== 0 || entry.good !== undefined) return failure;
+  // g[impl healing.room-app]
+  // There is no file to put back, and the app may be the one that makes room on a full disk.
+  if (!run.remarks.includes(failure.message)) run.remarks.push(failure.message);
+  return null;
 }

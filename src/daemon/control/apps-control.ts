@@ -140,8 +140,8 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
         const at = formatTimestamp(clock.now());
         store.appendAudit({ at, actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
         // g[impl healing.before-answer]
-        // The record has no definitions, and a directory of them must not cost a write for each.
-        if (ask.what !== 'apply') await store.care.record();
+        // The node reads a directory of definitions again at each start, so they must not cost a write for each.
+        if (actor.kind !== 'node') await store.care.record();
       }
       return outcome;
     },

@@ -238,7 +238,13 @@ function describeApplying(member: Described, machine: Machine): MemberWords {
 }
 
 /** Problems of a member that explain the troubles of its apps. */
-const causesOfTroubles = ['upgrade-needed', 'disk-full', 'disk-read-only', 'version-lost'];
+const causesOfTroubles = [
+  'upgrade-needed',
+  'disk-full',
+  'disk-read-only',
+  'store-unreadable',
+  'version-lost',
+];
 
 const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove, which upgrades the Debian package`;
 

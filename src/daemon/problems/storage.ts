@@ -8,6 +8,7 @@ import {
   parseTimestamp,
   problemOf,
   type ReportedHealing,
+  someOf,
 } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload, knownReports } from '../control/grove-view.ts';
@@ -20,13 +21,17 @@ const membersMax = 10;
 export function storageProblems(parts: ControlSources): readonly Problem[] {
   const { system, store, clock } = parts;
   const { standing, wayBack = null } = system.supervisor.getSnapshot().context;
-  const { disk, unwritable, damage } = store.care.condition();
+  const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
   const problems: Problem[] = [];
   if (damage !== null)
     problems.push(problemOf('store-damaged', damage, { leads: standing?.role === 'leader' }));
   if (disk !== null) problems.push(problemOf(`disk-${disk}`, unwritable));
+  if (access === 'denied') problems.push(problemOf('store-denied', unwritable ?? ''));
+  if (access === 'unreadable')
+    problems.push(problemOf('store-unreadable', { part: 'the database', error: unwritable ?? '' }));
+  if (unrecorded !== undefined) problems.push(problemOf('record-unwritable', { error: unrecorded }));
   if (wayBack?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
-  else if (wayBack !== null)
+  else if (wayBack !== null && unwritable === null)
     problems.push(problemOf('version-lost', { seq: wayBack.confirmed.seq, hasGrove: standing !== null }));
   // Nothing below can be read from a damaged database.
   if (damage !== null) return problems;
@@ -41,7 +46,11 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     if (own === null || !isRecent(own)) return problems;
     return [...problems, problemOf('store-healed', factsOf({ ...own, lostCount: own.lost.length }), null)];
   }
-  const dismissed = store.notes().dismissedLosses ?? {};
+  const { dismissedLosses: dismissed = {}, lostWrites } = store.notes();
+  // g[impl healing.lost-writes]
+  if (lostWrites != null) problems.push(problemOf('writes-lost', lostWrites));
+  const unrecording = membersWithoutRecord(parts);
+  if (unrecording.length > 0) problems.push(problemOf('record-unwritable', { members: someOf(unrecording) }));
   const open = healedMembers(parts)
     .filter(
       ({ fp, healing }) =>
@@ -57,6 +66,15 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   ];
 }
 
+function membersWithoutRecord(parts: ControlSources): readonly string[] {
+  const { known } = knownReports(parts);
+  return (currentPayload(parts)?.members ?? [])
+    .filter(
+      ({ fp }) => fp !== parts.ownFingerprint && known.get(fp)?.report.problems.includes('record-unwritable'),
+    )
+    .map(({ label }) => label);
+}
+
 function healedMembers(parts: ControlSources) {
   const { known } = knownReports(parts);
   return (currentPayload(parts)?.members ?? []).flatMap(({ fp, label }) => {
@@ -66,9 +84,15 @@ function healedMembers(parts: ControlSources) {
 }
 
 // g[impl healing.dismissed]
-/** Null when no member's healing has this id. The id names one loss, so an operator cannot dismiss a later one unseen. */
+/** Null when no loss has this id. The id names one loss, so an operator cannot dismiss a later one unseen. */
 export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove/undone/dismiss'> | null {
   const { system, store } = parts;
+  const seq = system.standing?.version.seq ?? 0;
+  if (store.notes().lostWrites?.id === id) {
+    store.keepNotes({ lostWrites: null });
+    const own = currentPayload(parts)?.members.find(({ fp }) => fp === parts.ownFingerprint);
+    return { seq, hash: id, dismissed: true, member: own?.label ?? 'this node' };
+  }
   const healed = system.standing?.role === 'leader' ? healedMembers(parts) : [];
   const member = healed.find(({ healing }) => healing.id === id);
   if (member === undefined) return null;
@@ -77,7 +101,7 @@ export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove
   store.keepNotes({ dismissedLosses: Object.fromEntries(seen.map(({ fp, healing }) => [fp, healing.id])) });
   system.reportFacts();
   return {
-    seq: system.standing?.version.seq ?? 0,
+    seq,
     hash: id,
     dismissed: !isLossDismissed(member.healing, before[member.fp]),
     member: member.label,

@@ -18,6 +18,8 @@ export interface Healing {
   /** Twelve hex digits that name the loss for `dismiss`. They change when more is lost. */
   readonly id: string;
   readonly lost: readonly LostPart[];
+  /** By `APP/PARAM`: the hash by which a lost value is recognised in a damaged copy. Never reported. */
+  readonly hashes?: { readonly [part: string]: string };
   /** The member has heard from a leader that the loss is dismissed. */
   readonly isDismissed?: true;
 }

@@ -96,6 +96,17 @@ export const problemTable = {
       next: say`have its disk checked or replaced; it then goes on by itself`,
     }),
   },
+  'store-denied': {
+    gravity: 'grave',
+    title: 'The database has the wrong owner or mode',
+    words: (error: string) =>
+      say`permission denied: the node keeps new versions in memory only, and its apps wait. It goes on by itself when owner and mode are right: ${error}`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'its database has the wrong owner or mode (permission denied), so its apps wait',
+      next: say`${runOn(member, 'doctor')}, which names the file`,
+    }),
+  },
   'disk-full': {
     gravity: 'grave',
     title: 'The disk is full',
@@ -577,6 +588,25 @@ export const problemTable = {
       behind === null
         ? say`the disk had damaged parts of the stored grove (${parts.join(', ')}), which are repaired. ${lookAtDisk}`
         : say`the disk damaged parts of the stored grove (${parts.join(', ')}): version ${behind.seq} is in force until a member sends version ${behind.lostSeq}. ${lookAtDisk}`,
+  },
+  'record-unwritable': {
+    gravity: 'warning',
+    title: 'The record for healing cannot be written',
+    words: (facts: { error: string } | { members: string }) =>
+      'error' in facts
+        ? say`the record beside the database cannot be written, so a healing would bring back an older state: ${facts.error}`
+        : say`the record beside the database cannot be written on ${facts.members}, so a healing would bring back an older state: have the disk and the owner of record.1 and record.2 checked`,
+    memberIs: 'failing',
+    ofMember: (member) => ({
+      reason: 'it cannot write the record from which it would heal its database',
+      next: say`${runOn(member, 'status')}, which says why`,
+    }),
+  },
+  'writes-lost': {
+    gravity: 'warning',
+    title: "The leader's disk lost writes",
+    words: ({ at: when, id }: { at: string; id: string }) =>
+      say`this node found at ${when} that its database had lost writes. Revocations still hold, and members send lost versions again. The newest tokens, events and lines of the audit log may be gone. ${lookAtDisk}. When you have seen this, ${run(ctlStep('grove dismiss', id))}`,
   },
   'store-healed': {
     gravity: 'warning',

@@ -2,23 +2,34 @@
  * The store of a running node: a database that keeps its record, watches its disk, and can be exchanged for a healed one.
  *
  * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions that pass each call on to
- * the database that is open now. That is also the one place that sees every failure: a full disk is answered with the reserve, and
- * damage is reported to the supervisor, which decides when the database is opened again.
+ * the database that is open now. That is also the one place that sees every failure: a failed read is repeated, a full disk is
+ * answered with the reserve, and damage is reported to the supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
+import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
-import { databaseName, findDamage } from '../copy-database.ts';
+import { findDamage } from '../copy-database.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
-import { StoreError, toStoreError, wrapErrors } from '../store-error.ts';
+import {
+  isReadError,
+  mayBeDamage,
+  StoreError,
+  toStoreError,
+  withRereads,
+  wrapErrors,
+} from '../store-error.ts';
+import { deleteDamagedCopies } from './damaged-files.ts';
+import { accessError, isDenied, readError } from './file-access.ts';
 import { isHealable } from './node-record.ts';
-import { causeOf, type Opened, type Opening, openOrHeal, takesWrites, withRoom } from './open-or-heal.ts';
-import type { MachineRecord, StoredRecord } from './record-files.ts';
+import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
+import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';
 import { RecordKeeper } from './record-keeper.ts';
-import { Reserve } from './reserve.ts';
+import { canRecoverLost, hasOpenLoss, recoverLost } from './recover-lost.ts';
+import { Reserve, withRewoundLog } from './reserve.ts';
 
 export interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
   readonly clock: Clock;
@@ -35,6 +46,8 @@ const checkEveryMs = 12 * 3_600_000;
 const checkPauseMs = 10 * 60_000;
 const diskLookEveryMs = 5 * 60_000;
 const troubleLookEveryMs = 5_000;
+/** A database that cannot be read for this long has a bad block, and is healed. */
+const unreadableMsMax = 15_000;
 /** The pause between two openings doubles from here, because each ends all links. */
 const reopenPauseMsMin = 5_000;
 const reopenPauseMsMax = 3_600_000;
@@ -48,10 +61,13 @@ const deciding = [
   'authorise',
   'revoke',
   'ownMachine',
+  'createApp',
   'changeApp',
   'changeSafety',
   'finishOperation',
 ];
+/** Writes that may take a right away, from a key or a token. They must outlive the log. */
+const revoking = ['authorise', 'revoke', 'withdraw', 'admit'];
 
 export class HealingStore implements StoreCare {
   /** Always the database that is open now. It is closed through `HealingStore.close`. */
@@ -62,10 +78,17 @@ export class HealingStore implements StoreCare {
   readonly #watchers = new Set<(news: StoreNews) => void>();
   #opened: Opened;
   #damage: string | null = null;
+  /** The damage is inside a row, where a check of the pages does not find it. */
+  #isRowDamaged = false;
+  /** Since when the database is damaged or unreadable. */
+  #failingSinceMs: number | null = null;
+  #canRecoverLost = false;
+  /** The JSON of the condition that the watchers know. */
+  #told = '';
   #isDiskFull = false;
   #lacksInodes = false;
   #checkedMs = Number.NEGATIVE_INFINITY;
-  #checkDueMs: number;
+  #checkDueMs = 0;
   #reopenedMs = Number.NEGATIVE_INFINITY;
   #reopenPauseMs = 0;
   #timer: unknown = null;
@@ -79,19 +102,23 @@ export class HealingStore implements StoreCare {
     this.#reserve = new Reserve(directory);
     this.#keeper = new RecordKeeper(
       {
-        ...{ directory, databasePath: join(directory, databaseName), clock, warn, hasToken },
+        ...{ directory, clock, warn, hasToken },
         store: () => (this.#isOnDisk() ? this.#opened.store : null),
         failed: (error) => this.#noteFailure(error),
-        written: () => this.#fillReserve(),
+        written: () => {
+          this.#fillReserve('write');
+          this.#tellChange();
+        },
       },
       found,
     );
     this.#opened = this.#open(null);
-    this.#checkDueMs = clock.monotonicMs() + checkEveryMs;
     const passing = this.#passingOn(() => this.#opened.store);
     const { condition, watch, record, reopen } = this;
     const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
       commit(version);
+      const isRevoking = version.removedFingerprints.length > 0 || this.#keeper.changesPlace(version);
+      if (version.role === 'leader' && isRevoking) this.#checkpoint();
       this.#keeper.noteVersion(version);
     };
     this.store = {
@@ -111,11 +138,15 @@ export class HealingStore implements StoreCare {
 
   readonly condition = (): StoreCondition => {
     const { unwritable, healed } = this.#opened;
+    const known = { unwritable: unwritable?.message ?? null, damage: this.#damage, healed };
+    if (unwritable !== null && isDenied(unwritable)) return { ...known, disk: null, access: 'denied' };
+    if (unwritable !== null && isReadError(unwritable)) return { ...known, disk: null, access: 'unreadable' };
     // SQLite cannot tell a disk without inodes from a read-only one.
     const isFull =
       this.#lacksInodes || (unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full');
     const disk = isFull ? 'full' : unwritable && 'read-only';
-    return { disk, unwritable: unwritable?.message ?? null, damage: this.#damage, healed };
+    const unrecorded = disk === null && this.#damage === null ? this.#keeper.failure : null;
+    return { ...known, disk, ...(unrecorded !== null && { unrecorded }) };
   };
 
   readonly watch: StoreCare['watch'] = (tell) => {
@@ -123,7 +154,11 @@ export class HealingStore implements StoreCare {
     return () => this.#watchers.delete(tell);
   };
 
-  readonly record: StoreCare['record'] = () => this.#keeper.record();
+  readonly record: StoreCare['record'] = () => {
+    // An app asks before it writes its files.
+    this.#makeRoom();
+    return this.#keeper.record();
+  };
 
   readonly reopen = (): void => {
     const nowMs = this.#options.clock.monotonicMs();
@@ -134,6 +169,8 @@ export class HealingStore implements StoreCare {
     this.#guarded(() => store.close());
     this.#opened = this.#open(lock);
     this.#damage = null;
+    this.#isRowDamaged = false;
+    this.#canRecoverLost = false;
     void this.#keeper.mend();
     this.#lookSoon();
   };
@@ -153,7 +190,7 @@ export class HealingStore implements StoreCare {
   }
 
   #open(lock: Opened['lock']): Opened {
-    const { clock, warn } = this.#options;
+    const { directory, clock, warn } = this.#options;
     const at = formatTimestamp(clock.now());
     const record = this.#keeper.newest;
     const opened = openOrHeal({
@@ -161,11 +198,23 @@ export class HealingStore implements StoreCare {
       record,
       reserve: this.#reserve,
       lock,
-      damage: this.#damage,
+      damage: this.#isRowDamaged ? this.#damage : null,
+      healsUnreadable: this.#damage === null && this.#hasFailedForLong(),
       at,
     });
-    if (opened.healed !== null) warn('the database was made anew from its record', { detail: opened.healed });
+    const { store, healed, unwritable } = opened;
+    if (healed !== null) warn('the database was made anew from its record', { detail: healed });
+    if (unwritable === null) this.#guarded(() => recoverLost(store, directory, at));
+    const nowMs = clock.monotonicMs();
+    this.#failingSinceMs =
+      unwritable !== null && isReadError(unwritable) ? (this.#failingSinceMs ?? nowMs) : null;
+    this.#checkDueMs = nowMs + (healed === null ? checkEveryMs : checkPauseMs);
     return opened;
+  }
+
+  #hasFailedForLong(): boolean {
+    const sinceMs = this.#failingSinceMs;
+    return sinceMs !== null && this.#options.clock.monotonicMs() - sinceMs >= unreadableMsMax;
   }
 
   /** An object like the one that `current` gives, whose functions call those of the object that it gives at that time. */
@@ -184,13 +233,17 @@ export class HealingStore implements StoreCare {
   }
 
   #call<Result>(name: string, call: () => Result): Result {
-    if (deciding.includes(name)) this.#keeper.hurry();
-    else this.#keeper.touch();
+    const isDispensable = dispensable.includes(name);
+    // A leader stores reports and addresses all day, and its record needs none of them.
+    const leads = this.#keeper.newest?.node.is === 'leader';
+    if (deciding.includes(name) && !(leads && isDispensable)) this.#keeper.hurry();
+    else if (!leads) this.#keeper.touch();
+    const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(call));
     try {
-      if (dispensable.includes(name)) return call();
-      const result = withRoom(this.#reserve, call);
-      // The log may have had room for the version, and the disk none for the files of its apps.
       if (name === 'commitPayloadUnflushed') this.#makeRoom();
+      if (isDispensable) this.#refuseWhenScarce();
+      const result = isDispensable ? attempt() : this.#reserve.withRoom(attempt);
+      if (revoking.includes(name)) this.#checkpoint();
       return result;
     } catch (error) {
       if (error instanceof StoreError) this.#noteFailure(error);
@@ -198,18 +251,48 @@ export class HealingStore implements StoreCare {
     }
   }
 
+  #refuseWhenScarce(): void {
+    const { directory } = this.#options;
+    if (!this.#isDiskFull || !this.#keepsReserve()) return;
+    if (wrapErrors(directory, () => this.#reserve.isScarce(this.#opened.store.space)))
+      throw new StoreError(
+        'disk_full',
+        `the last room in ${directory} is kept for versions and apps: free some space on its disk`,
+      );
+  }
+
+  // g[impl healing.revocations]
+  #checkpoint(): void {
+    this.#guarded(this.#opened.store.space.checkpoint);
+  }
+
+  #releasePages(): void {
+    const { space } = this.#opened.store;
+    this.#guarded(() => this.#reserve.hasRoom() || withRewoundLog(space, space.release));
+  }
+
   #makeRoom(): void {
     if (this.#opened.unwritable !== null || this.#guarded(() => this.#reserve.hasRoom()) !== false) return;
-    this.#guarded(() => this.#reserve.giveUp());
+    this.#releasePages();
+    this.#guarded(() => {
+      this.#reserve.giveUp();
+      if (!hasOpenLoss(this.#opened.store.notes().healing)) deleteDamagedCopies(this.#options.directory);
+    });
     this.#lookSoon();
   }
 
   // g[impl healing.found]
   #noteFailure(error: StoreError): void {
     if (error.code === 'busy' || this.#opened.unwritable !== null || this.#damage !== null) return;
-    if (error.code === 'corrupt') this.#damage = causeOf(error);
-    // A damaged page can make SQLite blame the disk.
-    else this.#checkDueMs = Math.min(this.#checkDueMs, this.#checkedMs + checkPauseMs);
+    if (mayBeDamage(error)) {
+      this.#damage = causeOf(error);
+      this.#isRowDamaged = error.details.reason === undefined;
+      // The check takes the verdict back if the disk has failed only for a moment.
+      if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
+    } else if (!this.#isDiskFull) {
+      // A damaged page can make SQLite blame the disk.
+      this.#checkDueMs = Math.min(this.#checkDueMs, this.#checkedMs + checkPauseMs);
+    }
     this.#lookSoon();
   }
 
@@ -229,22 +312,40 @@ export class HealingStore implements StoreCare {
   }
 
   #look(): void {
-    const { directory, clock } = this.#options;
-    const { unwritable } = this.#opened;
+    const { clock } = this.#options;
+    const { unwritable, isExclusive = false } = this.#opened;
     const nowMs = clock.monotonicMs();
-    const { disk } = this.condition();
-    if (nowMs >= this.#checkDueMs && unwritable === null) this.#check(nowMs);
+    if (nowMs >= this.#checkDueMs && unwritable === null && !isExclusive) this.#check(nowMs);
+    const wasFull = this.#isDiskFull;
     this.#isDiskFull = this.#guarded(() => this.#reserve.isDiskFull()) === true;
+    if (this.#isDiskFull && this.#isOnDisk()) this.#releasePages();
+    if (wasFull && !this.#isDiskFull) void this.#keeper.mend();
     this.#lacksInodes = this.#guarded(() => this.#reserve.lacksInodes()) === true;
-    this.#fillReserve();
-    const isDamaged = this.#awaitsHealing();
-    const isInTrouble = isDamaged || this.condition().disk !== null;
+    this.#fillReserve('look');
+    const isInTrouble =
+      this.#damage !== null || unwritable !== null || isExclusive || this.condition().disk !== null;
     clock.clearTimeout(this.#timer);
     this.#timer = clock.setTimeout(() => this.#look(), isInTrouble ? troubleLookEveryMs : diskLookEveryMs);
-    const isWorthIt = unwritable === null ? isDamaged : takesWrites(directory, this.#reserve);
-    const isDue = isWorthIt && nowMs >= this.#reopenedMs + this.#reopenPauseMs;
-    if (isDue) this.#tell('reopen-due');
-    else if (disk !== this.condition().disk) this.#tell('changed');
+    const mayReopen = nowMs >= this.#reopenedMs + this.#reopenPauseMs;
+    if (mayReopen && this.#guarded(() => this.#isWorthReopening())) this.#tell('reopen-due');
+    this.#tellChange();
+  }
+
+  #isWorthReopening(): boolean {
+    const { directory } = this.#options;
+    const { store, unwritable, isExclusive = false } = this.#opened;
+    if (this.#awaitsHealing()) return true;
+    if (!this.#reserve.hasRoom() || this.#lacksInodes) return false;
+    // The app that has made the room may still run.
+    if (unwritable === null) return (isExclusive || this.#canRecoverLost) && store.apps.running().size === 0;
+    if (accessError(directory) !== null) return false;
+    return !isReadError(unwritable) || this.#hasFailedForLong() || readError(directory) === null;
+  }
+
+  #tellChange(): void {
+    const before = this.#told;
+    this.#told = JSON.stringify(this.condition());
+    if (this.#told !== before) this.#tell('changed');
   }
 
   #tell(news: StoreNews): void {
@@ -253,17 +354,32 @@ export class HealingStore implements StoreCare {
 
   // g[impl healing.daily]
   #check(nowMs: number): void {
-    this.#checkedMs = nowMs;
-    this.#checkDueMs = nowMs + checkEveryMs;
-    const found = this.#guarded(() => findDamage(this.#options.directory));
+    const { directory } = this.#options;
+    // The system's cache may have the only good copy of the log, and the check drops that cache.
+    if (this.#damage === null) this.#checkpoint();
+    const found = this.#guarded(() => findDamage(directory));
     if (found !== undefined) this.#damage = found;
-    if (this.#damage === null) this.#tell('checked');
+    this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
+    this.#checkedMs = nowMs;
+    // A leader goes on with its damage, which may be a read error that passes. Its pause between checks doubles.
+    const failingMs = this.#failingSinceMs === null ? checkEveryMs : nowMs - this.#failingSinceMs;
+    this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
+    if (this.#damage === null) {
+      this.#isRowDamaged = false;
+      this.#canRecoverLost = this.#guarded(() => canRecoverLost(this.#opened.store, directory)) === true;
+      this.#tell('checked');
+    }
+    dropPageCache(recordFiles.map((name) => join(directory, name)));
     void this.#keeper.mend();
   }
 
-  #fillReserve(): void {
-    if (this.#isClosed || this.#opened.unwritable !== null || this.#keeper.newest?.node.is !== 'member')
-      return;
+  #keepsReserve(): boolean {
+    return !this.#isClosed && this.#isOnDisk() && this.#keeper.newest?.node.is === 'member';
+  }
+
+  #fillReserve(trigger: 'look' | 'write'): void {
+    if (!this.#keepsReserve()) return;
+    this.#guarded(() => this.#reserve.preallocate(this.#opened.store.space, trigger));
     this.#filling = this.#filling.then(() => this.#reserve.fill()).catch((error) => this.#complain(error));
   }
 

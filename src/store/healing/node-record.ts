@@ -2,23 +2,32 @@
  * The record of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
  * no time of day and no counter, so two records differ only if something has changed that is worth a write.
  */
+import type { AppDefinition } from '../../apps/rules/index.ts';
 import type { AddressRow, GroveFloor, PayloadInForce, PeerRow } from '../../ports/store.ts';
 import type { Healing, RecordedApp, WayToGrove } from '../../ports/store-care.ts';
 import { beginnersOf, isLater, pinsOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../open-store.ts';
 import type { OperatorKey } from '../operator-keys.ts';
-import { recordedApps } from './recorded-apps.ts';
+import { localDefinitions, recordedApps } from './recorded-apps.ts';
 
 export type NodeRecord =
-  /** A leader does not heal, and a node without a grove or a token has nothing to go back to. */
-  { readonly is: 'leader' | 'new' } | HealableRecord;
+  /** A node without a grove or a token has nothing to go back to. A leader of 0.4.0 has recorded no more either. */
+  { readonly is: 'leader' | 'new' } | LeaderRecord | HealableRecord;
+
+/** A leader does not heal. Its record serves when a sound database has lost its last writes. */
+export type LeaderRecord = { readonly is: 'leader'; readonly way: WayToGrove } & LocalState;
 
 export type HealableRecord = (
   | { readonly is: 'member'; readonly way: WayToGrove }
   | { readonly is: 'left'; readonly floor: GroveFloor }
   /** It has never been in a grove, and has a token. */
   | { readonly is: 'enrolling' }
-) & {
+) &
+  LocalState;
+
+export type LocalState = {
+  /** Of the apps that are not signed. Absent in a record of 0.4.0. */
+  readonly definitions?: readonly AppDefinition[];
   readonly apps: readonly RecordedApp[];
   readonly operatorKeys: readonly OperatorKey[];
   /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
@@ -34,18 +43,23 @@ export function isHealable(record: NodeRecord | undefined): record is HealableRe
   return record !== undefined && record.is !== 'leader' && record.is !== 'new';
 }
 
+export function hasLocalState(record: NodeRecord | undefined): record is LeaderRecord | HealableRecord {
+  return record !== undefined && 'apps' in record;
+}
+
 // g[impl healing.record]
 export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
-  if (store.recording.leads()) return { is: 'leader' };
   const { wayBack = null, lostApps, healing = null } = store.notes();
   const membership = store.inForce();
   const way = membership === null ? wayBack : wayOf(membership, store.peers(), wayBack);
   const floor = store.recording.lastFloor();
-  const place = way === null ? floor && { is: 'left' as const, floor } : { is: 'member' as const, way };
+  const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
+  const place = way === null ? floor && { is: 'left' as const, floor } : { is: role, way };
   if (place === null && !hasToken) return { is: 'new' };
   const apps = [...recordedApps(store.apps), ...(lostApps ?? [])];
   const machineId = store.recording.machineId();
   return {
+    definitions: localDefinitions(store.apps),
     ...(place ?? { is: 'enrolling' }),
     apps,
     operatorKeys: store.operatorKeys.list(),

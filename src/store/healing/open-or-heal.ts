@@ -1,18 +1,27 @@
-/** Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory. */
+/**
+ * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory.
+ *
+ * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or when the disk has refused
+ * them for long. Whatever else keeps a member from its database leads to a copy in memory, which changes no file and claims no healing.
+ */
 import { randomUUID } from 'node:crypto';
-import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { databaseName } from '../copy-database.ts';
 import { Connection } from '../database.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
-import { StoreError, wrapErrors } from '../store-error.ts';
-import { replaceDatabase } from './damaged-files.ts';
+import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
+import { deleteDamagedCopies, replaceDatabase } from './damaged-files.ts';
+import { accessError, readError } from './file-access.ts';
 import { heal } from './heal.ts';
-import { type HealableRecord, isHealable, recordOf } from './node-record.ts';
+import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
+import { type HealableRecord, hasLocalState, isHealable, recordOf } from './node-record.ts';
 import type { StoredRecord } from './record-files.ts';
-import type { Reserve } from './reserve.ts';
+import { hasOpenLoss } from './recover-lost.ts';
+import { type Reserve, withRewoundLog } from './reserve.ts';
+import { lossId, restoreLeader } from './restore-state.ts';
 
 export interface Opening
   extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed'> {
@@ -20,8 +29,10 @@ export interface Opening
   readonly reserve: Reserve;
   /** Held by a node that opens its database again while it runs. */
   readonly lock: DirectoryLock | null;
-  /** The damage that the running node has found. */
+  /** Damage inside a row, which the running node has met and a check of the pages does not find. */
   readonly damage: string | null;
+  /** Reads have failed for so long that they count as damage. */
+  readonly healsUnreadable: boolean;
   /** Now, RFC 3339 UTC. */
   readonly at: string;
 }
@@ -32,7 +43,11 @@ export interface Opened extends Pick<StoreCondition, 'healed'> {
   readonly lock: DirectoryLock | null;
   /** Why the store is a copy in memory; null for the database on the disk. */
   readonly unwritable: StoreError | null;
+  /** The disk had no room for the index of the log, so no other process can read the database. */
+  readonly isExclusive?: boolean;
 }
+
+type OpenedStore = Omit<Opened, 'lock' | 'unwritable'>;
 
 type MemberOpening = Omit<Opening, 'record'> &
   Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
@@ -47,39 +62,33 @@ export function openOrHeal(opening: Opening): Opened {
   const member = isHealable(record?.node) ? { ...opening, ...record, record: record.node } : null;
   let { lock } = opening;
   try {
-    const held = lock ?? withRoom(reserve, () => lockDirectory(directory, opening.log));
+    const held = lock ?? reserve.withRoom(() => lockDirectory(directory, opening.log));
     lock = held;
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
-    return { ...withRoom(reserve, onDisk), lock, unwritable: null };
+    return { ...reserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
     // A copy in memory would forget the id with which the node enrols.
-    if (isUnwritable && member !== null && member.record.is !== 'enrolling')
-      return { ...openCopy(member, error), lock, unwritable: error };
+    if (isUnwritable && member !== null && member.record.is !== 'enrolling') {
+      const unwritable = accessError(directory) ?? error;
+      return { ...openCopy(member, unwritable), lock, unwritable };
+    }
     lock?.release();
     throw error;
   }
 }
 
-/** Gives up the reserve for as long as the step finds the disk full. */
-export function withRoom<Result>(reserve: Reserve, step: () => Result): Result {
-  for (;;) {
-    try {
-      return step();
-    } catch (error) {
-      const isFull = error instanceof StoreError && error.code === 'disk_full';
-      if (!isFull || !wrapErrors('the reserve', () => reserve.giveUp())) throw error;
-    }
-  }
-}
-
 // g[impl healing.leader]
-function openAsItIs(opening: Opening, lock: DirectoryLock): Pick<Opened, 'store' | 'healed'> {
-  const leads = opening.record?.node.is === 'leader';
-  if (leads && !existsSync(join(opening.directory, databaseName)))
-    opening.warn?.(`this node led a grove, and its database is gone. ${leaderAdvice}`, {});
+function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
+  const { directory, record } = opening;
+  const leads = record?.node.is === 'leader';
+  const isGone = !existsSync(join(directory, databaseName));
+  if (leads && isGone) opening.warn?.(`this node led a grove, and its database is gone. ${leaderAdvice}`, {});
   try {
-    return { store: openStore({ ...opening, lock }), healed: null };
+    const isLogLost = leads && withRereads(() => wrapErrors(directory, () => isLogHeaderLost(directory)));
+    const store = openReadable(directory, () => openStore({ ...opening, lock }));
+    if (leads && !isGone) closingOnError(store, () => mendLostWrites(store, record, isLogLost, opening.at));
+    return { store, healed: null };
   } catch (error) {
     // Without a record, nothing says whether the node led.
     const mayLead = opening.record?.node.is !== 'new';
@@ -91,32 +100,92 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): Pick<Opened, 'store'
   }
 }
 
-function openMember(opening: MemberOpening, lock: DirectoryLock): Pick<Opened, 'store' | 'healed'> {
-  const { directory } = opening;
-  const open = () => openStore({ ...opening, lock, isUsed: true, checksPages: true });
-  const path = join(directory, databaseName);
-  const found = opening.damage ?? (existsSync(path) ? openSound(open, opening) : `${path} is gone`);
-  if (typeof found !== 'string') return { store: found, healed: null };
-  const image = healed(opening, found);
-  wrapErrors(path, () => replaceDatabase(directory, image));
-  return { store: { ...open(), wasInterrupted: true }, healed: found };
+// g[impl healing.lost-writes]
+function mendLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boolean, at: string): void {
+  const { node } = record;
+  const incident = { at, salt: randomUUID() };
+  const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, record);
+  if (isBehind || isLogLost) store.keepNotes({ lostWrites: { at, id: lossId(incident) } });
+  if (isBehind) restoreLeader(store, node, incident);
 }
 
-// g[impl healing.found] g[impl healing.replaced]
-/** The open store, or what is wrong with it. */
-function openSound(open: () => NodeStore, { serial, isClosed }: MemberOpening): NodeStore | string {
-  let store: NodeStore | null = null;
+function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
+  const { directory, reserve, record, healsUnreadable } = opening;
+  const path = join(directory, databaseName);
+  // SQLite would open a file that it cannot write for reading, and fail later.
+  const denied = accessError(directory);
+  if (denied !== null) throw denied;
+  const wasInterrupted = wrapErrors(path, () => logBytes(directory) !== null);
+  const isExclusive = wrapErrors(path, () => {
+    if (!reserve.hasRoom()) reserve.giveUp();
+    return !reserve.takesSmallFiles();
+  });
+  const open = () => {
+    wrapErrors(path, () => reuseLog(directory, isExclusive));
+    const store = openStore({ ...opening, lock, isUsed: true, checksPages: true, isExclusive });
+    if (isExclusive) closingOnError(store, () => withRewoundLog(store.space, store.space.probeWrite));
+    return withRowsRead(store);
+  };
+  const isGone = wrapErrors(path, () => statSync(path, { throwIfNoEntry: false }) === undefined);
+  const found =
+    opening.damage ?? (isGone ? `${path} is gone` : openSound(() => openReadable(directory, open), opening));
+  if (typeof found !== 'string') return { store: { ...found, wasInterrupted }, healed: null, isExclusive };
+  const image = healed(opening, found);
+  wrapErrors(path, () => {
+    // While reads fail, an earlier copy may be the only good one.
+    if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
+    replaceDatabase(directory, image);
+  });
+  return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: found, isExclusive };
+}
+
+// g[impl healing.read-errors]
+/** Throws `corrupt` only when the damage shows before and after the disk has delivered every byte. */
+function openReadable(directory: string, open: () => NodeStore): NodeStore {
   try {
-    store = open();
-    // Reads every app and address, whose damage SQLite does not always notice.
-    if (recordOf(store).is === 'leader') return store;
-    const hasFallenBack = !isClosed && (store.notes().recordSerial ?? serial) < serial;
-    if (!hasFallenBack && (store.repaired?.lostSeq ?? null) === null) return store;
+    return withRereads(open);
+  } catch (error) {
+    if (!mayBeDamage(error)) throw error;
+    const unread = readError(directory);
+    if (unread !== null) throw unread;
+    return open();
+  }
+}
+
+/** Reads every app and address, whose damage SQLite does not always notice. */
+function withRowsRead(store: NodeStore): NodeStore {
+  closingOnError(store, () => recordOf(store));
+  return store;
+}
+
+// g[impl healing.found]
+/** The open store, or what is wrong with it. */
+function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | string {
+  try {
+    const store = open();
+    const hasAllWrites = () => !hasFallenBack(store, opening) && (store.repaired?.lostSeq ?? null) === null;
+    if (closingOnError(store, () => hasAllWrites() || store.recording.leads())) return store;
     store.close();
     return 'the database has lost its newest writes';
   } catch (error) {
-    store?.close();
-    if (error instanceof StoreError && error.code === 'corrupt') return causeOf(error);
+    if (mayBeDamage(error) && (opening.healsUnreadable || !isReadError(error))) return causeOf(error);
+    throw error;
+  }
+}
+
+// g[impl healing.replaced]
+function hasFallenBack(
+  store: NodeStore,
+  { serial, isClosed }: Pick<StoredRecord, 'serial' | 'isClosed'>,
+): boolean {
+  return !isClosed && (store.notes().recordSerial ?? serial) < serial;
+}
+
+function closingOnError<Result>(store: NodeStore, step: () => Result): Result {
+  try {
+    return step();
+  } catch (error) {
+    store.close();
     throw error;
   }
 }
@@ -143,13 +212,16 @@ function healed({ directory, record, serial, at, verify }: MemberOpening, damage
 
 // g[impl healing.unwritable]
 /** The copy takes the versions of the leader, so that the member stays a hub and is heard. It refuses what an operator is promised to last. */
-function openCopy(opening: MemberOpening, error: StoreError): Pick<Opened, 'store' | 'healed'> {
+function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   const { directory, verify } = opening;
   const open = (image: Uint8Array) =>
     openStore({ directory: ':memory:', image, isUsed: true, checksPages: true, ...(verify && { verify }) });
   const image = readImage(join(directory, databaseName));
-  const found = image === null ? 'the database cannot be read' : openSound(() => open(image), opening);
+  const found =
+    image === null ? 'the database cannot be read' : openSound(() => withRowsRead(open(image)), opening);
   const store = typeof found === 'string' ? open(healed(opening, found)) : found;
+  // Nothing is healed or lost: the database on the disk may be sound.
+  if (store !== found) store.keepNotes({ healing: opening.record.healing });
   const refuse = (): never => {
     throw error;
   };
@@ -178,15 +250,5 @@ function readImage(path: string): Uint8Array | null {
     // A file that is too short for a header gives a `RangeError`.
     if (error instanceof StoreError || error instanceof RangeError) return null;
     throw error;
-  }
-}
-
-/** Whether an opening on the disk is worth a try. */
-export function takesWrites(directory: string, reserve: Reserve): boolean {
-  try {
-    accessSync(directory, constants.W_OK);
-    return reserve.hasRoom() && !reserve.lacksInodes();
-  } catch {
-    return false;
   }
 }

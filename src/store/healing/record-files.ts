@@ -2,13 +2,15 @@
  * The two copies of a node's record on the disk: a line with the SHA-256 of the rest, and a line of JSON.
  *
  * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most one. Without a
- * rename and within its last block, a write needs no room and touches no directory.
+ * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
+ * definitions of apps, which are long and seldom change, come first.
  */
 import { createHash } from 'node:crypto';
 import { constants, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { join } from 'node:path';
-import { isCode, readBytesUpTo, syncDirectory } from '../../files/index.ts';
+import { dirname, join } from 'node:path';
+import { readBytesUpTo, syncDirectory } from '../../files/index.ts';
+import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import type { NodeRecord } from './node-record.ts';
 
 export const recordFiles = ['record.1', 'record.2'] as const;
@@ -17,6 +19,8 @@ export const recordFiles = ['record.1', 'record.2'] as const;
 export interface MachineRecord {
   /** The node's private key: PKCS#8 in base64. */
   readonly key: string;
+  /** The content of `apps.key` in base64. Absent until the node has sealed something. */
+  readonly appsKey?: string;
   /** The node has the file that makes it listen on all addresses. */
   readonly listensEverywhere: boolean;
 }
@@ -31,22 +35,16 @@ export interface StoredRecord {
 }
 
 const format = 'seedling-record-1';
+const nothing = Buffer.alloc(0);
 const blockBytes = 4_096;
-const recordBytesMax = 8 * 1_048_576;
+const recordBytesMax = 64 * 1_048_576;
 
 // g[impl healing.two-copies]
 /** Of each file, in the order of `recordFiles`. Null for a copy that is missing, unreadable or damaged. */
 export function readRecords(directory: string): readonly (StoredRecord | null)[] {
   return recordFiles.map((name) => {
-    try {
-      const path = join(directory, name);
-      const bytes = readBytesUpTo(path, Math.min(statSync(path).size, recordBytesMax));
-      const [head, json = ''] = new TextDecoder().decode(bytes).split('\n');
-      return head === headOf(json) ? (JSON.parse(json) as StoredRecord) : null;
-    } catch (error) {
-      if (error instanceof Error && 'syscall' in error) return null;
-      throw error;
-    }
+    const json = jsonIn(readCopy(join(directory, name)));
+    return json === null ? null : (JSON.parse(json) as StoredRecord);
   });
 }
 
@@ -56,39 +54,61 @@ export function readRecord(directory: string): StoredRecord | null {
   return whole.sort((left, right) => right.serial - left.serial)[0] ?? null;
 }
 
-/** Writes on another thread. Rejects with the errors of the file system. */
-export async function writeRecord(directory: string, record: StoredRecord): Promise<void> {
-  const json = JSON.stringify(record);
+/**
+ * Writes on another thread. After a failed write, pass `all`: the system's cache may then have blocks that the disk lacks.
+ * Rejects with the errors of the file system.
+ */
+export async function writeRecord(
+  directory: string,
+  { node, ...rest }: StoredRecord,
+  blocks: 'all' | 'changed' = 'all',
+): Promise<void> {
+  const json = JSON.stringify({ node, ...rest });
   const text = Buffer.from(`${headOf(json)}\n${json}\n`);
   const bytes = Buffer.alloc(Math.ceil(text.length / blockBytes) * blockBytes, '\n');
   text.copy(bytes);
+  const copies = recordFiles
+    .map((name) => join(directory, name))
+    .map((path) => ({ path, held: readCopy(path) }));
   // A damaged copy is written first: until then the other one is the only one.
-  const names = readRecords(directory)[1] === null ? recordFiles.toReversed() : recordFiles;
-  for (const name of names) {
-    const file = await open(join(directory, name), writeInPlace, 0o600);
-    try {
-      const { size } = await file.stat();
-      await file.chmod(0o600);
-      await file.writeFile(bytes);
-      if (size > bytes.length) await file.truncate(bytes.length);
-      await file.datasync();
-      if (size === 0) syncDirectory(directory);
-    } finally {
-      await file.close();
+  if (jsonIn(copies[1]?.held ?? nothing) === null) copies.reverse();
+  for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
+}
+
+async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<void> {
+  const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+  try {
+    const { size } = await file.stat();
+    await file.chmod(0o600);
+    // From the end, so that a disk without room for a longer record leaves the copy whole.
+    for (let at = bytes.length - blockBytes; at >= 0; at -= blockBytes) {
+      const block = bytes.subarray(at, at + blockBytes);
+      if (block.equals(held.subarray(at, at + blockBytes))) continue;
+      for (let done = 0; done < blockBytes; )
+        done += (await file.write(block, done, blockBytes - done, at + done)).bytesWritten;
     }
+    if (size > bytes.length) await file.truncate(bytes.length);
+    await file.datasync();
+    if (size === 0) syncDirectory(dirname(path));
+  } finally {
+    await file.close();
   }
 }
 
-const writeInPlace = constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW;
-
-/** Flushes the commits in SQLite's write-ahead log, on another thread. */
-export async function flushLog(databasePath: string): Promise<void> {
-  const file = await open(`${databasePath}-wal`, 'r+').catch((error: unknown) => {
-    // SQLite has flushed everything before it removed its log.
-    if (isCode(error, 'ENOENT')) return null;
+/** Empty for a file that is missing or unreadable. */
+function readCopy(path: string): Buffer {
+  const read = () => readBytesUpTo(path, Math.min(statSync(path).size, recordBytesMax));
+  try {
+    return Buffer.from(withRereads(() => wrapErrors(path, read)));
+  } catch (error) {
+    if (error instanceof StoreError) return nothing;
     throw error;
-  });
-  await file?.datasync().finally(() => file.close());
+  }
+}
+
+function jsonIn(copy: Buffer): string | null {
+  const [head, json = ''] = copy.toString().split('\n', 2);
+  return head === headOf(json) ? json : null;
 }
 
 function headOf(json: string): string {

@@ -4,31 +4,31 @@
  * A record that lags lets a damaged member fall back to an older version, and each write wears an SD card. Falling back does harm
  * only when an app has used the newer version, so an app asks for the record before it runs. Otherwise the first change after a calm
  * time is written at once, and a burst of changes when it has ended. A budget bounds the writes of a grove that never calms down.
- * Only decisions (a join, a removal, a hold, a key, the verdict on a change) do not wait for the budget. Making the record reads the payload and every
+ * Only decisions (a join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making the record reads the payload and every
  * app, so it is made only when a write is due or a decision may have been stored.
  *
  * What must always hold: the record is never ahead of the database on the disk, never behind the files of an app, and no write to the
  * disk happens in the turn of the event loop that carries a payload.
  */
-import { existsSync } from 'node:fs';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
-import { StoreError, toStoreError } from '../store-error.ts';
-import { isHealable, recordOf } from './node-record.ts';
-import { flushLog, type MachineRecord, readRecords, type StoredRecord, writeRecord } from './record-files.ts';
+import { StoreError, toStoreError, withRereads } from '../store-error.ts';
+import { flushLog, logBytes } from './log-file.ts';
+import { hasLocalState, recordOf } from './node-record.ts';
+import { type MachineRecord, readRecords, type StoredRecord, writeRecord } from './record-files.ts';
+import { withRewoundLog } from './reserve.ts';
 
 export interface RecordKeeperParts {
   readonly directory: string;
-  readonly databasePath: string;
   readonly clock: Clock;
   readonly warn: StoreLog;
   readonly hasToken: boolean;
   /** Null while the store is a copy in memory. */
   readonly store: () => NodeStore | null;
   readonly failed: (error: StoreError) => void;
-  readonly written: (record: StoredRecord) => void;
+  readonly written: () => void;
 }
 
 type Content = Pick<StoredRecord, 'machine' | 'node'>;
@@ -40,12 +40,17 @@ const quietMs = 1_000;
 const calmMs = 30_000;
 const burstWritesMax = 30;
 const writeEarnedEveryMs = 60_000;
-const retryMs = 60_000;
+/** The pause after a failed write doubles. */
+const retryMsMin = 5_000;
+const retryMsMax = 60_000;
 
 // g[impl healing.seldom]
 export class RecordKeeper {
   /** Also while it is being written. */
   newest: StoredRecord | null;
+  /** Why the last write has failed; null after one that has succeeded, and during `mend`. */
+  failure: string | null = null;
+  #retryMs = retryMsMin;
   readonly #parts: RecordKeeperParts;
   #machine: (() => MachineRecord) | null = null;
   /** The JSON of the content that both copies have; empty when that is not known. */
@@ -76,12 +81,15 @@ export class RecordKeeper {
 
   /** Writes both copies again unless they are whole, and belong to this database as it is now. */
   mend(): Promise<void> {
+    const hasFailed = this.failure !== null;
+    this.failure = null;
     return this.#inTurn(async () => {
       const serial = this.#parts.store()?.notes().recordSerial;
       const copies = readRecords(this.#parts.directory);
       const [first] = copies;
       const isSound = first && copies.every((copy) => copy && copy.serial === serial && !copy.isClosed);
-      this.#onDisk = isSound ? JSON.stringify({ machine: first.machine, node: first.node }) : '';
+      this.#onDisk =
+        isSound && !hasFailed ? JSON.stringify({ machine: first.machine, node: first.node }) : '';
       this.#seen.changes = -1;
       this.#mayHaveDecision = false;
       await this.#write();
@@ -91,8 +99,7 @@ export class RecordKeeper {
   // g[impl healing.before-files]
   /** See `StoreCare.record`. */
   record(): Promise<void> | null {
-    const store = this.#parts.store();
-    if (store === null || (this.newest?.node.is === 'leader' && store.recording.leads())) return null;
+    if (this.#parts.store() === null) return null;
     this.#asked ??= new Promise((resolve) => this.#parts.clock.setTimeout(resolve, 0)).then(() =>
       this.#inTurn(() => {
         this.#asked = null;
@@ -115,12 +122,22 @@ export class RecordKeeper {
   }
 
   /** The store has taken this version. */
-  noteVersion({ role, revokesUs, version }: PayloadCommit): void {
+  noteVersion(commit: PayloadCommit): void {
     this.#versionMs = this.#parts.clock.monotonicMs();
+    if (this.changesPlace(commit)) this.hurry();
+    else this.touch();
+  }
+
+  /** Whether a version gives the node another role or term than its record has, removes it, or takes it back. */
+  changesPlace({ role, revokesUs, version }: PayloadCommit): boolean {
     const node = this.newest?.node;
-    const way = node?.is === 'member' ? node.way : null;
-    const isInPlace = way === null || (way.isRevoked === revokesUs && way.confirmed.line === version.line);
-    if (!isInPlace || (role === 'leader' ? node?.is !== 'leader' : way === null)) this.hurry();
+    if (node === undefined || !('way' in node)) return true;
+    const { isRevoked, confirmed } = node.way;
+    return (
+      (role === 'leader') !== (node.is === 'leader') ||
+      isRevoked !== revokesUs ||
+      confirmed.line !== version.line
+    );
   }
 
   /** Writes what waits. */
@@ -134,9 +151,9 @@ export class RecordKeeper {
   // g[impl healing.replaced]
   /** Call it after a sound database was closed. On a full disk SQLite keeps its log, whose writes may still be lost. */
   markClosed(): Promise<void> {
-    const { directory, databasePath } = this.#parts;
+    const { directory } = this.#parts;
     return this.#inTurn(async () => {
-      if (isHealable(this.newest?.node) && !existsSync(`${databasePath}-wal`))
+      if (hasLocalState(this.newest?.node) && logBytes(directory) === null)
         await writeRecord(directory, { ...this.newest, isClosed: true });
     });
   }
@@ -181,7 +198,10 @@ export class RecordKeeper {
     if (store === null || this.#machine === null) return false;
     const changes = store.recording.changes();
     if (changes !== this.#seen.changes) {
-      this.#content = { machine: this.#machine(), node: recordOf(store, this.#parts.hasToken) };
+      this.#content = {
+        machine: this.#machine(),
+        node: withRereads(() => recordOf(store, this.#parts.hasToken)),
+      };
       this.#seen = { changes, json: JSON.stringify(this.#content) };
     }
     return this.#seen.json !== this.#onDisk;
@@ -189,16 +209,21 @@ export class RecordKeeper {
 
   /** Writes nothing when both copies are current. */
   async #write(): Promise<void> {
-    const { directory, databasePath, written } = this.#parts;
+    const { directory, written } = this.#parts;
     const store = this.#parts.store();
     if (!this.#isOutdated() || store === null || this.#content === null) return;
     const { json } = this.#seen;
-    const record = { serial: store.recording.raiseSerial(this.newest?.serial ?? 0), ...this.#content };
+    const { recording, space } = store;
+    const serial = withRewoundLog(space, () => recording.raiseSerial(this.newest?.serial ?? 0));
+    const record = { serial, ...this.#content };
+    const blocks = this.#onDisk === '' ? 'all' : 'changed';
     this.newest = record;
-    await flushLog(databasePath);
-    await writeRecord(directory, record);
+    await flushLog(directory);
+    await writeRecord(directory, record, blocks);
     this.#onDisk = json;
-    written(record);
+    this.failure = null;
+    this.#retryMs = retryMsMin;
+    written();
   }
 
   #inTurn(step: () => Promise<void>): Promise<void> {
@@ -207,7 +232,11 @@ export class RecordKeeper {
       const error = toStoreError(thrown, directory);
       if (!(error instanceof StoreError)) throw error;
       warn('the record beside the database could not be written', { detail: error.message });
-      this.#lookIn(retryMs);
+      // g[impl healing.unrecorded]
+      this.failure = error.message;
+      this.#onDisk = '';
+      this.#lookIn(this.#retryMs);
+      this.#retryMs = Math.min(retryMsMax, 2 * this.#retryMs);
       failed(error);
     });
     return this.#writing;
@@ -217,10 +246,11 @@ export class RecordKeeper {
 /** The parts of a record that come from a decision, and without which a healed node would act against it or stay away. */
 function decisionsIn(content: Content | null): string {
   const node = content?.node;
-  if (!isHealable(node)) return node?.is ?? '';
-  const way = node.is === 'member' ? node.way : null;
+  if (!hasLocalState(node)) return node?.is ?? '';
+  const way = 'way' in node ? node.way : null;
   const apps = node.apps.map((app) => [
     app.name,
+    app.digest,
     app.hold,
     app.hasWorked,
     app.undone !== null,

@@ -14,6 +14,35 @@ import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports/
 const valueCharactersMax = 65_536;
 /** Of the definitions of all unconfirmed changes together: room for the largest signed one. */
 const definitionCharactersMax = 1_048_576;
+/** Of all local definitions together: a thousand of 16 KiB. */
+const localCharactersMax = 16 * 1_048_576;
+
+export function localDefinitions(apps: CompleteAppStore): readonly AppDefinition[] {
+  let room = localCharactersMax;
+  return (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(({ definition }) => {
+    if (definition.signed !== undefined) return [];
+    room -= JSON.stringify(definition).length;
+    return room < 0 ? [] : [definition];
+  });
+}
+
+/** Adds what the record had no room for from the rows of a damaged database, where the record's hashes vouch for them. */
+export function completedFrom(saved: CompleteAppStore, app: RecordedApp): RecordedApp {
+  const { definition } = saved.app(app.name) ?? {};
+  const isRight = definition !== undefined && !app.isSigned && digestOf(definition) === app.digest;
+  const values = app.values.map(({ kept, ...value }) => ({
+    ...value,
+    kept: typeof kept === 'string' ? (savedValue(saved, app.name, value.name, kept) ?? kept) : kept,
+  }));
+  return { ...app, ...(isRight && { definition }), values };
+}
+
+/** Null unless the rows have the value with this hash. */
+export function savedValue(saved: CompleteAppStore, app: string, param: string, hash: string) {
+  const row = saved.app(app);
+  const kept = row && recordedApp(saved, row).values.find(({ name }) => name === param)?.kept;
+  return typeof kept === 'object' && hashOf(kept) === hash ? kept : null;
+}
 
 export function recordedApps(apps: CompleteAppStore): readonly RecordedApp[] {
   const whole = apps.appsCount() === 0 ? [] : apps.apps().map((row) => recordedApp(apps, row));
@@ -45,6 +74,7 @@ function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
   // An undo that has not ended can be finished only with the last good definition.
   const isUndoing = phase.is === 'undoing' && phase.isBad && isDefinitionGood;
   const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
+  const isRunPending = phase.is !== 'undone' && (row.owed !== null || phase.is !== 'settled');
   const values = apps.values(name).flatMap(({ name: param, value: wanted, toldValue }): RecordedValue[] => {
     const isSecret = definition.params.some((one) => one.name === param && one.secret);
     const isOwn = !follows.has(param);
@@ -59,6 +89,7 @@ function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
     isDefinitionGood,
     hasWorked: hasGoodValues,
     isPrepared: !needsPrepare(row),
+    ...(definition.on_drift === 'report' && isRunPending && { isRunPending }),
     installed,
     hold,
     undone,

@@ -1,19 +1,37 @@
 /**
- * The file `reserve`: room that a member holds back, so that it can store the version with the app that cleans its disk up.
- * It is given up by halves, because the program that filled the disk may take each freed byte within seconds.
+ * Room that a member holds back, so that it can store and run the app that cleans its disk up. It has two parts.
+ *
+ * The database and its log own more blocks than they use. The node could not take freed blocks: ext4 gives its last 5 % only to root.
+ * The database holds its pages in a table until the disk is full, so ordinary versions do not use them up. The log can be written again and
+ * again as long as its pages fit the database file, so that file is not left shorter than the database for long.
+ *
+ * The file `reserve` is freed for the files of apps, which the helper writes as root. It is given up by halves, because the program that
+ * filled the disk may take each freed byte within seconds.
  */
 import { randomBytes } from 'node:crypto';
-import { constants, lstatSync, rmSync, statfsSync, truncateSync } from 'node:fs';
+import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { damagedDirectory } from './damaged-files.ts';
+import { writeAheadLogBytesMax } from '../limits.ts';
+import { StoreError, wrapErrors } from '../store-error.ts';
+import type { DatabaseSpace } from './database-space.ts';
+import { logBytes, preallocateLog } from './log-file.ts';
 
 const reserveFile = 'reserve';
 
 const mebibyte = 1_048_576;
 const reserveBytesMax = 8 * mebibyte;
-/** Room for the largest payload in the log, and for the files of a small app. */
+/** With less, the disk counts as full. */
 const roomBytesMin = mebibyte;
+/** For the index of SQLite's log, or the files of a small app. */
+const smallFilesBytes = 128 * 1_024;
+/** What the database and its log own at least. Both get more for a large payload. */
+const heldPagesBytesMin = mebibyte / 2;
+const logBytesMin = 2 * mebibyte;
+/** Free pages for the small writes between two looks. */
+const freePagesBytes = 64 * 1_024;
+/** A disk with less may be full before the next regular look. */
+const lowDiskBytes = 1_024 * mebibyte;
 /** For SQLite's log and its index, and the files that say which process runs. */
 const inodesMin = 4;
 
@@ -21,6 +39,8 @@ const inodesMin = 4;
 export class Reserve {
   readonly #directory: string;
   readonly #path: string;
+  /** With more unused bytes on the disk, root still has half of the room that was given up last. */
+  #takenAtBytes = Number.POSITIVE_INFINITY;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -43,20 +63,65 @@ export class Reserve {
     return files > 0 && ffree < inodesMin;
   }
 
-  /** Returns false when nothing is left to give. Throws the errors of the file system. */
-  giveUp(): boolean {
-    rmSync(join(this.#directory, damagedDirectory), { recursive: true, force: true });
-    const held = this.#heldBytes() ?? 0;
-    if (held > 0) truncateSync(this.#path, held > roomBytesMin ? Math.floor(held / 2) : 0);
-    return held > 0;
+  takesSmallFiles(): boolean {
+    return this.#disk().freeBytes >= smallFilesBytes && !this.lacksInodes();
   }
 
-  /** Grows the reserve on another thread, as far as the same room stays free beside it. Rejects with the errors of the file system. */
+  /** Returns false when nothing is left to give, or more would be of no use. Throws the errors of the file system. */
+  giveUp(): boolean {
+    const held = this.#heldBytes() ?? 0;
+    const { freeBytes, unusedBytes } = this.#disk();
+    if (held === 0 || (freeBytes === 0 && unusedBytes > this.#takenAtBytes)) return false;
+    const kept = held > smallFilesBytes ? Math.floor(held / 2) : 0;
+    truncateSync(this.#path, kept);
+    this.#takenAtBytes = unusedBytes + (held - kept) / 2;
+    return true;
+  }
+
+  /** Gives up the file for as long as the step finds the disk full. */
+  withRoom<Result>(step: () => Result): Result {
+    for (;;) {
+      try {
+        return step();
+      } catch (error) {
+        if (!isFull(error) || !wrapErrors(this.#path, () => this.giveUp())) throw error;
+      }
+    }
+  }
+
+  // g[impl healing.preallocated]
+  /** Grows the open database and its log, each within a quarter of the free room. Throws the errors of the file system too. */
+  preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
+    const { freeBytes } = this.#disk();
+    const wanted = wantedBytes(database);
+    const affordable = (bytes: number, owned: number) =>
+      Math.min(bytes, inMebibytes((freeBytes + owned) / 4));
+    if (!this.lacksInodes())
+      preallocateLog(this.#directory, affordable(wanted.log, logBytes(this.#directory) ?? 0));
+    if (freeBytes < roomBytesMin) return;
+    const held = database.heldBytes();
+    const heldBytes = Math.max(0, affordable(wanted.pages, held) - held);
+    if (heldBytes === 0 && trigger === 'write' && freeBytes >= lowDiskBytes) return;
+    if (heldBytes > 0 || database.freeBytes() < freePagesBytes / 2)
+      database.grow({ heldBytes, freeBytes: freePagesBytes });
+    if (database.hasOutgrownFile()) database.checkpoint();
+  }
+
+  /** The database cannot grow, and needs the rest of its free pages for versions and apps. */
+  isScarce(database: DatabaseSpace): boolean {
+    return (
+      !this.takesSmallFiles() &&
+      (database.hasOutgrownFile() || database.freeBytes() < wantedBytes(database).pages / 2)
+    );
+  }
+
+  /** Grows the file on another thread, as far as the same room stays free beside it. Rejects with the errors of the file system. */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;
     const { freeBytes, wholeBytes } = this.#disk();
     const reserveBytes = Math.min(wholeBytes, inMebibytes((freeBytes + held) / 2));
     if (held >= reserveBytes) return;
+    this.#takenAtBytes = Number.POSITIVE_INFINITY;
     // Random bytes, because a file system that compresses would keep no room for zeros.
     const piece = randomBytes(mebibyte);
     const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants;
@@ -75,16 +140,48 @@ export class Reserve {
     return stats?.isFile() ? stats.size : null;
   }
 
-  /** `wholeBytes`: the size of a whole reserve, which takes at most a third of a small disk. */
-  #disk(): { readonly freeBytes: number; readonly wholeBytes: number } {
+  /** `unusedBytes` includes root's part. `wholeBytes`: the size of the whole file, which takes at most a third of a small disk. */
+  #disk(): { readonly freeBytes: number; readonly unusedBytes: number; readonly wholeBytes: number } {
     const { bavail, bfree, bsize, blocks } = statfsSync(this.#directory);
     // A file system without a size, such as ramfs, says 0 of 0.
-    if (blocks === 0) return { freeBytes: Number.POSITIVE_INFINITY, wholeBytes: reserveBytesMax };
+    if (blocks === 0)
+      return { freeBytes: Number.POSITIVE_INFINITY, unusedBytes: 0, wholeBytes: reserveBytesMax };
     return {
-      freeBytes: (process.geteuid?.() === 0 ? bfree : bavail) * bsize,
+      freeBytes: Math.max(bavail, process.geteuid?.() === 0 ? bfree - withheldBlocks(blocks) : 0) * bsize,
+      unusedBytes: bfree * bsize,
       wholeBytes: Math.min(reserveBytesMax, inMebibytes((blocks * bsize) / 3)),
     };
   }
+}
+
+/** Repeats a step that has found no room, with the log written from its start. */
+export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Result): Result {
+  try {
+    return step();
+  } catch (error) {
+    if (!isFull(error)) throw error;
+    database.checkpoint();
+    return step();
+  }
+}
+
+/** ext4 counts these among the free blocks, and gives them not even to root: 2 % of the device, and at most 4,096. */
+function withheldBlocks(blocks: number): number {
+  // The device is larger than `blocks`, which leaves out the journal and the inodes.
+  return Math.min(4_096, Math.ceil(blocks * 0.025));
+}
+
+function isFull(error: unknown): boolean {
+  return error instanceof StoreError && error.code === 'disk_full';
+}
+
+/** Pages for two more versions, and a log for four. The sizes rise in steps, so that a payload that grows seldom costs a write. */
+function wantedBytes(database: DatabaseSpace): { readonly pages: number; readonly log: number } {
+  const stepBytes = 2 ** Math.ceil(Math.log2(Math.max(database.payloadBytes(), freePagesBytes)));
+  return {
+    pages: heldPagesBytesMin + 2 * stepBytes,
+    log: Math.min(writeAheadLogBytesMax, logBytesMin + inMebibytes(8 * stepBytes)),
+  };
 }
 
 function inMebibytes(bytes: number): number {

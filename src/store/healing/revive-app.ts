@@ -4,6 +4,8 @@
  * The machine still runs what the app put there. So the app must not begin as a new one, whose first failure would take the service
  * away with `on_first_undo`. It gets its last good values back, and its first run is a repair, as after a restore. Whatever the grove has
  * changed meanwhile is then an ordinary change with an ordinary undo.
+ *
+ * An app with `on_drift: report` gets no such repair, which would overwrite an edit. The comparison of its files reports what differs.
  */
 import {
   type AppDefinition,
@@ -19,7 +21,7 @@ import type { NotesStore } from '../../ports/grove-notes.ts';
 import type { RecordedApp } from '../../ports/store-care.ts';
 import { assert, isParamKind, isSecretKind, type LostPart } from '../../protocol/index.ts';
 import type { Connection } from '../database.ts';
-import { digestOf } from './recorded-apps.ts';
+import { digestOf, hashOf } from './recorded-apps.ts';
 
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
@@ -75,11 +77,14 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   }
 
   const values = valuesFor(apps, definition, recorded);
+  const isLastGood = isSameDefinition && recorded.isDefinitionGood;
+  const isInForce = recorded.isRunPending !== true && values.every(({ isGuess }) => !isGuess);
   if (hasWorked) {
     change({ values: values.map(({ name, good }) => ({ name, value: good })) });
     apps.changeSafety(app, { phase: settledPhase, runsWith: 'wanted', isLastGood: true });
     // Another definition than the last good one is judged, and undone with the files of the journal.
-    apps.owe(app, isSameDefinition && recorded.isDefinitionGood ? 'run' : 'definition');
+    if (!isLastGood) apps.owe(app, 'definition');
+    else if (definition.on_drift !== 'report' || !isInForce) apps.owe(app, 'run');
   }
   const newer = values.filter(({ good, wanted }) => !hasWorked || wanted !== good);
   change({ values: newer.map(({ name, wanted }) => ({ name, value: wanted })) });
@@ -102,10 +107,11 @@ function valuesFor(apps: CompleteAppStore, { name: app, params }: AppDefinition,
   const mapped = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   return recorded.values.flatMap(({ name, isSecret, isOwn, kept }) => {
     if (!params.some((param) => param.name === name && param.secret === isSecret)) return [];
-    if (typeof kept !== 'string') return [{ name, ...kept }];
+    if (typeof kept !== 'string') return [{ name, ...kept, isGuess: false }];
     const row = isOwn || isSecret ? null : apps.groveParam(mapped.get(name) ?? '');
     if (row === null || !isParamKind(row.kind) || isSecretKind(row.kind)) return [];
-    return [{ name, good: row.value, wanted: row.value }];
+    const ofGrove = { good: row.value, wanted: row.value };
+    return [{ name, ...ofGrove, isGuess: hashOf(ofGrove) !== kept }];
   });
 }
 

@@ -4,7 +4,15 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isLongRun } from '../../long-run.ts';
-import { leaderAndSite, overwrite, pageBytes, recorded, snapshotOf, zeroPageUnderNode } from './site.ts';
+import {
+  leaderAndSite,
+  overwrite,
+  pageBytes,
+  recorded,
+  snapshotOf,
+  usedPages,
+  zeroPageUnderNode,
+} from './site.ts';
 
 const timeout = isLongRun ? 1_800_000 : 120_000;
 
@@ -30,13 +38,11 @@ async function expectToComeBack(
   await grove.expectBack(site, '3').catch((cause) => {
     throw new Error(`${what}: ${JSON.stringify([site.control.status().problems, grove.rowOf()])}`, { cause });
   });
-  // The local app either runs on, or the leader is told that it is gone.
-  const isLost = grove.rowOf()?.healed?.lost.some(({ app }) => app === 'route') ?? false;
   expect([what, site.fingerprint, early, grove.read('route.conf')]).toEqual([
     what,
     grove.site.fingerprint,
     '2',
-    isLost ? '2' : '3',
+    '3',
   ]);
   expect([what, grove.runs().filter((release) => release !== '2')]).toEqual([what, ['3']]);
   expect((await site.attempt('status')).exitCode, what).toBe(0);
@@ -50,8 +56,7 @@ it('a member comes back whichever page of its database is zeros', { timeout }, a
   await grove.leader.run('set', 'release', '3');
   const putBack = snapshotOf(grove.dataDir, grove.machine);
   const path = join(grove.dataDir, 'grove.db');
-  const pages = Array.from({ length: statSync(path).size / pageBytes }, (_, page) => page);
-  for (const page of sampleOf(pages, 5))
+  for (const page of sampleOf(usedPages(path), 5))
     await expectToComeBack(grove, putBack, `page ${page + 1}`, () =>
       overwrite(path, Buffer.alloc(pageBytes), page * pageBytes),
     );
@@ -66,9 +71,8 @@ it.runIf(isLongRun)(
     await grove.site.close();
     const putBack = snapshotOf(grove.dataDir, grove.machine);
     const path = join(grove.dataDir, 'grove.db');
-    const pages = statSync(path).size / pageBytes;
     let release = '2';
-    for (let page = 0; page < pages; page += 1) {
+    for (const page of usedPages(path)) {
       putBack();
       const site = await grove.start();
       await grove.expectBack(site, release);

@@ -1,6 +1,6 @@
 /** A member on a small file system of its own, which is full or read-only. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../apps/fixture.ts';
@@ -15,6 +15,10 @@ async function siteOnSmallDisk() {
   const grove = await leaderAndSite(dataDir);
   await soon(() => expect(statSync(join(dataDir, 'reserve')).size).toBe(8 * 1_048_576));
   return { ...grove, disk };
+}
+
+function removeReserve(dataDir: string): void {
+  for (const name of ['reserve', 'reserve.wal']) rmSync(join(dataDir, name));
 }
 
 describe.runIf(canMount)('a member', () => {
@@ -48,7 +52,7 @@ describe.runIf(canMount)('a member', () => {
     const { site, dataDir, start } = await siteOnSmallDisk();
     await site.close();
     rmSync(join(dataDir, 'reserve'));
-    writeFileSync(join(dataDir, 'logs'), Buffer.alloc(12 * 1_048_576));
+    writeFileSync(join(dataDir, 'logs'), Buffer.alloc(9.5 * 1_048_576));
     await start();
     await soon(() => expect(statSync(join(dataDir, 'reserve')).size).toBe(5 * 1_048_576));
   });
@@ -63,7 +67,9 @@ describe.runIf(canMount)('a member', () => {
     await Promise.all([site.close(), leader.close()]);
     cutPower();
     overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
-    rmSync(join(dataDir, 'reserve'));
+    // The blocks of a whole log would be room enough to heal.
+    truncateSync(join(dataDir, 'grove.db-wal'), 2 * pageBytes);
+    removeReserve(dataDir);
     disk.fill();
     const inMemory = await start();
     expect(codesOf(inMemory)).toContain('disk-full');
@@ -107,7 +113,7 @@ describe.runIf(canMount)('a member', () => {
     async (code) => {
       const { leader, site, dataDir, disk, start, read, rowOf, expectBack } = await siteOnSmallDisk();
       await site.close();
-      rmSync(join(dataDir, 'reserve'));
+      removeReserve(dataDir);
       const remount = (mode: string) =>
         expect(spawnSync('mount', ['-o', `remount,${mode}`, dataDir]).status).toBe(0);
       if (code === 'disk-full') disk.fill();

@@ -27,6 +27,7 @@ import {
 } from '../secret-nodes.ts';
 import {
   destroyDatabase,
+  forgetDefinitions,
   leaderAndSite,
   overwrite,
   pageBytes,
@@ -46,6 +47,7 @@ describe('a member whose database is gone', () => {
     await site.run('keys', 'authorise', 'ab'.repeat(32), 'colleague');
     await site.close();
     expect(readFileSync(join(dataDir, 'record.1'), 'utf8')).not.toContain('k8Zq');
+    await forgetDefinitions(dataDir);
     destroyDatabase(dataDir);
     const healed = await start();
     await expectBack(healed, '2');
@@ -70,6 +72,7 @@ describe('a member whose database is gone', () => {
   it('stays dismissed under the next leader, also after it has healed once more', async () => {
     const { leader, site, dataDir, start, rowOf } = await leaderAndSite();
     await site.close();
+    await forgetDefinitions(dataDir);
     destroyDatabase(dataDir);
     const healed = await start();
     await soon(() => expect(rowOf()?.healed?.lost_count).toBe(1));
@@ -217,6 +220,29 @@ describe('a member whose database is gone', () => {
     expect([read('shop.conf'), read('route.conf')]).toEqual(['2 k8Zq-Vw3x-T7pL-9sRd attic', '2']);
   });
 
+  // g[verify healing.apps]
+  it('leaves an edit of a signed app with on_drift: report, which follows a secret', async () => {
+    const { leader, site, dataDir, machine, key, start, read, rowOf } = await leaderAndSite();
+    const [file, conf] = [join(temporaryDirectory(), 'safe.signed'), join(machine, 'safe.conf')];
+    const safe = {
+      app: 'safe',
+      user: userInfo().username,
+      params: [{ name: 'token', secret: true, required: true }],
+      follow: { token: 'token' },
+      render: [{ target: conf, template: '{{token}}' }],
+      on_drift: 'report',
+      confirm: { command: ['/bin/true'], for: '0s' },
+    };
+    writeFileSync(file, key.sign(`${JSON.stringify(safe)}\n`));
+    await leader.run('set', 'app-safe', '--kind', 'app', '--file', file, '--on', 'site', '--wait');
+    await site.close();
+    writeFileSync(conf, 'edited');
+    destroyDatabase(dataDir);
+    await start();
+    await soon(() => expect(rowOf()).toMatchObject({ problems: ['file-differs'], apps: { waiting: 0 } }));
+    expect(read('safe.conf')).toBe('edited');
+  });
+
   // g[verify healing.rejoin]
   it('is found by a leader that it cannot dial', async () => {
     const [leader, hub] = await pair();
@@ -327,7 +353,7 @@ it('a member that loses its log in a burst of versions never runs an older value
 });
 
 // g[verify healing.before-answer]
-it('the record has a join, a hold and a departure when they are answered', async () => {
+it('the record has a join, a definition, a hold and a departure when they are answered', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const site = await operatedNode();
   const recordAfter = async (...words: string[]) => {
@@ -340,7 +366,7 @@ it('the record has a join, a hold and a departure when they are answered', async
   });
   const file = join(temporaryDirectory(), 'idle.json');
   writeFileSync(file, JSON.stringify({ app: 'idle', on_change: ['true'] }));
-  await site.run('apps', 'apply', file);
+  expect(await recordAfter('apps', 'apply', file)).toMatchObject({ definitions: [{ name: 'idle' }] });
   expect(await recordAfter('apps', 'hold', 'idle')).toMatchObject({ apps: [{ hold: expect.anything() }] });
   expect(await recordAfter('leave')).toMatchObject({ is: 'left' });
 });

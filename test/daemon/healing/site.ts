@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
+import { writeRecord } from '../../../src/store/healing/record-files.ts';
 import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import { makeSigningKey } from '../../apps/signing-key.ts';
@@ -142,6 +143,25 @@ export function overwrite(path: string, bytes: Uint8Array, position = 0): void {
 
 export function destroyDatabase(dataDir: string): void {
   for (const ending of ['', '-wal', '-shm']) rmSync(join(dataDir, `grove.db${ending}`), { force: true });
+}
+
+/** Makes the record one of 0.4.0, with which a local app is lost together with the database. */
+export async function forgetDefinitions(dataDir: string): Promise<void> {
+  const json = JSON.stringify(readRecord(dataDir), (name, value) =>
+    name === 'definitions' ? undefined : value,
+  );
+  await writeRecord(dataDir, JSON.parse(json));
+}
+
+/** The pages of a closed database that hold something, and the first one of its reserve. They count from 0. */
+export function usedPages(path: string): readonly number[] {
+  const database = new SqliteDatabase(path);
+  const pages = database
+    .prepare<[], number>("SELECT pageno - 1 FROM dbstat WHERE name != 'reserve' OR path = '/' ORDER BY 1")
+    .pluck()
+    .all();
+  database.close();
+  return pages;
 }
 
 /** A write of another connection makes the running node read its pages from the file again. `page` counts from 0. */

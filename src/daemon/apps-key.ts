@@ -1,0 +1,69 @@
+/**
+ * Keeps `apps.key` equal to its copy in the record. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
+ * recorded secret was sealed with it: an operator has then brought that key back.
+ */
+import { existsSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { isSealedWith, readSecretKey, secretKeyFileName } from '../apps/index.ts';
+import { replaceFileDurably } from '../files/index.ts';
+import type { SecretBox } from '../ports/index.ts';
+import { errorText } from '../protocol/index.ts';
+import { hasLocalState, readRecord, type StoredRecord } from '../store/index.ts';
+import type { NodeLog } from './log.ts';
+
+// g[impl healing.apps-key]
+export class AppsKey {
+  readonly #dataDir: string;
+  readonly #log: NodeLog;
+  #key: Buffer | null;
+
+  constructor(dataDir: string, record: StoredRecord | null, log: NodeLog) {
+    const recorded = record?.machine.appsKey;
+    this.#dataDir = dataDir;
+    this.#log = log;
+    this.#key = recorded === undefined ? null : Buffer.from(recorded, 'base64');
+  }
+
+  /** Writes a damaged file again. Returns the key; null while the node has none. */
+  mend(): Buffer | null {
+    const found = readSecretKey(this.#dataDir);
+    // A file that cannot be read now is not damaged. The secret box reports it.
+    if (!found.ok) return this.#key;
+    const { value: held } = found;
+    if (this.#key === null || (held !== null && (held.equals(this.#key) || this.#opensSecret(held))))
+      this.#key = held;
+    else this.#write(this.#key);
+    return this.#key;
+  }
+
+  /** The same box, which does not make a second key when the disk damages the file while the node runs. */
+  guarding(box: SecretBox): SecretBox {
+    return {
+      seal: (value, place) => {
+        this.mend();
+        return box.seal(value, place);
+      },
+      open: (sealed, place) => {
+        const opened = box.open(sealed, place);
+        return opened.ok || this.mend() === null ? opened : box.open(sealed, place);
+      },
+    };
+  }
+
+  #opensSecret(key: Buffer): boolean {
+    const node = readRecord(this.#dataDir)?.node;
+    const values = hasLocalState(node) ? node.apps.flatMap((app) => app.values) : [];
+    return values.some(({ kept }) => typeof kept !== 'string' && isSealedWith(key, kept.wanted ?? ''));
+  }
+
+  #write(key: Buffer): void {
+    const path = join(this.#dataDir, secretKeyFileName);
+    try {
+      if (existsSync(path)) renameSync(path, `${path}.damaged`);
+      replaceFileDurably(path, key, 0o600);
+      this.#log.warn({ path }, 'a key was damaged or gone, and is written again');
+    } catch (error) {
+      this.#log.warn({ path, detail: errorText(error) }, 'a key could not be mended');
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
+import { statSync } from 'node:fs';
+import type { Connection } from '../database.ts';
+import { schemaVersion } from '../migrate.ts';
+
+export interface DatabaseSpace {
+  /** Copies the log into the database file. The next write overwrites the log from its start. */
+  checkpoint(): void;
+  /** The log has pages for which the database file has no blocks yet. Throws the errors of the file system. */
+  hasOutgrownFile(): boolean;
+  /** Writes one page without changing it. Throws when the log has no room. */
+  probeWrite(): void;
+  payloadBytes(): number;
+  /** Of the pages that any write may take. */
+  freeBytes(): number;
+  /** Of the pages that no write takes before `release`. */
+  heldBytes(): number;
+  /** Holds `heldBytes` more, and leaves about `freeBytes` free. */
+  grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;
+  release(): void;
+  /** Rewrites the database without the remains of deleted rows. */
+  vacuum(): void;
+}
+
+export function databaseSpace(connection: Connection): DatabaseSpace {
+  const bytesOf = (sql: string) =>
+    connection.prepare<{ readonly bytes: number | null }>(sql).get()?.bytes ?? 0;
+  const pagesBytes = (count: string) =>
+    Number(connection.pragma(count)) * Number(connection.pragma('page_size'));
+  const table = connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'reserve'");
+  const write = (script: string) => connection.writeUnflushed(() => connection.execute(script));
+  return {
+    checkpoint: () => connection.checkpoint('RESTART'),
+    hasOutgrownFile: () => pagesBytes('page_count') > statSync(connection.path).size,
+    probeWrite: () => void connection.pragma(`user_version = ${schemaVersion(connection)}`),
+    payloadBytes: () => bytesOf('SELECT length(current_payload) AS bytes FROM grove_membership'),
+    freeBytes: () => pagesBytes('freelist_count'),
+    heldBytes: () =>
+      table.get() === undefined ? 0 : bytesOf('SELECT sum(length(zeros)) AS bytes FROM reserve'),
+    grow: ({ heldBytes, freeBytes }) => {
+      write(`CREATE TABLE IF NOT EXISTS reserve (zeros BLOB);
+        INSERT INTO reserve SELECT zeroblob(${heldBytes}) WHERE ${heldBytes} > 0;
+        INSERT INTO reserve VALUES (zeroblob(${freeBytes}))`);
+      // SQLite may skip pages that one transaction takes and frees, which would leave holes in the file.
+      write('DELETE FROM reserve WHERE rowid = last_insert_rowid()');
+    },
+    release: () => write('DROP TABLE IF EXISTS reserve'),
+    vacuum: () => connection.execute('VACUUM'),
+  };
+}

@@ -1,0 +1,245 @@
+/** What outlives a damaged disk: local apps, secrets, edits and revocations. */
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { renewIdentity } from '../../../src/daemon/new-identity.ts';
+import { temporaryDirectory } from '../../apps/fixture.ts';
+import {
+  codesOf,
+  expectToFollow,
+  groveOf,
+  type OperatedNode,
+  operatedNode,
+  payloadOf,
+} from '../secret-nodes.ts';
+import { destroyDatabase, forgetDefinitions, overwrite, pageBytes, snapshotOf, soon } from './site.ts';
+
+const again = ({ dataDir, listening }: OperatedNode) => operatedNode({ dataDir, listen: listening });
+const rowOf = ({ control }: OperatedNode) => control.rollout().members.find(({ label }) => label === 'site');
+/** Three of these are too long for the record, which has the last good value and the wanted one. */
+const long = 'x'.repeat(15_000);
+
+/** A leader and a site. One of them runs the local app `till` with release 1. */
+async function groveWithTill(on: 'leader' | 'site', fields: object = {}) {
+  const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  const machine = temporaryDirectory();
+  const [file, conf] = [join(machine, 'till.json'), join(machine, 'till.conf')];
+  const till = {
+    app: 'till',
+    params: [
+      { name: 'release', required: true },
+      { name: 'pin', secret: true, default_value: '' },
+      ...['one', 'two', 'six'].map((name) => ({ name, default_value: '' })),
+    ],
+    follow: { release: 'release' },
+    render: [{ target: conf, template: '{{release}}{{pin}}{{one}}{{two}}{{six}}' }],
+    ...fields,
+  };
+  writeFileSync(file, JSON.stringify(till));
+  const read = () => readFileSync(conf, 'utf8');
+  const shows = (text: string) => soon(() => expect(read()).toBe(text));
+  await { leader, site }[on].run('apps', 'apply', file);
+  await leader.run('set', 'release', '1');
+  await shows('1');
+  return { leader, site, machine, conf, read, shows };
+}
+
+// g[verify healing.apps-key] g[verify healing.apps]
+it('a local app and a secret that was set on site outlive the database and apps.key', async () => {
+  const { leader, site, machine, shows } = await groveWithTill('site');
+  writeFileSync(join(machine, 'pin'), '-7Kq2');
+  await site.run('apps', 'param', 'set', 'till', 'pin', '--file', join(machine, 'pin'));
+  await shows('1-7Kq2');
+  await site.close();
+  destroyDatabase(site.dataDir);
+  writeFileSync(join(site.dataDir, 'apps.key'), Buffer.alloc(32));
+  await again(site);
+  await leader.run('set', 'release', '2');
+  await shows('2-7Kq2');
+  await soon(() => expect(rowOf(leader)).toMatchObject({ state: 'up-to-date', healed: { lost_count: 0 } }));
+
+  rmSync(join(site.dataDir, 'apps.key'));
+  await leader.run('set', 'release', '3');
+  await shows('3-7Kq2');
+});
+
+// g[verify healing.apps]
+it.each([
+  ['short', 'x'],
+  ['long', long],
+])('an edit under on_drift: report outlives a healing, with %s followed values', async (_, text) => {
+  const { leader, site, conf, read, shows } = await groveWithTill('site', {
+    on_drift: 'report',
+    follow: { release: 'release', one: 'text', two: 'text', six: 'text' },
+    confirm: { command: ['true'], for: '0s' },
+  });
+  await leader.run('set', 'text', text, '--wait');
+  writeFileSync(conf, 'edited');
+  await soon(() => expect(codesOf(site)).toContain('file-differs'));
+  await site.close();
+  destroyDatabase(site.dataDir);
+  const healed = await again(site);
+  await soon(() =>
+    expect(rowOf(leader)).toMatchObject({ healed: {}, problems: ['file-differs'], apps: { waiting: 0 } }),
+  );
+  expect([read(), codesOf(healed)]).toEqual(['edited', expect.arrayContaining(['file-differs'])]);
+  await leader.run('set', 'release', '2');
+  await shows(`2${text.repeat(3)}`);
+});
+
+// g[verify healing.tried-again] g[verify healing.set-aside] g[verify healing.told]
+it.each(['a value', 'an app'])(
+  'the copy with %s that was lost outlives the next healing, and is tried again',
+  async (what) => {
+    const { leader, site, shows } = await groveWithTill('site');
+    for (const name of ['one', 'two', 'six']) await site.run('apps', 'param', 'set', 'till', name, long);
+    await shows(`1${long.repeat(3)}`);
+    await site.close();
+    if (what === 'an app') await forgetDefinitions(site.dataDir);
+    const [path, copy] = [join(site.dataDir, 'grove.db'), join(site.dataDir, 'damaged/grove.db')];
+    const firstPage = readFileSync(path).subarray(0, pageBytes);
+    for (const _ of ['first', 'second']) {
+      overwrite(path, Buffer.alloc(pageBytes));
+      const healed = await again(site);
+      await expectToFollow(leader, healed);
+      await soon(() => expect(rowOf(leader)?.healed?.lost_count).toBe(what === 'an app' ? 2 : 1));
+      await healed.close();
+    }
+    overwrite(copy, firstPage);
+    const started = await again(site);
+    await leader.run('set', 'release', '2');
+    await shows(`2${long.repeat(3)}`);
+    await soon(() => expect(rowOf(leader)).toMatchObject({ state: 'up-to-date', healed: { lost_count: 0 } }));
+    await soon(() => started.run('apps', 'remove', 'till'));
+    expect(JSON.stringify(started.control.status().problems)).toContain('lost nothing');
+  },
+);
+
+// g[verify healing.unrecorded]
+it('the leader sees that a record cannot be written, until it can, and the apps go on', async () => {
+  const { leader, site, shows } = await groveWithTill('site');
+  const path = join(site.dataDir, 'record.2');
+  rmSync(path);
+  mkdirSync(path);
+  await leader.run('set', 'release', '2');
+  await shows('2');
+  await soon(() =>
+    expect(rowOf(leader)).toMatchObject({ state: 'failing', problems: ['record-unwritable'] }),
+  );
+  for (const node of [leader, site]) expect(codesOf(node)).toContain('record-unwritable');
+  rmSync(path, { recursive: true });
+  await leader.run('set', 'release', '3');
+  await soon(() => expect(rowOf(leader)?.state).toBe('up-to-date'));
+});
+
+// g[verify healing.room-app]
+it('an app without files runs although its journal cannot be written', async () => {
+  const ran = join(temporaryDirectory(), 'ran');
+  const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  writeFileSync(join(site.dataDir, 'journal'), '');
+  const cleaner = {
+    app: 'cleaner',
+    params: [{ name: 'round', required: true }],
+    follow: { round: 'round' },
+    on_change: ['touch', ran],
+    confirm: { command: ['true'], for: '0s' },
+  };
+  writeFileSync(`${ran}.json`, JSON.stringify(cleaner));
+  await site.run('apps', 'apply', `${ran}.json`);
+  await leader.run('set', 'round', '1', '--wait');
+  expect(existsSync(ran)).toBe(true);
+});
+
+// i[verify daemon.new-identity]
+it('a new identity leaves no payload in any file', async () => {
+  const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  await leader.run('set', 'motto', 'of-the-old-grove '.repeat(500), '--wait');
+  await site.close();
+  overwrite(join(site.dataDir, 'grove.db'), Buffer.alloc(pageBytes));
+  const healed = await again(site);
+  await expectToFollow(leader, healed);
+  await healed.close();
+  renewIdentity(site.dataDir);
+  expect(existsSync(join(site.dataDir, 'damaged'))).toBe(false);
+  const hasPayload = (name: string) => readFileSync(join(site.dataDir, name)).includes('of-the-old-grove');
+  expect(readdirSync(site.dataDir).filter(hasPayload)).toEqual([]);
+});
+
+// g[verify healing.lost-writes]
+describe('a leader after a power cut', () => {
+  const zeroFirstPage = (log: string) => overwrite(log, Buffer.alloc(pageBytes));
+
+  async function cutPower(leader: OperatedNode, damageLog: (log: string) => void): Promise<OperatedNode> {
+    const putBack = snapshotOf(leader.dataDir);
+    await leader.close();
+    putBack();
+    damageLog(join(leader.dataDir, 'grove.db-wal'));
+    return again(leader);
+  }
+
+  // g[verify healing.revocations]
+  it('keeps each revocation that it has just answered without its log, and says that it lost writes', async () => {
+    let [leader] = (await groveOf()) as [OperatedNode];
+    await leader.run('keys', 'authorise', 'ab'.repeat(32), 'colleague');
+    await leader.run('invite', 'cd'.repeat(32), 'stolen');
+    const { token } = await leader.json('token', 'create');
+    for (const words of [
+      ['keys', 'revoke', 'colleague'],
+      ['token', 'withdraw', token],
+      ['revoke', 'stolen', '--accept', 'holding'],
+    ]) {
+      await leader.run(...words);
+      leader = await cutPower(leader, zeroFirstPage);
+    }
+    expect(await leader.run('keys', 'list')).not.toContain('colleague');
+    expect(await leader.run('token', 'list')).toContain('withdrawn');
+    expect(payloadOf(leader).members).toHaveLength(1);
+    const [dismiss] =
+      leader.control.status().problems.find(({ code }) => code === 'writes-lost')?.actions ?? [];
+    await leader.run('dismiss', ...(dismiss?.args ?? []));
+    expect(codesOf(leader)).not.toContain('writes-lost');
+  });
+
+  it.each(['a member sends it', 'an operator gives it up'])(
+    'changes no file below its lost version until %s',
+    async (how) => {
+      const { leader: first, site, read, shows } = await groveWithTill('leader');
+      await first.close();
+      const before = await again(first);
+      await before.run('set', 'release', '2', '--wait');
+      await shows('2');
+      const { seq } = payloadOf(before);
+      await site.close();
+      const leader = await cutPower(before, truncateSync);
+      expect(codesOf(leader)).toEqual(expect.arrayContaining(['writes-lost', 'version-lost']));
+      expect((await leader.attempt('apps', 'run', 'till')).stderr).toContain('wait until it has version');
+      expect(read()).toBe('2');
+      if (how === 'a member sends it') await again(site);
+      const accepted = how === 'a member sends it' ? [] : ['--accept', 'holding', '--accept', 'lost-version'];
+      await leader.run('set', 'release', '3', ...accepted);
+      await shows('3');
+      expect(payloadOf(leader).seq).toBe(seq + 1);
+    },
+  );
+
+  it('reports no loss with a whole log, nor with the older database that an operator put there after a stop', async () => {
+    const { leader: first } = await groveWithTill('leader');
+    const [path, copy] = [join(first.dataDir, 'grove.db'), join(temporaryDirectory(), 'grove.db')];
+    const second = await cutPower(first, () => {});
+    expect(codesOf(second)).not.toContain('writes-lost');
+    await second.close();
+    cpSync(path, copy);
+    await (await again(first)).close();
+    cpSync(copy, path);
+    expect(codesOf(await again(first))).not.toContain('writes-lost');
+  });
+});

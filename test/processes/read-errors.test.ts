@@ -1,0 +1,76 @@
+/** Nodes whose disk answers reads of the database with EIO: for a moment, for a while, or for good. Needs a C compiler. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { formGrove } from './publishing.ts';
+import { createPlace, type Daemon, deadlineMs } from './support.ts';
+
+const always = 100_000;
+
+// g[verify healing.read-errors] g[verify healing.unwritable]
+it.runIf(process.platform === 'linux')(
+  'a database is set aside only when its read errors last',
+  async () => {
+    const place = createPlace();
+    onTestFinished(() => place.clear());
+    const [library, file, conf] = [
+      join(place.path, 'reads.so'),
+      join(place.path, 'motd.json'),
+      join(place.path, 'motd'),
+    ];
+    execFileSync('cc', [
+      '-shared',
+      '-fPIC',
+      '-o',
+      library,
+      fileURLToPath(new URL('failing-reads.c', import.meta.url)),
+    ]);
+    const start = (name: string) => place.start(name, { env: { LD_PRELOAD: library, FAULTS: place.path } });
+    const failReads = ({ dataDir }: Daemon, count: number) =>
+      writeFileSync(join(place.path, String(statSync(join(dataDir, 'grove.db')).ino)), Buffer.alloc(count));
+    const soon = (check: () => unknown) => vi.waitFor(check, { timeout: deadlineMs, interval: 250 });
+    const leader = await start('leader');
+    let site = await start('site');
+    const rollout = async () => JSON.stringify(await leader.ask('rollout'));
+    const isSetAside = () => existsSync(join(site.dataDir, 'damaged/grove.db'));
+    async function follows(value: string): Promise<void> {
+      await leader.ask('set', 'greeting', value);
+      await soon(() => expect(readFileSync(conf, 'utf8')).toBe(value));
+    }
+    async function restartWithFailures(count: number): Promise<void> {
+      await site.stop();
+      failReads(site, count);
+      site = await start('site');
+    }
+    await formGrove(place, leader, site);
+    const render = [{ target: conf, template: '{{text}}' }];
+    writeFileSync(
+      file,
+      JSON.stringify({ app: 'motd', params: [{ name: 'text' }], follow: { text: 'greeting' }, render }),
+    );
+    await site.ask('apps', 'apply', file);
+
+    await restartWithFailures(2);
+    expect(JSON.stringify(await site.ask('grove', 'status'))).not.toContain('store-');
+    failReads(site, 4);
+    await follows('while it runs');
+
+    await restartWithFailures(always);
+    await soon(async () => expect(await rollout()).toContain('store-unreadable'));
+    failReads(site, 0);
+    expect(await rollout()).not.toMatch(/healed|version-lost/);
+    await follows('after a while');
+    expect(isSetAside()).toBe(false);
+
+    await restartWithFailures(always);
+    await follows('with a bad block');
+    expect(isSetAside()).toBe(true);
+
+    await leader.stop();
+    failReads(leader, always);
+    await expect(start('leader')).rejects.toThrow(/\(EIO\): check its disk/);
+  },
+  3 * deadlineMs,
+);
