@@ -25,7 +25,7 @@ import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/net
 import { tryReadme } from './package-tests/readme.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
-import { tryDestroyedDatabase, tryFullBoot } from './package-tests/storage.mjs';
+import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryUnits } from './package-tests/units.mjs';
 
@@ -44,6 +44,7 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   full-disk        a full disk during the undo of a firewall
   healing          a site behind NAT whose database is destroyed
   full-boot        a site that boots with a full disk
+  disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
   arm              the programs for 64-bit Arm, under emulation`;
@@ -61,6 +62,7 @@ const allParts = [
   'full-disk',
   'healing',
   'full-boot',
+  'disk-faults',
   'firewall',
   'container',
   'arm',
@@ -97,6 +99,7 @@ function prepare() {
     'dpkg-deb',
     'unshare',
     'nsenter',
+    'mkfs.ext4',
     'ip',
     'nft',
     'curl',
@@ -174,6 +177,7 @@ async function test(out) {
     'full-disk': () => tryFullDisk(site, image),
     healing: () => tryDestroyedDatabase(site, image),
     'full-boot': () => tryFullBoot(site, image),
+    'disk-faults': () => tryFaultsOfDisk(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
     arm: () => tryArm(out),

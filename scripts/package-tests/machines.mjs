@@ -70,6 +70,12 @@ export class Site {
       'none',
       root,
     ]);
+    const [onDisk, dataDir] = [join(this.place, name, 'data'), join(root, 'var/lib/seedling')];
+    if (existsSync(onDisk)) {
+      // An overlay writes with the rights of root, so the node would get root's part of a small disk.
+      execFileSync('cp', ['--archive', `${dataDir}/.`, onDisk]);
+      execFileSync('mount', ['--bind', onDisk, dataDir]);
+    }
     return root;
   }
 
@@ -98,13 +104,20 @@ export class Site {
   }
 
   /**
-   * Gives the machine that will be booted under this name a disk that a test can fill.
+   * Gives the machine that will be booted under this name a disk that a test can fill: an ext4 with its default options.
+   * Returns the file with its blocks.
    *
    * @param {string} name
    */
   smallDisk(name) {
-    mkdirSync(join(this.place, name), { recursive: true });
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=96m', 'none', join(this.place, name)]);
+    const [disk, device] = [join(this.place, name), join(this.place, `${name}.ext4`)];
+    mkdirSync(disk, { recursive: true });
+    // Below 512 MiB, mkfs has other defaults.
+    execFileSync('mkfs.ext4', ['-q', device, '600M']);
+    execFileSync('mount', ['-o', 'loop', device, disk]);
+    execFileSync('fallocate', ['--length', '400M', join(disk, 'ballast')]);
+    mkdirSync(join(disk, 'data'));
+    return device;
   }
 
   /** The names of the machines can be used again afterwards. */
@@ -113,7 +126,8 @@ export class Site {
     await Promise.all(machines.map((machine) => machine.cutPower()));
     for (const { root } of machines) {
       execFileSync('umount', ['--lazy', root]);
-      for (const part of ['upper', 'work']) rmSync(join(root, '..', part), { recursive: true });
+      for (const part of ['upper', 'work', 'data'])
+        rmSync(join(root, '..', part), { recursive: true, force: true });
     }
   }
 }

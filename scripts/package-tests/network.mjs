@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { say } from './machines.mjs';
 import { bootPair, copyRecipe } from './recipes.mjs';
+import { fillDisk } from './storage.mjs';
 
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
@@ -108,7 +109,7 @@ export async function tryFullDisk(site, image) {
     // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
     await member.reboot();
     await member.run('journalctl --relinquish-var');
-    assert.match((await member.attempt('cat /dev/zero >/filler')).output, /No space left/);
+    await fillDisk(member, '/filler');
   }
 
   await cutOffWithFullDisk('192.0.2.0/26');
@@ -125,7 +126,7 @@ export async function tryFullDisk(site, image) {
 
   await cutOffWithFullDisk('192.0.2.0/24');
   await member.run('truncate --size=0 /var/lib/seedling/reserve');
-  assert.match((await member.attempt('cat /dev/zero >>/filler')).output, /No space left/);
+  await fillDisk(member, '/filler');
   await member.shows(
     'journalctl -u seedlingd; seedling-ctl apps show firewall',
     /(?:undo|verdict|probation).*(?:full|space)/i,
