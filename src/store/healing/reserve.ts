@@ -175,7 +175,7 @@ function isFull(error: unknown): boolean {
   return error instanceof StoreError && error.code === 'disk_full';
 }
 
-/** Pages for two more versions, and a log for four. The sizes rise in steps, so that a payload that grows seldom costs a write. */
+/** Pages for two more versions, and a log for up to four. The sizes rise in steps, so that a payload that grows seldom costs a write. */
 function wantedBytes(database: DatabaseSpace): { readonly pages: number; readonly log: number } {
   const stepBytes = 2 ** Math.ceil(Math.log2(Math.max(database.payloadBytes(), freePagesBytes)));
   return {
