@@ -1,15 +1,29 @@
 /** What can be shown of docs/recipes without systemd. `npm run test:packages` runs each recipe. */
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
-import { parseDefinitionFile, signedDefinitionProblem } from '../../src/apps/index.ts';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { anchorTemplates, parseDefinitionFile, signedDefinitionProblem } from '../../src/apps/index.ts';
 
 const recipes = new URL('../../docs/recipes/', import.meta.url);
 
 function recipe(name: string) {
-  const parsed = parseDefinitionFile(readFileSync(new URL(name, recipes), 'utf8'));
+  const path = fileURLToPath(new URL(name, recipes));
+  const parsed = parseDefinitionFile(anchorTemplates(readFileSync(path, 'utf8'), dirname(path)));
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed;
+}
+
+/** Runs a command in an empty directory, with scripts in place of the programs that would change this machine. */
+function runWith(programs: { readonly [name: string]: string }, command: readonly string[] = []) {
+  const cwd = mkdtempSync(join(tmpdir(), 'recipe-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const [name, script] of Object.entries({ sleep: '', ...programs }))
+    writeFileSync(join(cwd, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  const [program = '', ...words] = command;
+  return spawnSync(program, words, { cwd, env: { PATH: `${cwd}:${process.env.PATH}` }, encoding: 'utf8' });
 }
 
 describe('the recipes', () => {
@@ -20,21 +34,43 @@ describe('the recipes', () => {
     expect([warnings, signedDefinitionProblem(definition)]).toEqual([[], null]);
   });
 
-  it.each(names.filter((name) => recipe(name).definition.prepare?.command.join().includes('apt-get')))(
-    '%s has dpkg finish its work although the programs are there',
-    (name) => {
-      const [shell = '', option = '', script = ''] = recipe(name).definition.prepare?.command ?? [];
-      const programs = 'hash() { :; }; dpkg() { echo dpkg "$@"; }; apt_get() { return 100; }';
-      expect(
-        spawnSync(shell, [option, `${programs}\n${script.replaceAll('apt-get', 'apt_get')}`], {
-          encoding: 'utf8',
-        }),
-      ).toMatchObject({
-        status: 100,
-        stdout: expect.stringContaining('dpkg --configure -a'),
-      });
-    },
+  const prepareOf = (name: string) => recipe(name).definition.prepare?.command;
+  const installing = [...names, '../example-repository/apps/nginx.yaml'].filter((name) =>
+    prepareOf(name)?.join().includes('apt-get'),
   );
+
+  it.each(installing)('%s waits for each lock, and lets apt remove nothing', (name) => {
+    const lockedOnce = (error: string) =>
+      `test -e ./"$1.tried" || { : >./"$1.tried"; echo '${error}' >&2; exit 100; }`;
+    const programs = {
+      dpkg: `test "$1" = --configure || exit 0
+        ${lockedOnce('dpkg: error: dpkg frontend lock was locked by another process with pid 7')}; : >configured`,
+      'apt-get': `${lockedOnce('E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7')}
+        echo "$@"; test "$1" != update || : >updated; test -e configured && test -e updated`,
+    };
+    const { status, stdout } = runWith(programs, prepareOf(name));
+    expect(status).toBe(0);
+    expect(stdout).toMatch(/^install .*--no-upgrade/m);
+    expect(stdout).not.toMatch(/^install (?!.*--no-remove)/m);
+  });
+
+  it.each(installing)('%s needs no working apt where its packages are installed', (name) => {
+    const programs = { dpkg: 'shift; for name; do echo "ii  $name"; done', 'apt-get': 'exit 100' };
+    expect(runWith(programs, prepareOf(name)).status).toBe(0);
+  });
+
+  it.each(installing)('%s has dpkg finish its work although the programs are there', (name) => {
+    const [shell = '', option = '', script = ''] = recipe(name).definition.prepare?.command ?? [];
+    const programs = 'hash() { :; }; dpkg() { echo dpkg "$@"; }; apt_get() { return 100; }';
+    expect(
+      spawnSync(shell, [option, `${programs}\n${script.replaceAll('apt-get', 'apt_get')}`], {
+        encoding: 'utf8',
+      }),
+    ).toMatchObject({
+      status: 100,
+      stdout: expect.stringContaining('dpkg --configure -a'),
+    });
+  });
 
   it('undo a bad change, except the list of signers', () => {
     expect(names.filter((name) => recipe(name).definition.confirm === undefined)).toEqual([
