@@ -110,6 +110,44 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
     });
 
+    // i[verify app.check-in-place]
+    it.each([
+      ['lacks {{file}}', () => [file('a.conf', { check: shell('grep -qx "[0-9]" a.conf') })]],
+      [
+        'belongs to a file that includes it',
+        () => [
+          file('a.conf'),
+          file('b.conf', { template: 'a.conf', check: shell('grep -qx "[0-9]" $(cat {{file}})') }),
+        ],
+      ],
+    ])('replaces a broken file, and refuses a new one, with a check that %s', async (_how, render) => {
+      define({ render: render() });
+      writeFileSync(path('b.conf'), 'a.conf');
+      for (const mend of [() => change('1'), () => undo({ size: '1' })]) {
+        writeFileSync(path('a.conf'), 'broken');
+        expect([(await mend()).failure, read('a.conf')]).toEqual([null, '1']);
+      }
+      expect(await change('x')).toMatchObject({ failure: { step: 'check' }, isTouched: false });
+      expect(read('a.conf')).toBe('1');
+    });
+
+    // i[verify app.check-in-place]
+    it('returns to the last good files although the check of one reads a broken other one', async () => {
+      const check = shell('test -s {{file}} && ! grep -qs x a.conf');
+      define({ confirm: true, render: [file('a.conf'), file('b.conf', { check })] });
+      await change('1');
+      await confirm('accept', '1');
+      await change('x');
+      expect(files()).toEqual(['x', 'x']);
+      expect([(await change('1')).failure, ...files()]).toEqual([null, '1', '1']);
+    });
+
+    // i[verify app.check-in-place]
+    it('runs a check of a value before its file is written', async () => {
+      define({ render: [file('a.conf', { check: shell('test "$PARAM_SIZE" = 1 && test ! -e a.conf') })] });
+      expect(await change('1')).toMatchObject({ failure: null });
+    });
+
     it('leaves the new files when the command fails', async () => {
       define({ on_change: shell('exit 3') });
       const failure = { step: 'on_change', message: 'on_change exited with 3' };

@@ -26,6 +26,7 @@ import {
   healthCheckName,
   isStepDue,
   operationSteps,
+  paramVariable,
   runningUnit,
   type StepProgress,
 } from '../rules/index.ts';
@@ -86,13 +87,14 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress)) ?? (yield* nameLeft(run))
     );
   }
-  const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
+  const checks = fileChecks(drafts, goodFiles(open, values));
+  const refusal = (yield* checkCandidates(run, checks.before, news)) ?? run.stopped('check');
   if (refusal !== null) return refusal;
 
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
+  const isCheckedInPlace = definition.check !== undefined || checks.inPlace.length > 0;
   // One file is replaced in one step, so without a later judgement there is nothing to write down.
-  const isJournalled =
-    isJudged || open !== null || differing.length > (definition.check === undefined ? 1 : 0);
+  const isJournalled = isJudged || open !== null || differing.length > (isCheckedInPlace ? 0 : 1);
   const entry: JournalEntry = {
     phase: 'replacing',
     good: open?.good,
@@ -104,7 +106,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const failure =
     (yield* placeAll(run, drafts)) ??
     (yield* removeAll(run, removable)) ??
-    (yield* checkApp(run, news)) ??
+    (yield* checkInPlace(run, checks.inPlace, news)) ??
     (isJournalled
       ? writeJournal(
           run,
@@ -143,7 +145,8 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     operation: 'on_change',
   } as const;
   const news = newsOf(run, received, open);
-  const refusal = yield* checkCandidates(run, drafts, news);
+  const checks = fileChecks(drafts, []);
+  const refusal = yield* checkCandidates(run, checks.before, news);
   if (refusal !== null) return refusal;
 
   const entry: JournalEntry = {
@@ -168,7 +171,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   const failure =
-    (isChecked ? yield* checkApp(run, news) : null) ??
+    (isChecked ? yield* checkInPlace(run, checks.inPlace, news) : null) ??
     (yield* first === undefined ? run.tell(news, progress) : run.tellFirstUndo(first, news));
   const unclosed = writeJournal(run, {
     ...entry,
@@ -345,6 +348,22 @@ function* draftAll(
   return drafts;
 }
 
+// i[impl app.check-in-place]
+/**
+ * The files with a check, by when it runs. A check that runs first keeps a bad file from ever being in place. But it may also read
+ * the files on the disk, and when one of those is broken, it would refuse the very change that mends it. So it runs first only
+ * when it is given something new to judge.
+ */
+function fileChecks(drafts: readonly Drafted[], good: readonly EarlierFile[]) {
+  const checked = drafts.filter(({ render }) => render.check !== undefined);
+  const runsBefore = (draft: Drafted) => {
+    const names = (text: string) => draft.render.check?.command.some((word) => word.includes(text)) === true;
+    if (good.some((file) => isSameFile(file, fileOf(draft)))) return false;
+    return names(paramVariable('')) || (names(candidateMark) && !draft.isSame);
+  };
+  return { before: checked.filter(runsBefore), inPlace: checked.filter((draft) => !runsBefore(draft)) };
+}
+
 // i[impl app.check]
 function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
   const { actions } = run.parts;
@@ -364,9 +383,10 @@ function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNe
   return null;
 }
 
-function* checkApp(run: TaskRun, news: HookNews): Ending {
+function* checkInPlace(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
   const { check } = run.definition;
-  if (check === undefined) return null;
+  const refusal = yield* checkCandidates(run, drafts, news);
+  if (refusal !== null || check === undefined) return refusal;
   return yield* run.check('check', 'check', check, news);
 }
 
