@@ -1,5 +1,5 @@
 /** The daemon's built-in actions behind the port. */
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import type {
   ActionOutcome,
@@ -10,6 +10,7 @@ import type {
   RenderRequest,
   RenderResult,
   RestartRequest,
+  StopUnitsRequest,
 } from '../ports/index.ts';
 import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -28,6 +29,8 @@ export interface AppActionsOptions {
   readonly path?: string | undefined;
   /** Where systemd keeps its links to active units. */
   readonly activeUnits?: string;
+  /** Where systemd looks for unit files. */
+  readonly unitDirectories?: readonly string[];
   /** Where files lie while they are checked. Without it, the check of a file fails. */
   readonly candidates?: string;
 }
@@ -42,6 +45,7 @@ export function createAppActions({
   kept,
   path = '',
   activeUnits = activeUnitsDirectory,
+  unitDirectories = systemUnitDirectories,
   candidates,
 }: AppActionsOptions): LocalActions {
   const renderer = new FileRenderer(kept);
@@ -65,6 +69,7 @@ export function createAppActions({
       runSystemProgram(runner, { ...request, command: ['sync'] }, (end) =>
         done(end.ok ? { ok: true, result: null } : end),
       ),
+    stopUnits: (request, done) => stopUnits(runner, unitDirectories, request, done),
     restartUnit: (request, done) => restartUnit(runner, request, done),
   };
 }
@@ -80,6 +85,13 @@ function placeOf(target: string): string {
 
 /** As long as systemd gives its generators. */
 const reloadTimeoutMs = 90_000;
+/** Longer than systemd takes by default to give up on `ExecStop`, SIGTERM and SIGKILL, one after the other. */
+const stopTimeoutMs = 600_000;
+const systemUnitDirectories = [
+  ...['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map((prefix) => `${prefix}/systemd/system`),
+  '/run/systemd/generator',
+  '/run/systemd/generator.late',
+];
 /** Every systemd has this unit, so an answer about it shows that systemd runs. */
 const unitOfSystemd = 'init.scope';
 /** Nobody is there to type a password. */
@@ -111,6 +123,38 @@ function reloadUnits(
     const answer = shown.ok ? /^NeedDaemonReload=(yes|no)$/m.exec(shown.result.output)?.[1] : undefined;
     if (answer === undefined || (answer === 'no' && unit !== null)) return done({ ok: true, result: null });
     cancel = run([...systemctl, 'daemon-reload'], (end) => done(end.ok ? { ok: true, result: null } : end));
+  });
+  return () => cancel();
+}
+
+// i[impl app.stop-first]
+/** After a reload without its file a unit stays active, and systemd has forgotten its `ExecStop`. */
+function stopUnits(
+  runner: HookRunner,
+  directories: readonly string[],
+  { id, files }: StopUnitsRequest,
+  done: (outcome: ActionOutcome<readonly string[]>) => void,
+): () => void {
+  const deleted = files.map(placeOf);
+  const stays = (path: string) => existsSync(path) && !deleted.includes(realpathSync.native(path));
+  const units = files
+    .filter((file) => existsSync(file))
+    .map((file) => basename(file))
+    // A file that only overrode a package's unit, such as ssh.service, leaves that service running.
+    .filter((name) => !directories.some((directory) => stays(join(directory, name))))
+    // A template stands for all its instances.
+    .map((name) => name.replace('@.', '@*.'));
+  const [first, ...others] = units;
+  if (first === undefined) return deliver(async () => ({ ok: true, result: units }), done);
+  const run = (command: readonly string[], next: (outcome: ActionOutcome<HookEnd>) => void) =>
+    runSystemProgram(runner, { id, command, timeoutMs: stopTimeoutMs }, next);
+  let cancel = run([...showCommand(first, ['ActiveState']), ...others], (shown) => {
+    if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
+    const isAnyActive = shown.ok && /^ActiveState=(?!inactive|failed)/m.test(shown.result.output);
+    if (!isAnyActive) return done({ ok: true, result: [] });
+    cancel = run([...systemctl, 'stop', '--', ...units], (end) =>
+      done(end.ok ? { ok: true, result: units } : end),
+    );
   });
   return () => cancel();
 }

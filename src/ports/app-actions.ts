@@ -132,6 +132,13 @@ export interface ReloadRequest {
   readonly unit: string | null;
 }
 
+export interface StopUnitsRequest {
+  /** Unique, as the id of a hook run. */
+  readonly id: string;
+  /** Unit files that are about to be deleted. */
+  readonly files: readonly string[];
+}
+
 export interface FlushRequest {
   /** Unique, as the id of a hook run. */
   readonly id: string;
@@ -189,6 +196,14 @@ export interface AppActions {
   restartsNode(command: readonly string[]): boolean;
   /** Has systemd read its unit files again. Succeeds on a machine without systemd. A port that was written for 0.3.0 lacks it. */
   reloadUnits?(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  /**
+   * Stops the units that have no other file than these, and answers with their names; with none when all were inactive, or the
+   * machine has no systemd. A port that was written for 0.4.0 lacks it.
+   */
+  stopUnits?(
+    request: StopUnitsRequest,
+    done: (outcome: ActionOutcome<readonly string[]>) => void,
+  ): () => void;
   /** `ok` when all that programs have written so far is on the disks. A port that was written for 0.3.0 lacks it. */
   flushDisks?(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */

@@ -18,6 +18,8 @@ function machine(fields: (at: (name: string) => string) => object) {
   script(
     'systemctl',
     `case $* in
+      show*ActiveState*) ! test -e active || echo ActiveState=active ;;
+      *' stop '*) shift 3; ! cat stuck 2>/dev/null && echo stop "$@" with $(find . -type f -name 'job*' -printf '%f\\n' | sort) >>steps ;;
       show*) if test -e stale; then echo NeedDaemonReload=yes; else echo NeedDaemonReload=no; fi ;;
       *daemon-reload) ! cat refusal 2>/dev/null && rm -f stale && echo daemon-reload >>steps ;;
       *) echo $2 >>steps ;;
@@ -30,14 +32,17 @@ function machine(fields: (at: (name: string) => string) => object) {
     directory,
     runner: createHookRunner({ clock: systemClock, environment, node: `steps-${process.pid}` }),
     kept: new KeptFiles(directory, systemClock.now),
+    unitDirectories: [at('systemd/system'), at('packaged')],
     warn: (message) => expect.unreachable(message),
   });
-  const definition = appDefinitionSchema.parse({
-    app: 'web',
-    params: [{ name: 'mode' }, { name: 'port' }],
-    ...fields(at),
-  });
-  const task = { id: 'op-1', definition, groveSeq: null, changes: [], stamp: null };
+  const parse = (more: object) =>
+    appDefinitionSchema.parse({
+      app: 'web',
+      params: [{ name: 'mode' }, { name: 'port' }],
+      ...fields(at),
+      ...more,
+    });
+  const task = { id: 'op-1', definition: parse({}), groveSeq: null, changes: [], stamp: null };
   const ended = async (begin: (done: (outcome: ChangeOutcome) => void) => void) => {
     rmSync(at('steps'), { force: true });
     const outcome = await new Promise<ChangeOutcome>(begin);
@@ -48,6 +53,10 @@ function machine(fields: (at: (name: string) => string) => object) {
   };
   return {
     at,
+    /** Goes on with a signed definition, which deletes the files that it drops. */
+    sign(more: object) {
+      task.definition = { ...parse(more), signed: { value: '', digest: '', signer: '' } };
+    },
     prepare: () => ended((done) => changes.prepare?.(task, { done })),
     change: (values: AppValues, isAfterFailure = false) =>
       ended((done) =>
@@ -104,6 +113,68 @@ describe('systemd is reloaded', () => {
     expect(await change({})).toMatchObject({ failure: { step: 'restart' }, steps: [] });
     rmSync(at('refusal'));
     expect((await change({})).steps).toEqual(['daemon-reload', 'restart']);
+  });
+});
+
+// i[verify app.stop-first]
+describe('a unit whose file is deleted', () => {
+  async function running({ unit = 'job.service', confirm = false } = {}) {
+    const made = machine((at) => ({
+      render: [`systemd/system/${unit}`, 'job.yaml'].map((name) => ({ target: at(name), template: 'x' })),
+      confirm,
+    }));
+    made.sign({});
+    await made.change({});
+    writeFileSync(made.at('active'), '');
+    return made;
+  }
+  const stopped = ['stop job.service with job.service job.yaml', 'daemon-reload'];
+
+  it('is stopped with all dropped files there, and only once the check has passed without them', async () => {
+    const { at, sign, change } = await running();
+    sign({ render: [], check: ['test', '-e', at('job.yaml')] });
+    expect(await change({})).toMatchObject({ failure: { step: 'check' }, isTouched: false, steps: [] });
+    sign({ render: [], check: ['test', '!', '-e', at('job.yaml')] });
+    expect(await change({})).toMatchObject({ failure: null, steps: stopped });
+    expect(existsSync(at('systemd/system/job.service'))).toBe(false);
+  });
+
+  it('is stopped by the undo of the change that created it, a template with all its instances', async () => {
+    expect((await (await running({ confirm: true })).undo(null)).steps).toEqual(stopped);
+    expect((await (await running({ unit: 'job@.service', confirm: true })).undo(null)).steps[0]).toContain(
+      'stop job@*.service',
+    );
+  });
+
+  it('runs on when a package has a unit of that name', async () => {
+    const { at, sign, change } = await running();
+    mkdirSync(at('packaged'));
+    writeFileSync(at('packaged/job.service'), '');
+    sign({ render: [] });
+    expect(await change({})).toMatchObject({ failure: null, steps: ['daemon-reload'] });
+  });
+
+  it('is stopped when a refused change takes the unconfirmed one before it back', async () => {
+    const { sign, change } = await running({ confirm: true });
+    sign({ check: ['false'], on_change: ['true'] });
+    expect((await change({}, true)).steps).toEqual([stopped[0]]);
+  });
+
+  const message = 'systemctl stop job.service exited with 1: Operation refused';
+
+  it('keeps its file and fails the change when it does not stop', async () => {
+    const { at, sign, change } = await running();
+    writeFileSync(at('stuck'), 'Operation refused');
+    sign({ render: [] });
+    expect(await change({})).toMatchObject({ failure: { message }, isTouched: true });
+    expect(existsSync(at('systemd/system/job.service'))).toBe(true);
+  });
+
+  it('does not hold up an undo when it does not stop', async () => {
+    const { at, undo } = await running({ confirm: true });
+    writeFileSync(at('stuck'), 'Operation refused');
+    expect(await undo(null)).toMatchObject({ failure: null, remarks: [message] });
+    expect(existsSync(at('systemd/system/job.service'))).toBe(false);
   });
 });
 

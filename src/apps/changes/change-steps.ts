@@ -25,6 +25,7 @@ import {
   hasSameValues,
   healthCheckName,
   isStepDue,
+  isStoppableUnitFile,
   operationSteps,
   paramVariable,
   runningUnit,
@@ -103,10 +104,12 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   };
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
+  const check = () => checkInPlace(run, checks.inPlace, news);
   const failure =
     (yield* placeAll(run, drafts)) ??
+    (yield* stopDropped(run, removable, isCheckedInPlace ? check : null)) ??
     (yield* removeAll(run, removable)) ??
-    (yield* checkInPlace(run, checks.inPlace, news)) ??
+    (yield* check()) ??
     (isJournalled
       ? writeJournal(
           run,
@@ -160,6 +163,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
   if (unwritten !== null) run.remarks.push(unwritten.message);
+  yield* stopCreated(run, entry.earlier);
   const restored = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= restored.anyChanged;
   if (restored.failure !== null) return restored.failure;
@@ -434,6 +438,33 @@ function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
   return null;
 }
 
+// i[impl app.stop-first]
+/**
+ * Stops the units among the dropped files while all of those are still there: an `ExecStop` may read any of them. A change that
+ * its check refuses must stop nothing, so the files are first taken away for the check alone.
+ */
+function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() => Ending) | null): Ending {
+  const units = files.map(({ target }) => target).filter(isStoppableUnitFile);
+  if (units.length === 0) return null;
+  const earlier = files.map((file) => ({ ...file, isLost: false }));
+  const refusal =
+    check === null
+      ? null
+      : ((yield* removeAll(run, files)) ?? (yield* check()) ?? (yield* restoreAll(run, earlier)).failure);
+  return refusal ?? (yield* run.stopUnits(units));
+}
+
+// i[impl app.stop-first]
+/** Stops the units that an undo is about to delete. One that does not stop must not keep the last good files away. */
+function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void> {
+  const units: string[] = [];
+  for (const { target, content, isLost } of earlier)
+    if (content === null && !isLost && isStoppableUnitFile(target) && !(yield* isTakenOver(run, target)))
+      units.push(target);
+  const failure = units.length === 0 ? null : yield* run.stopUnits(units);
+  if (failure !== null) run.remarks.push(failure.message);
+}
+
 function* removeAll(run: TaskRun, files: readonly RemovableFile[]): Ending {
   for (const { target } of files) {
     const removed = yield* place(run, target, null, '');
@@ -466,6 +497,8 @@ function* restoreAll(
 }
 
 function* putBack(run: TaskRun, entry: JournalEntry): Ending {
+  // The files of an unconfirmed change before this one go too, and that change may have started its units.
+  if (entry.tried !== null) yield* stopCreated(run, entry.earlier);
   const { failure } = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= failure !== null;
   if (failure !== null) return failure;

@@ -303,6 +303,16 @@ export class TaskRun {
     return standing;
   }
 
+  /** Stops the units whose files are about to be deleted. */
+  *stopUnits(files: readonly string[]): Steps<ChangeFailure | null> {
+    const outcome = yield* this.#program<ActionOutcome<readonly string[]>>((resume) =>
+      this.parts.actions.stopUnits({ id: `${this.#id}-restart`, files }, resume),
+    );
+    // A stop that failed or was cut short may have ended a service too.
+    this.isTouched ||= outcome?.ok !== true || outcome.result.length > 0;
+    return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
+  }
+
   /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
   *noteInvocation(): Steps<void> {
     const { restart, confirm } = this.definition;
