@@ -16,7 +16,7 @@ import { deliver } from './action-failure.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
-import { readFile } from './replace-file.ts';
+import { ownFiles, readFile, type TargetFiles } from './replace-file.ts';
 import { signalProcess } from './signal-process.ts';
 import { runSystemProgram } from './system-program.ts';
 import { activeUnitsDirectory, showCommand, unitInvocation, unitStanding } from './unit-standing.ts';
@@ -33,6 +33,8 @@ export interface AppActionsOptions {
   readonly unitDirectories?: readonly string[];
   /** Where files lie while they are checked. Without it, the check of a file fails. */
   readonly candidates?: string;
+  /** Asked at each use of a target. Default: with the rights of this process. */
+  readonly filesAt?: ((target: string) => TargetFiles) | undefined;
 }
 
 export interface LocalActions extends AppActions {
@@ -47,16 +49,17 @@ export function createAppActions({
   activeUnits = activeUnitsDirectory,
   unitDirectories = systemUnitDirectories,
   candidates,
+  filesAt = () => ownFiles,
 }: AppActionsOptions): LocalActions {
-  const renderer = new FileRenderer(kept);
+  const renderer = new FileRenderer(kept, filesAt);
   const units = ownUnits();
   return {
     renderFile: (request, done) => deliver(() => renderer.render(request), done),
-    draftFile: (request, done) => deliver(() => draftFile(request), done),
-    readFile: (target, done) => deliver(() => readFile(target), done),
+    draftFile: (request, done) => deliver(() => draftFile(request, filesAt(request.render.target)), done),
+    readFile: (target, done) => deliver(() => readFile(target, filesAt(target)), done),
     stageFile: (request, done) => deliver(() => stageFile(candidates, request), done),
     putFile: (request, done) => deliver(() => renderer.put(request), done),
-    compareFile: (request, done) => deliver(() => compareFile(request), done),
+    compareFile: (request, done) => deliver(() => compareFile(request, filesAt(request.render.target)), done),
     watchFiles,
     placeOf,
     signalProcess: (signal, done) => deliver(() => signalProcess(signal), done),

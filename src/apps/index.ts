@@ -1,4 +1,5 @@
 /** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
+export { type Failed, failed } from './action-failure.ts';
 export { createAppActions } from './app-actions.ts';
 export {
   appSignersBytesMax,
@@ -34,6 +35,7 @@ export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts'
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { comparedTexts } from './render-file.ts';
+export { ownFiles, type TargetFiles, type WantedFile } from './replace-file.ts';
 export { type ResolvedApp, resolveApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { openSecretBox, secretKeyFileName } from './secret-box.ts';

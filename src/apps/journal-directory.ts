@@ -21,18 +21,28 @@ import { type AppChangesParts, type ClosableChanges, createAppChanges } from './
 import { openSecretBox } from './secret-box.ts';
 
 export interface OpenChangesOptions
-  extends Omit<AppActionsOptions, 'candidates'>,
+  extends Omit<AppActionsOptions, 'candidates' | 'filesAt'>,
     Pick<AppChangesParts, 'warn'> {
   /** Exists, and only this process's user can write it. The key of secrets, `apps.key`, is made there when needed. */
   readonly directory: string;
   /** Default: in `seals/` of the directory. */
   readonly seals?: FileSeals;
+  /** For the targets of system apps. */
+  readonly systemFilesAt?: AppActionsOptions['filesAt'];
 }
 
-export function openAppChanges({ directory, seals, warn, ...options }: OpenChangesOptions): ClosableChanges {
+export function openAppChanges({
+  directory,
+  seals,
+  warn,
+  systemFilesAt,
+  ...options
+}: OpenChangesOptions): ClosableChanges {
+  const candidates = join(directory, 'candidates');
   return createAppChanges({
     runner: options.runner,
-    actions: createAppActions({ ...options, candidates: join(directory, 'candidates') }),
+    actions: createAppActions({ ...options, candidates }),
+    systemActions: createAppActions({ ...options, candidates, filesAt: systemFilesAt }),
     journal: openJournal(join(directory, 'journal'), openSecretBox(directory)),
     seals: seals ?? openSeals(join(directory, 'seals')),
     ledger: openLedger(join(directory, 'ledger')),

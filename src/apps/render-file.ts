@@ -2,9 +2,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { constants } from 'node:fs';
-import { mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, open, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isCode } from '../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
 import type {
   ActionOutcome,
@@ -19,7 +18,7 @@ import { type DecodedText, decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import { hasOwner, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
-import { type HeldFile, readHeld, removeFile, replaceFile, sealOf } from './replace-file.ts';
+import { type HeldFile, ownFiles, type TargetFiles } from './replace-file.ts';
 import { renderedBytesMax, templateFileBytesMax } from './rules/index.ts';
 import { copyWithoutSecrets } from './secret-bytes.ts';
 import { type Rendered, renderTemplate } from './template.ts';
@@ -33,8 +32,10 @@ export class FileRenderer {
   /** By target: the last write that was started. */
   readonly #underWay = new Map<string, Promise<ActionOutcome<RenderResult>>>();
   readonly #kept: KeptFiles;
+  readonly #filesAt: (target: string) => TargetFiles;
 
-  constructor(kept: KeptFiles) {
+  constructor(kept: KeptFiles, filesAt: (target: string) => TargetFiles = () => ownFiles) {
+    this.#filesAt = filesAt;
     this.#kept = kept;
   }
 
@@ -42,7 +43,7 @@ export class FileRenderer {
     const { app, known, render } = request;
     const secrets = request.secretNames.flatMap((name) => request.values[name] ?? []);
     return this.#inTurn(render.target, async () => {
-      const draft = await draftFile(request);
+      const draft = await draftFile(request, this.#filesAt(render.target));
       return draft.ok ? this.#put({ app, known, secrets, target: render.target, ...draft.result }) : draft;
     });
   }
@@ -80,10 +81,11 @@ export class FileRenderer {
       knownSeal: known?.seal ?? null,
       keep: (bytes: Buffer) => this.#kept.keep(app, target, withoutDropped(bytes), { secrets, wanted }),
     };
+    const files = this.#filesAt(target);
     const written =
       content === null
-        ? await removeFile(place)
-        : await replaceFile({
+        ? await files.remove(place)
+        : await files.replace({
             ...place,
             ...content,
             bytes: Buffer.from(content.bytes),
@@ -95,12 +97,12 @@ export class FileRenderer {
   }
 }
 
-export async function draftFile(request: RenderRequest): Promise<ActionOutcome<FileDraft>> {
+export async function draftFile(request: RenderRequest, files = ownFiles): Promise<ActionOutcome<FileDraft>> {
   const { target } = request.render;
   try {
-    const made = await make(request);
+    const made = await make(request, files);
     if ('ok' in made) return made;
-    const held = await readHeld(target);
+    const held = await files.read(target);
     if (held !== null && 'ok' in held) return held;
     const { bytes, owner } = made;
     const mode = modeOf(made, held?.mode ?? (made.holdsSecret ? modeOfNewSecret : modeOfNew));
@@ -144,20 +146,23 @@ export async function stageFile(
  * Compares a file with its template and values. When size, times and template are unchanged, the content is not
  * read.
  */
-export async function compareFile(request: RenderRequest): Promise<ActionOutcome<FileStanding>> {
+export async function compareFile(
+  request: RenderRequest,
+  files = ownFiles,
+): Promise<ActionOutcome<FileStanding>> {
   const { render, known, stamp } = request;
   const { target } = render;
   try {
-    const seal = await sealAt(target);
+    const seal = await files.seal(target);
     if (
       known !== null &&
       seal === known.seal &&
       (await madeFrom(stamp, render.template_file)) === readMadeFrom(known.madeFrom).source
     )
       return { ok: true, result: { state: 'same', file: known } };
-    const made = await make(request);
+    const made = await make(request, files);
     if ('ok' in made) return made;
-    const held = await readHeld(target);
+    const held = await files.read(target);
     if (held !== null && 'ok' in held) return held;
     const texts = comparedTexts(made.rendered, held?.bytes ?? null);
     const file = { target, seal: held?.seal ?? 'missing', madeFrom: made.madeFrom };
@@ -212,10 +217,13 @@ function differenceOf(held: HeldFile, made: Made): string | null {
 }
 
 // i[impl app.render]
-async function make({ render, values, secretNames, stamp }: RenderRequest): Promise<Made | Failed> {
+async function make(
+  { render, values, secretNames, stamp }: RenderRequest,
+  files: TargetFiles,
+): Promise<Made | Failed> {
   // Taken before reading, so that an edit during the read is found by the next comparison.
   const from = await madeFrom(stamp, render.template_file);
-  const template = render.template ?? (await readTemplate(render.template_file ?? '', render.target));
+  const template = render.template ?? (await readTemplate(render.template_file ?? '', render.target, files));
   if (typeof template !== 'string') return template;
   const rendered = renderTemplate(template, values);
   if (!rendered.ok) {
@@ -232,6 +240,8 @@ async function make({ render, values, secretNames, stamp }: RenderRequest): Prom
   const holdsSecret = rendered.value.named.some((name) => secretNames.includes(name));
   const owner = ownerOf(render);
   if ('ok' in owner) return owner;
+  const refusal = owner.gid === undefined ? null : files.groupRefusal(render.target, owner.gid);
+  if (refusal !== null) return refusal;
   return {
     rendered: rendered.value,
     bytes,
@@ -249,17 +259,7 @@ function readMadeFrom(record: string): { readonly source: string; readonly secre
 }
 
 async function madeFrom(stamp: string, templateFile: string | null): Promise<string> {
-  return templateFile === null ? stamp : `${stamp} ${(await sealAt(templateFile)) ?? 'missing'}`;
-}
-
-/** The seal of a file; null when the file is missing. */
-async function sealAt(path: string): Promise<string | null> {
-  try {
-    return sealOf(await stat(path, { bigint: true }));
-  } catch (error) {
-    if (isCode(error, 'ENOENT') || isCode(error, 'ENOTDIR')) return null;
-    throw error;
-  }
+  return templateFile === null ? stamp : `${stamp} ${(await ownFiles.seal(templateFile)) ?? 'missing'}`;
 }
 
 /** One name for a file, however its directory is written. */
@@ -272,7 +272,7 @@ async function realTarget(target: string): Promise<string> {
   }
 }
 
-async function readTemplate(path: string, target: string): Promise<string | Failed> {
+async function readTemplate(path: string, target: string, files: TargetFiles): Promise<string | Failed> {
   try {
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
@@ -282,7 +282,7 @@ async function readTemplate(path: string, target: string): Promise<string | Fail
       if (bytesRead > templateFileBytesMax)
         return failed('file', `${path} is longer than ${templateFileBytesMax} bytes`);
       // A target that cannot be read fails the write or the comparison that follows.
-      const held = await readHeld(target);
+      const held = await files.read(target);
       const decoded = templateOfFile(
         room.subarray(0, bytesRead),
         held === null || 'ok' in held ? null : held.bytes,

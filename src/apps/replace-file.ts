@@ -20,6 +20,8 @@ export interface WantedFile extends FileOwner {
   readonly knownSeal: string | null;
   /** Copies the overwritten content to disk and resolves with the path of the copy. */
   readonly keep: (bytes: Buffer) => Promise<string>;
+  /** Takes a copy that is no longer needed. Default: deletes it. */
+  readonly discard?: (copy: string) => Promise<void>;
 }
 
 export interface ReplacedFile {
@@ -37,6 +39,26 @@ export interface HeldFile {
   readonly seal: string;
   readonly bytes: Buffer;
 }
+
+/** Every access to a target, with the rights of one user. */
+export interface TargetFiles {
+  /** Null: the file is missing, or has to be read to learn its seal. */
+  readonly seal: typeof sealAt;
+  readonly read: typeof readHeld;
+  readonly replace: typeof replaceFile;
+  readonly remove: typeof removeFile;
+  /** Why the file cannot get this group, where `replace` would not say so. */
+  readonly groupRefusal: (path: string, gid: number) => Failed | null;
+}
+
+/** With the rights of this process. */
+export const ownFiles: TargetFiles = {
+  seal: sealAt,
+  read: readHeld,
+  replace: replaceFile,
+  remove: removeFile,
+  groupRefusal: () => null,
+};
 
 const modeOfDirectory = 0o755;
 /** A larger file is nobody's configuration: it is not read, and not overwritten. */
@@ -100,9 +122,19 @@ export function sealOf({ ino, size, mtimeNs, ctimeNs, mode, uid, gid }: BigIntSt
   return [ino, size, mtimeNs, ctimeNs, mode, uid, gid].join(' ');
 }
 
+/** The seal of a file; null when the file is missing. */
+async function sealAt(path: string): Promise<string | null> {
+  try {
+    return sealOf(await stat(path, { bigint: true }));
+  } catch (error) {
+    if (isCode(error, 'ENOENT') || isCode(error, 'ENOTDIR')) return null;
+    throw error;
+  }
+}
+
 /** `readHeld` in the form of the port. */
-export async function readFile(path: string): Promise<ActionOutcome<FoundFile | null>> {
-  const held = await readHeld(path);
+export async function readFile(path: string, files = ownFiles): Promise<ActionOutcome<FoundFile | null>> {
+  const held = await files.read(path);
   if (held === null) return { ok: true, result: null };
   if ('ok' in held) return held;
   const { seal, ...content } = held;
@@ -216,7 +248,7 @@ async function writeInPlace(
     } finally {
       await file.close();
     }
-    if (copy !== null) await rm(copy, { force: true });
+    if (copy !== null) await (wanted.discard?.(copy) ?? rm(copy, { force: true }));
     return null;
   } catch (error) {
     return isCode(error, 'EACCES') || isCode(error, 'EPERM')

@@ -9,10 +9,11 @@ import {
   openAppChanges,
   openSecretBox,
 } from '../apps/index.ts';
+import { systemFilesAt } from '../helper/index.ts';
 import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';
-import { SystemApps } from './system-apps.ts';
+import { helperProgram, SystemApps } from './system-apps.ts';
 import { systemClock } from './system-ports.ts';
 
 /** Names the data directory for `seedling-ctl` when a command of an app runs it. */
@@ -49,6 +50,7 @@ export function createAppPorts(
     ...local,
     ...(seals === undefined ? {} : { seals }),
     directory: dataDir,
+    systemFilesAt: systemFilesAt(helperProgram()),
     warn: (message, details) => log.warn(details, message),
   });
   const system = new SystemApps({

@@ -39,6 +39,10 @@ export interface SystemAppsOptions {
   readonly warn?: (message: string) => void;
 }
 
+export function helperProgram(): string {
+  return join(packageRoot(), 'dist/src/helper/seedling-helper.js');
+}
+
 export class SystemApps {
   /** The port for all apps of the node. */
   readonly changes: Required<AppChanges>;
@@ -60,7 +64,7 @@ export class SystemApps {
     this.#users = new UserChanges({
       own,
       directory: this.#usersDirectory,
-      program: join(packageRoot(), 'dist/src/helper/seedling-helper.js'),
+      program: helperProgram(),
       node: fingerprint,
       environment: process.env,
     });

@@ -1,5 +1,7 @@
 /** The users of this machine, as its name service knows them. */
 import { spawnSync } from 'node:child_process';
+import { systemCalls } from '../apps/index.ts';
+import { assert } from '../protocol/index.ts';
 
 export interface Account {
   readonly name: string;
@@ -19,6 +21,21 @@ export function findAccount(user: string): Account | null {
   const [name, , uid, gid, , home] = status === 0 ? stdout.trim().split(':') : [];
   if (name === undefined || home === undefined) return null;
   return { name, uid: Number(uid), gid: Number(gid), home };
+}
+
+export function groupsOf({ name, gid }: Account): readonly number[] {
+  const { status, stdout } = spawnSync('id', ['-G', '--', name], { encoding: 'utf8', timeout: lookUpMsMax });
+  return status === 0 ? stdout.trim().split(' ').map(Number) : [gid];
+}
+
+/** Gives up the rights of root for good. */
+export function becomeUser({ name, uid, gid }: Omit<Account, 'home'>): void {
+  // The user may be unable to read the installation.
+  systemCalls();
+  (process as unknown as { initgroups(user: string, group: number): void }).initgroups(name, gid);
+  process.setgid?.(gid);
+  process.setuid?.(uid);
+  assert(process.getuid?.() === uid, 'the process has become the user');
 }
 
 export function noAccount(user: string): string {

@@ -13,5 +13,6 @@ export {
 } from './install-app.ts';
 export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 export { offerRequestOf, requestOf } from './node-requests.ts';
+export { systemFilesAt } from './owners-files.ts';
 export { isSetAside, SignedApps } from './signed-apps.ts';
 export { judgeSystemApp, UserChanges } from './user-changes.ts';

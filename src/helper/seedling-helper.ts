@@ -8,6 +8,7 @@ import type { Clock } from '../ports/index.ts';
 import { printable } from '../protocol/index.ts';
 import { Helper, helperDirectoryDefault } from './helper.ts';
 import { systemAppsDirectory } from './installed-apps.ts';
+import { fileOption, serveFileOrder } from './owners-files.ts';
 import { work, workerOption } from './user-changes.ts';
 
 /** Longer than the pause between two probes of a probation. */
@@ -72,7 +73,8 @@ if (option === workerOption) {
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => {});
   await work(words, { clock, environment, warn });
   process.exit(0);
-} else if (environment.LISTEN_FDS === '1') serve();
+} else if (option === fileOption) serveFileOrder(words);
+else if (environment.LISTEN_FDS === '1') serve();
 else {
   warn('seedling-helper is started by its socket: run `systemctl start seedling-helper.socket`');
   process.exitCode = 2;

@@ -4,7 +4,7 @@
  */
 import { accessSync, constants, lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import type { AppCommand, AppDefinition } from '../apps/rules/app-types.ts';
+import type { AppCommand, AppDefinition, AppRender } from '../apps/rules/app-types.ts';
 import { fileReason } from '../files/index.ts';
 import { type Account, findAccount, ownUsers } from './accounts.ts';
 
@@ -37,28 +37,66 @@ export function untrustedPart(definition: AppDefinition, account: Account, searc
   ];
   const problems = [
     ...read.map((path) => pathProblem(path, users)),
-    ...render.map(({ target }) => pathProblem(target, users, { isTarget: true })),
+    ...render.map((file) => targetProblem(file, account)),
   ];
   const problem = problems.find((found) => found !== null);
   const who = account.uid === 0 ? 'root' : `root and ${account.name}`;
   return problem === undefined ? null : `${problem}. Only ${who} may change what ${definition.name} uses`;
 }
 
-/** A target itself may be anybody's: it is replaced, and never followed or run. */
+/** The first place on a way that another user can change. */
+export interface Obstacle {
+  readonly problem: string;
+  /** Of a directory on the way, when its owner is the obstacle. */
+  readonly uid?: number;
+}
+
+interface Trust {
+  readonly users: readonly number[];
+  /** A target itself may be anybody's: it is replaced, and never followed or run. */
+  readonly isTarget: boolean;
+  /** A further user who may own directories on the way, but no link. */
+  readonly owner?: number | undefined;
+  /** The advice for a directory of another user. */
+  readonly remedy?: (user: string) => string;
+}
+
 export function pathProblem(
   path: string,
   users: readonly number[],
   { isTarget = false } = {},
 ): string | null {
+  return obstacleOn(path, { users, isTarget })?.problem ?? null;
+}
+
+/** Null when root can use the target with its own rights. */
+export function obstacleForRoot(target: string): Obstacle | null {
+  return obstacleOn(target, { users: [0], isTarget: true });
+}
+
+// i[impl helper.owners-files]
+function targetProblem({ target, owner }: AppRender, { uid }: Account): string | null {
+  if (uid !== 0) return pathProblem(target, [...ownUsers(), uid], { isTarget: true });
+  const obstacle = obstacleOn(target, {
+    users: ownUsers(),
+    isTarget: true,
+    owner: owner === undefined ? undefined : findAccount(owner)?.uid,
+    remedy: (user) => `give the file \`owner: ${user}\`, or use another place`,
+  });
+  return obstacle?.problem ?? null;
+}
+
+function obstacleOn(path: string, trust: Trust): Obstacle | null {
   try {
-    const found = walk(path, users, isTarget);
-    return found === null ? null : `${path} is not safe: ${found}`;
+    const found = walk(path, trust);
+    return found && { ...found, problem: `${path} is not safe: ${found.problem}` };
   } catch (error) {
-    return `${path} cannot be looked at: ${fileReason(error)}`;
+    return { problem: `${path} cannot be looked at: ${fileReason(error)}` };
   }
 }
 
-function walk(path: string, users: readonly number[], isTarget: boolean): string | null {
+function walk(path: string, trust: Trust): Obstacle | null {
+  const { users, isTarget } = trust;
   const left = path.split('/').filter(Boolean);
   let directory = '/';
   let links = 0;
@@ -66,34 +104,42 @@ function walk(path: string, users: readonly number[], isTarget: boolean): string
     const isLast = left.length === 0;
     const above = lstatSync(directory);
     const isShared = (above.mode & writableByOthers) !== 0;
-    const closed = writerProblem(directory, above, users, (above.mode & sticky) !== 0);
+    const closed = writerObstacle(directory, above, trust);
     if (closed !== null) return closed;
     const here = join(directory, name);
     const entry = lstatSync(here, { throwIfNoEntry: false });
     if (entry === undefined)
-      return isShared && !(isTarget && isLast) ? `it is missing, and everybody can make ${here}` : null;
-    if (isShared && !users.includes(entry.uid)) return writerProblem(here, entry, users, false);
-    if (isLast && isTarget) return null;
+      return isShared && !(isTarget && isLast)
+        ? { problem: `it is missing, and everybody can make ${here}` }
+        : null;
+    const isForeign = !users.includes(entry.uid);
+    const taken = isShared && isForeign ? writerObstacle(here, entry, trust) : null;
+    if (taken !== null || (isLast && isTarget)) return taken;
     if (entry.isSymbolicLink()) {
+      if (isForeign && !users.includes(above.uid))
+        return { problem: `${here} is a symbolic link of another user (name the place that it leads to)` };
       links += 1;
-      if (links > linksMax) return 'its links lead in a circle';
+      if (links > linksMax) return { problem: 'its links lead in a circle' };
       const destination = readlinkSync(here);
       left.unshift(...destination.split('/').filter(Boolean));
       if (destination.startsWith('/')) directory = '/';
-    } else if (isLast)
-      return writerProblem(here, entry, users, entry.isDirectory() && (entry.mode & sticky) !== 0);
+    } else if (isLast) return writerObstacle(here, entry, trust);
     else directory = here;
   }
   return null;
 }
 
-function writerProblem(path: string, { uid, mode }: Stats, users: readonly number[], mayBeShared: boolean) {
-  if (!users.includes(uid)) {
-    const owner = findAccount(String(uid))?.name ?? `user ${uid}`;
-    return `${path} belongs to ${owner} (use another place, chown it, or write \`user: ${owner}\`)`;
+function writerObstacle(path: string, entry: Stats, { users, owner, remedy }: Trust): Obstacle | null {
+  const { uid, mode } = entry;
+  const isDirectory = entry.isDirectory();
+  if (!users.includes(uid) && !(isDirectory && uid === owner)) {
+    const user = findAccount(String(uid))?.name ?? `user ${uid}`;
+    const advice =
+      isDirectory && remedy ? remedy(user) : `use another place, chown it, or write \`user: ${user}\``;
+    return { problem: `${path} belongs to ${user} (${advice})`, ...(isDirectory && { uid }) };
   }
-  const isOpen = (mode & writableByOthers) !== 0 && !mayBeShared;
-  return isOpen ? `other users can write ${path} (run chmod go-w ${path})` : null;
+  const isOpen = (mode & writableByOthers) !== 0 && !(isDirectory && (mode & sticky) !== 0);
+  return isOpen ? { problem: `other users can write ${path} (run chmod go-w ${path})` } : null;
 }
 
 /** The program, the places that are searched before it is found, its directory, and the script of an interpreter. */

@@ -7,20 +7,15 @@ import { chmodSync, chownSync, mkdirSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import {
-  type ClosableChanges,
-  createHookRunner,
-  KeptFiles,
-  openAppChanges,
-  systemCalls,
-} from '../apps/index.ts';
+import { type ClosableChanges, createHookRunner, KeptFiles, openAppChanges } from '../apps/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason } from '../files/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
-import { type Account, findAccount, noAccount } from './accounts.ts';
+import { type Account, becomeUser, findAccount, noAccount } from './accounts.ts';
 import { type Caller, createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall } from './calls.ts';
+import { systemFilesAt } from './owners-files.ts';
 import { untrustedPart } from './trusted-paths.ts';
 
 export type Environment = { readonly [name: string]: string | undefined };
@@ -128,18 +123,21 @@ export function judgeSystemApp(definition: AppDefinition, environment: Environme
 }
 
 export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {
+  /** The helper's program. A worker needs none: only root hands files to other users. */
+  readonly program?: string;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
 
 /** The same implementation of the port as inside a node, with its state in `directory`. */
-export function openOwnChanges({ directory, node, environment, clock, warn }: OwnChangesOptions) {
+export function openOwnChanges({ directory, node, environment, program, clock, warn }: OwnChangesOptions) {
   const runner = createHookRunner({ clock, environment, node });
   const changes: ClosableChanges = openAppChanges({
     directory,
     runner,
     kept: new KeptFiles(directory, clock.now),
     path: environment.PATH,
+    ...(program === undefined ? {} : { systemFilesAt: systemFilesAt(program) }),
     warn: (message, details) => warn(`${message}: ${JSON.stringify(details)}`),
   });
   return {
@@ -156,12 +154,7 @@ export async function work(
   [name = '', uid = '', gid = '', directory = '', node = '']: readonly string[],
   parts: Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
 ): Promise<void> {
-  // The user may be unable to read the installation.
-  systemCalls();
-  (process as unknown as { initgroups(user: string, group: number): void }).initgroups(name, Number(gid));
-  process.setgid?.(Number(gid));
-  process.setuid?.(Number(uid));
-  assert(process.getuid?.() === Number(uid), 'the worker is the user of its apps');
+  becomeUser({ name, uid: Number(uid), gid: Number(gid) });
   const own = openOwnChanges({ ...parts, directory, node });
   const stream = new Socket({ fd: workerDescriptor });
   serveCalls(stream, (call, hear) => own.perform(call as Call, hear), parts.warn);

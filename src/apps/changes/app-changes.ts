@@ -18,6 +18,8 @@ interface Queued {
 
 export function createAppChanges(given: AppChangesParts): ClosableChanges {
   const parts = { ...given, actions: completeActions(given.actions) };
+  const systemParts = { ...given, actions: completeActions(given.systemActions ?? given.actions) };
+  const partsFor = ({ definition }: AppTask) => (definition.user === undefined ? parts : systemParts);
   /** By app. The first task of a queue runs. */
   const queues = new Map<string, Queued[]>();
   /** Comparisons that no task of their app has overtaken. */
@@ -29,7 +31,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     handler: ChangeHandler,
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
   ): RunningTask {
-    const run = new TaskRun(parts, request, beginsOf(handler));
+    const run = new TaskRun(partsFor(request), request, beginsOf(handler));
     const queue = queues.get(run.app) ?? [];
     let isCancelled = false;
     const task = {
@@ -66,7 +68,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     forget: (task, handler) =>
       enqueue(task, handler, (run) => wait((resume) => resume(writeJournal(run, null)))),
     compare(request, done) {
-      const run = new TaskRun(parts, request);
+      const run = new TaskRun(partsFor(request), request);
       let isCancelled = false;
       if (request.remembers && !queues.has(run.app)) comparing.add(run);
       drive(

@@ -42,6 +42,8 @@ type CompleteParts = AppChangesParts & { readonly actions: Required<AppActions> 
 export interface AppChangesParts {
   readonly runner: HookRunner;
   readonly actions: AppActions;
+  /** In place of `actions` for apps with `user`. */
+  readonly systemActions?: AppActions;
   readonly journal: AppJournal;
   readonly seals: FileSeals;
   /** Without it, the files that a signed definition drops are neither deleted nor named. */

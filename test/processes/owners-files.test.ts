@@ -1,0 +1,131 @@
+/** An app of root with a file in a directory of the user nobody, for whom the built helper starts real processes. */
+import { execFileSync } from 'node:child_process';
+import {
+  chmodSync,
+  chownSync,
+  lchownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { systemClock } from '../../src/daemon/system-ports.ts';
+import { portOf, UserChanges } from '../../src/helper/index.ts';
+import { openOwnChanges } from '../../src/helper/user-changes.ts';
+import type { ChangeOutcome, Comparison } from '../../src/ports/index.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { daemonProgram } from './support.ts';
+
+const nobody = 65_534;
+
+/** `service/conf.d` is nobody's, and `private/site.conf` is for root and its group alone. */
+function machine() {
+  const place = temporaryDirectory();
+  const at = (name: string) => join(place, name);
+  chmodSync(place, 0o755);
+  execFileSync('install', ['-d', '-o', 'nobody', at('service'), at('service/conf.d')]);
+  execFileSync('install', ['-d', '-m', '770', at('private')]);
+  writeFileSync(at('private/site.conf'), '1');
+  mkdirSync(at('state'), { mode: 0o700 });
+  const options = {
+    directory: at('state'),
+    node: `owners-${process.pid}`,
+    environment: { PATH: '/usr/bin:/bin' },
+    program: join(dirname(daemonProgram), '../helper/seedling-helper.js'),
+  };
+  const own = openOwnChanges({
+    ...options,
+    clock: systemClock,
+    warn: (message) => expect.unreachable(message),
+  });
+  onTestFinished(own.close);
+  const changes = portOf(new UserChanges({ ...options, own: own.perform }).perform);
+  const target = at('service/conf.d/site.conf');
+  /** `file` null: the definition has dropped it. */
+  const task = (file: object | null) => {
+    const render = file === null ? [] : [{ target, template: '{{size}}', ...file }];
+    const fields = { app: 'database', user: 'root', params: [{ name: 'size' }], render, confirm: true };
+    const definition = {
+      ...appDefinitionSchema.parse(fields),
+      signed: { value: '', digest: '', signer: '' },
+    };
+    return { id: 'op-1', definition, groveSeq: null, changes: [], stamp: null };
+  };
+  const owned = { owner: 'nobody' };
+  const news = { reason: 'changed', operation: 'on_change', isAfterFailure: false } as const;
+  return {
+    at,
+    target,
+    found: () => [readFileSync(target, 'utf8'), statSync(target).uid],
+    copies: () => readdirSync(at('state/overwritten/database')),
+    change: (size: string, file: object | null = owned) =>
+      new Promise<ChangeOutcome>((done) =>
+        changes.change({ ...task(file), ...news, values: { size } }, { done }),
+      ),
+    undo: (file: object | null = owned) =>
+      new Promise<ChangeOutcome>((done) =>
+        changes.undo({ ...task(file), values: null, reason: 'undo' }, { done }),
+      ),
+    compare: (size: string) =>
+      new Promise<Comparison>((done) =>
+        changes.compare({ ...task(owned), values: { size }, remembers: true }, done),
+      ),
+  };
+}
+
+const failing = (words: string) => ({ failure: { message: expect.stringContaining(words) } });
+
+// i[verify helper.owners-files]
+describe.runIf(process.getuid?.() === 0)("a root app's file in a service's directory", () => {
+  it('is written once it names that owner, as the refusal advises, and is compared and dropped', async () => {
+    const { at, change, compare, found } = machine();
+    expect(await change('1', {})).toMatchObject(failing('give the file `owner: nobody`'));
+    expect(await change('1', { owner: 'daemon' })).toMatchObject(failing('belongs to nobody'));
+    expect(await change('1', { owner: 'nobody', group: 'root' })).toMatchObject(
+      failing('not in the group root'),
+    );
+    expect([(await change('1')).failure, ...found()]).toEqual([null, '1', nobody]);
+    expect((await compare('1')).files).toMatchObject([{ outcome: { result: { state: 'same' } } }]);
+    expect([(await change('1', null)).failure, readdirSync(at('service/conf.d'))]).toEqual([null, []]);
+  });
+
+  it('replaces a file that root left there, keeps a copy, and brings its content back in an undo', async () => {
+    const { target, change, undo, found, copies } = machine();
+    writeFileSync(target, 'by hand', { mode: 0o644 });
+    expect([(await change('1')).failure, ...found(), copies().length]).toEqual([null, '1', nobody, 1]);
+    expect([(await undo()).failure, ...found()]).toEqual([null, 'by hand', nobody]);
+  });
+
+  it('is written in place where the owner may not write the directory', async () => {
+    const { at, change, found, copies } = machine();
+    await change('1');
+    chownSync(at('service/conf.d'), 0, 0);
+    expect([(await change('2')).failure, ...found(), copies()]).toEqual([null, '2', nobody, []]);
+  });
+
+  it("is not written, undone or dropped through the owner's link", async () => {
+    const { at, target, change, undo } = machine();
+    await change('1');
+    renameSync(at('service/conf.d'), at('service/moved'));
+    symlinkSync(at('private'), at('service/conf.d'));
+    lchownSync(at('service/conf.d'), nobody, nobody);
+    expect(await change('2')).toMatchObject(failing('is a symbolic link of another user'));
+    expect(await change('1', null)).toMatchObject({ leftFiles: [target] });
+    expect(await undo(null)).toMatchObject(failing('permission denied'));
+    expect(readFileSync(at('private/site.conf'), 'utf8')).toBe('1');
+  });
+
+  it('is not written through a link that appears after the way was judged', async () => {
+    const { at, change } = machine();
+    const swap = `cd ${at('service')}; rmdir conf.d; ln -s ../private conf.d`;
+    const outcome = await change('2', { owner: 'nobody', check: ['sh', '-ec', swap, '{{file}}'] });
+    expect(outcome).toMatchObject(failing('permission denied'));
+    expect(readFileSync(at('private/site.conf'), 'utf8')).toBe('1');
+  });
+});
