@@ -72,7 +72,8 @@ on_change:
     done
 restart: {unit: ssh, action: reload-or-restart}
 confirm:
-  command: [ssh-keyscan, localhost]
+  # The unit is active only while sshd listens. Since Debian 13, sshd locks out an address that keeps connecting without a login.
+  command: [systemctl, is-active, ssh.service]
   for: 2s
   within: 30s
   every: 1m
