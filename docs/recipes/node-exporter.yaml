@@ -1,5 +1,5 @@
-# Prometheus's node exporter, in the version that the leader names, with a unit of its own. A version that cannot be downloaded,
-# does not start or does not answer as that version is undone, without the network.
+# Prometheus's node exporter, in the version that the leader names, with a unit of its own. A version that does not exist,
+# does not start or does not answer as that version is undone, without the network. A download that fails is tried again later.
 #
 # Needs: machines that reach github.com. For a mirror, change `releases` below before you sign: the leader chooses only the version.
 # On the leader:
@@ -63,7 +63,9 @@ on_change:
         rm -rf .new
         mkdir .new
         for file in "$name.tar.gz" sha256sums.txt; do
-          curl -fsSL --retry 3 -o ".new/$file" "$releases/v$PARAM_VERSION/$file"
+          # 75 asks for another try later. That would not help with a version that does not exist.
+          status=$(curl -fsSL --retry 3 --speed-time 120 -w '%{http_code}' -o ".new/$file" "$releases/v$PARAM_VERSION/$file") ||
+            if [ "$status" = 404 ]; then exit 1; else exit 75; fi
         done
         (cd .new && grep -F " $name.tar.gz" sha256sums.txt | sha256sum --check --quiet && tar -xzf "$name.tar.gz" --no-same-owner)
         sync -f .new

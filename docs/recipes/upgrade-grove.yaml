@@ -50,9 +50,9 @@ render:
           cd /var/lib/grove-upgrade
           is_whole() { echo "$sha256  $sha256.deb" | sha256sum --check --status 2>/dev/null; }
           find . -maxdepth 1 -name '*.deb' ! -name "$sha256.deb" -delete
-          fetch() { curl -fsSL --speed-time 120 --max-filesize 300M -o "$sha256.deb" "$@" "$url"; }
-          # curl ends with 33 when the server cannot continue a download.
-          is_whole || fetch --continue-at - || { test $? = 33 && fetch; } || exit
+          fetch() { status=$(curl -fsSL --speed-time 120 --max-filesize 300M -w '%{http_code}' -o "$sha256.deb" "$@" "$url"); }
+          # curl ends with 33 when the server cannot continue a download. 75 asks for another try later.
+          is_whole || fetch --continue-at - || { test $? = 33 && fetch; } || if test "$status" = 404; then exit 22; else exit 75; fi
           is_whole || { rm "$sha256.deb"; echo "$url has another SHA-256"; exit 1; }
           test "$(dpkg-deb -W "$sha256.deb" | xargs)" = "grove-node $version" || { echo "$url is not $version"; exit 1; }
         - "{{file}}"

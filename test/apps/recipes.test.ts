@@ -72,6 +72,28 @@ describe('the recipes', () => {
     });
   });
 
+  it.each([
+    ['a broken line', '000', true],
+    ['a busy server', '503', true],
+    ['a file that does not exist', '404', false],
+  ])('after %s, downloads ask for a later try or fail for good', (_what, httpStatus, triesLater) => {
+    const programs = {
+      curl: `printf ${httpStatus}; exit 22`,
+      dpkg: '',
+      wanted: 'url=u sha256=s; is_installed() { false; }',
+    };
+    for (const download of [
+      recipe('node-exporter.yaml').definition.on_change,
+      recipe('upgrade-grove.yaml').definition.render[0]?.check,
+    ]) {
+      const command = download?.command.map((word) =>
+        word.replace('{{file}}', './wanted').replaceAll(/\/opt\/|\/var\/lib\//g, './'),
+      );
+      const { status } = runWith(programs, command);
+      expect([status === 0, status === 75]).toEqual([false, triesLater]);
+    }
+  });
+
   it('undo a bad change, except the list of signers', () => {
     expect(names.filter((name) => recipe(name).definition.confirm === undefined)).toEqual([
       'app-signers.yaml',
