@@ -24,13 +24,15 @@ import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
+import { fetchRolesRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { tryDestroyedDatabase, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryUnits } from './package-tests/units.mjs';
 
-const usage = `npm run test:packages -- [--packages DIR] [PART...]
+const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
+  --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
   install          every command of docs/install.md, the unit and the sandbox
   readme           the steps of the README for two machines
@@ -38,6 +40,7 @@ const usage = `npm run test:packages -- [--packages DIR] [PART...]
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
   lists            the recipes for an exporter and for users, with broken versions on trial
+  roles            six recipes on one machine, with PostgreSQL and a backup; apt's locks, and a vendor's package
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -55,6 +58,7 @@ const allParts = [
   'bad-days',
   'recipes',
   'lists',
+  'roles',
   'units',
   'wireguard',
   'address',
@@ -67,22 +71,28 @@ const allParts = [
 ];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const release = 'bookworm';
+/** @type {{ readonly [version: string]: string }} */
+const releases = { 12: 'bookworm', 13: 'trixie' };
 /** What the package depends on, the shells whose completions are tried, systemd, and the services of the recipes. */
 const included =
   'libatomic1,zsh,fish,systemd,systemd-sysv,dbus,iproute2,sudo,curl,openssl,openssh-server,openssh-client,chrony,nginx-light,nftables,procps,wireguard-tools,wireguard-go,iputils-ping';
-const mark = createHash('sha256').update(included).digest('hex').slice(0, 8);
-const cleanDebian = join(root, 'node_modules/.cache/packages', `${release}-${mark}`);
 /** Debian's libraries for 64-bit Arm, which emulated programs load. */
 const armLibraries = '/usr/aarch64-linux-gnu';
 
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   // `isolated` names the directory of the run, for this script's second start.
-  options: { packages: { type: 'string' }, isolated: { type: 'string' } },
+  options: {
+    packages: { type: 'string' },
+    debian: { type: 'string', default: '12' },
+    isolated: { type: 'string' },
+  },
 });
 if (positionals.some((part) => !allParts.includes(part))) fail(usage);
 const parts = positionals.length === 0 ? allParts : positionals;
+const release = releases[options.debian] ?? fail(usage);
+const cleanDebian = cacheOf(included);
+const rolesRepository = cacheOf([included, ...rolesPackages].join());
 
 if (options.isolated === undefined) prepare();
 else await test(options.isolated);
@@ -101,7 +111,7 @@ function prepare() {
     'nft',
     'curl',
     'dpkg-scanpackages',
-    'lintian',
+    ...(parts.includes('lint') ? ['lintian'] : []),
   ];
   const missing = [
     ...[...programs, ...(hasArm ? ['qemu-aarch64-static'] : [])].filter(
@@ -120,6 +130,8 @@ function prepare() {
     });
     renameSync(unfinished, cleanDebian);
   }
+  if (parts.includes('roles') && !existsSync(rolesRepository))
+    fetchRolesRepository(rolesRepository, cleanDebian);
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
@@ -137,6 +149,8 @@ function prepare() {
       fileURLToPath(import.meta.url),
       '--isolated',
       out,
+      '--debian',
+      options.debian,
       '--packages',
       resolve(options.packages ?? out),
       ...parts,
@@ -168,6 +182,7 @@ async function test(out) {
     'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),
     lists: () => tryListedValues(site, image),
+    roles: () => tryRoles(site, image, rolesRepository),
     units: () => tryUnits(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
@@ -193,6 +208,12 @@ async function test(out) {
       await site.powerOff();
     }
   }
+}
+
+/** @param {string} packages the names of those that are kept there */
+function cacheOf(packages) {
+  const mark = createHash('sha256').update(packages).digest('hex').slice(0, 8);
+  return join(root, 'node_modules/.cache/packages', `${release}-${mark}`);
 }
 
 /** @param {string} ending */
@@ -296,7 +317,10 @@ async function tryContainer(debian) {
   say('the entry point of the container serves a node, and its health check tells whether it runs');
 }
 
-/** @param {string} problem */
+/**
+ * @param {string} problem
+ * @returns {never}
+ */
 function fail(problem) {
   console.error(`test:packages: ${problem}`);
   process.exit(1);

@@ -25,6 +25,7 @@ export async function tryUnits(site, image) {
   await tryWrittenUnit(pair);
   await tryFailingHelper(pair);
   await tryRetiring(pair);
+  await tryRenamedUnit(pair);
   await tryPowerCutInPrepare(pair);
 }
 
@@ -41,7 +42,7 @@ async function tryWrittenUnit(pair) {
     render: [
       {
         target: unitFile,
-        template: `[Service]\nEnvironment=MODE={{mode}}\nExecStart=${shell} -c 'exec sleep infinity'\nExecReload=/bin/true\n[Install]\nWantedBy=multi-user.target\n`,
+        template: `[Service]\nEnvironment=MODE={{mode}}\nExecStart=${shell} -c 'exec sleep infinity'\nExecReload=/bin/true\nExecStop=/bin/touch /run/stopped-%N\n[Install]\nWantedBy=multi-user.target\n`,
       },
       ...more,
     ],
@@ -93,6 +94,7 @@ async function tryFailingHelper({ leader, member }) {
 async function tryRetiring(pair) {
   const { leader, member } = pair;
   const manual = readFileSync(new URL('../../docs/signed-apps.md', import.meta.url), 'utf8');
+  await member.run('rm -f /run/stopped-worker');
   await assign(pair, 'worker', /^# retired\.yaml\n[^`]*/m.exec(manual)?.[0] ?? assert.fail(), '--wait');
   await leader.run('seedling-ctl unset app-worker --on clinic-3');
   await member.shows('seedling-ctl --json apps list | grep -c worker', /^0$/m);
@@ -100,7 +102,34 @@ async function tryRetiring(pair) {
     await member.run("pgrep -fx 'sleep infinity' || find /etc/systemd/system -name worker.service"),
     '',
   );
-  say('a service is retired from the leader as the manual says');
+  await member.run('test -e /run/stopped-worker');
+  say('a service is retired from the leader as the manual says, with its ExecStop');
+}
+
+/**
+ * As with containers, the workload is outside the unit, and only `ExecStop` ends it. That command needs another file of the app.
+ *
+ * @param {Pair} pair
+ */
+async function tryRenamedUnit(pair) {
+  /** @param {string} name @param {string} healthCheck */
+  const rename = (name, healthCheck) => {
+    const unit = `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=touch /run/workload-${name}\nExecStop=sh /etc/${name}.down\n`;
+    const render = [
+      { target: `/etc/${name}.down`, template: `rm /run/workload-${name}\n` },
+      { target: `/etc/systemd/system/${name}.service`, template: unit },
+    ];
+    const confirm = { command: [healthCheck], within: '8s' };
+    const app = { app: 'shop', user: 'root', render, check: ['true'], restart: { unit: name }, confirm };
+    return assign(pair, 'shop', JSON.stringify(app), '--wait');
+  };
+  await rename('first', 'true');
+  await rename('second', 'true');
+  assert.equal(await pair.member.run('echo /run/workload-*'), '/run/workload-second');
+  await assert.rejects(rename('third', 'false'), /clinic-3 undid app-shop/);
+  await pair.member.shows('echo /run/workload-*', /^\/run\/workload-second$/m, 10_000);
+  await rename('second', 'true');
+  say('a unit that a definition drops or an undo deletes ends its workload first');
 }
 
 /**
@@ -155,7 +184,7 @@ async function tryPowerCutInPrepare(pair) {
  * @param {string} app
  * @param {string} text
  */
-async function assign({ leader }, app, text, flags = '') {
+export async function assign({ leader }, app, text, flags = '') {
   leader.write(`${app}.yaml`, text);
   const signed = await leader.run(`seedling-ctl apps sign ${app}.yaml --key signer`);
   await leader.run(`seedling-ctl set app-${app} --kind app --file ${app}.yaml --on clinic-3 ${flags}`);

@@ -1,0 +1,99 @@
+# A nightly backup with restic and a systemd timer. The first one begins at once, and a machine that was off catches up at its boot.
+# A backup that fails makes the app unhealthy. A password that does not open the repository is undone: add a new one with
+# `backup-restic key add` before you publish it. `backup-restic restore latest --target DIR` brings files back.
+#
+# Needs: your repository and paths below, and root's SSH access to that server. They are not params, because a stolen leader could
+# then send itself any file. Dump a database in a further ExecStartPre: a copy of its open files is of no use.
+# On the leader:
+#   seedling-ctl set backup-time 02:30
+#   seedling-ctl set backup-password --kind password --for-all --file password.txt
+# On each machine:
+#   sudo seedling-ctl apps apply backup.yaml
+app: backup
+user: root
+tell_leader: true
+params:
+  - {name: time, description: in the machine's time zone, required: true, pattern: '([01][0-9]|2[0-3]):[0-5][0-9]'}
+  - {name: password, kind: password, required: true}
+follow: {time: backup-time, password: backup-password}
+prepare:
+  command:
+    - sh
+    - -c
+    - |
+      set -- restic
+      export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+      test "$(dpkg -l "$@" 2>&1 | grep -c '^.i ')" = $# && test -z "$(dpkg --audit)" && exit
+      # apt's own time-out covers only one of the locks that unattended-upgrades takes.
+      when_unlocked() {
+        while said=$("$@" 2>&1); code=$?; echo "$said" | grep -E '^E: Could not get lock|^dpkg: .* locked by'; do sleep 5; done
+        echo "$said"; return $code
+      }
+      apt_install() { when_unlocked apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@"; }
+      # A power cut leaves packages unconfigured or half installed (H), although their programs may be there.
+      when_unlocked dpkg --configure -a
+      install() { apt_install --fix-broken --reinstall $(dpkg -l | awk '/^.H/ {print $2}') && apt_install --no-upgrade "$@"; }
+      install "$@" || { when_unlocked apt-get update; install "$@"; }
+  timeout_ms: 900000
+render:
+  - target: /usr/local/sbin/backup-restic
+    mode: "0700"
+    template: |
+      #!/bin/sh
+      export RESTIC_REPOSITORY="sftp:backup@backup.example.org:/srv/restic/$(hostname)"
+      export RESTIC_PASSWORD={{password | shell}} RESTIC_CACHE_DIR=/var/cache/restic
+      exec restic "$@"
+  - target: /etc/systemd/system/nightly-backup.service
+    template: |
+      [Unit]
+      Description=Nightly backup
+      Wants=network-online.target
+      After=network-online.target
+
+      [Service]
+      Type=oneshot
+      Nice=10
+      TimeoutStartSec=20h
+      # systemd forgets a failure at a reboot, so a file says whether the last backup succeeded.
+      StateDirectory=nightly-backup
+      ExecStartPre=rm -f /var/lib/nightly-backup/succeeded
+      ExecStart=/usr/local/sbin/backup-restic unlock
+      ExecStart=/usr/local/sbin/backup-restic backup /etc /home /srv
+      ExecStart=/usr/local/sbin/backup-restic forget --keep-daily 14 --keep-monthly 12 --prune
+      ExecStartPost=touch /var/lib/nightly-backup/succeeded
+  - target: /etc/systemd/system/nightly-backup.timer
+    template: |
+      [Timer]
+      OnCalendar={{time}}
+      RandomizedDelaySec=30m
+      Persistent=true
+
+      [Install]
+      WantedBy=timers.target
+on_change:
+  command:
+    - sh
+    - -ec
+    - |
+      # An undo needs no network. A server that is away is tried again later, which 75 asks for.
+      if test "$REASON" != undo && ! said=$(backup-restic --no-lock cat config 2>&1); then
+        echo "$said"
+        case $said in *'wrong password'*) exit 1 ;; esac
+        backup-restic init || exit 75
+      fi
+      systemctl enable --quiet nightly-backup.timer
+      test -e /var/lib/nightly-backup/succeeded || systemctl start --no-block nightly-backup.service
+  timeout_ms: 600000
+restart: {unit: nightly-backup.timer}
+on_first_undo: [rm, -f, /etc/systemd/system/timers.target.wants/nightly-backup.timer]
+confirm:
+  command:
+    - sh
+    - -ec
+    - |
+      systemctl is-active nightly-backup.timer
+      test "$(systemctl is-active nightly-backup.service)" = activating || test -e /var/lib/nightly-backup/succeeded ||
+        { journalctl -q -o cat -n 3 _SYSTEMD_UNIT=nightly-backup.service; echo 'the last backup failed'; exit 1; }
+  for: 5s
+  within: 1m
+  every: 1m

@@ -1,0 +1,91 @@
+# Debian's PostgreSQL with the database `app`, which the role `app` reaches with a password. Each change restarts the server. A change
+# after which that role cannot log in, or the server runs with other settings, is undone. No data is ever deleted.
+#
+# Needs: a machine with at most one cluster. The rules below replace its pg_hba.conf.
+# On the leader:
+#   seedling-ctl set db-clients 192.0.2.0/24
+#   seedling-ctl set db-connections 50
+#   seedling-ctl set db-password --kind password --for-all --file password.txt
+# On each machine:
+#   sudo seedling-ctl apps apply postgresql.yaml
+app: postgresql
+user: root
+tell_leader: true
+params:
+  - {name: clients, description: the network that may log in, required: true, pattern: '[0-9a-f.:]+/[0-9]+'}
+  - {name: connections, required: true, pattern: '[1-9][0-9]*'}
+  - {name: password, kind: password, required: true}
+follow: {clients: db-clients, connections: db-connections, password: db-password}
+prepare:
+  command:
+    - sh
+    - -c
+    - |
+      set -- postgresql
+      export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+      test "$(dpkg -l "$@" 2>&1 | grep -c '^.i ')" = $# && test -z "$(dpkg --audit)" && exit
+      # apt's own time-out covers only one of the locks that unattended-upgrades takes.
+      when_unlocked() {
+        while said=$("$@" 2>&1); code=$?; echo "$said" | grep -E '^E: Could not get lock|^dpkg: .* locked by'; do sleep 5; done
+        echo "$said"; return $code
+      }
+      apt_install() { when_unlocked apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@"; }
+      # A power cut leaves packages unconfigured or half installed (H), although their programs may be there.
+      when_unlocked dpkg --configure -a
+      install() { apt_install --fix-broken --reinstall $(dpkg -l | awk '/^.H/ {print $2}') && apt_install --no-upgrade "$@"; }
+      install "$@" || { when_unlocked apt-get update; install "$@"; }
+  timeout_ms: 900000
+# The cluster's own directory is named after its version, which differs between releases of Debian.
+render:
+  - target: /etc/postgresql/grove.conf
+    owner: postgres
+    template: |
+      listen_addresses = '*'
+      max_connections = {{connections}}
+      hba_file = '/etc/postgresql/grove-hba.conf'
+  - target: /etc/postgresql/grove-hba.conf
+    owner: postgres
+    template: |
+      local all all peer
+      host  all all 127.0.0.1/32 scram-sha-256
+      host  all all ::1/128 scram-sha-256
+      host  app app {{clients}} scram-sha-256
+# /etc/postgresql belongs to postgres, so every command that uses it runs as postgres.
+check:
+  - runuser
+  - --user=postgres
+  - --
+  - sh
+  - -ec
+  - |
+    set -- $(pg_lsclusters --no-header)
+    "/usr/lib/postgresql/$1/bin/postgres" -C max_connections -D "$6" --config-file=/etc/postgresql/grove.conf
+on_change:
+  command:
+    - sh
+    - -ec
+    - |
+      runuser -u postgres -- sh -ec '
+        set -- $(pg_lsclusters --no-header)
+        echo "$0" >"/etc/postgresql/$1/$2/conf.d/grove.conf"' "include_if_exists '/etc/postgresql/grove.conf'"
+      systemctl reset-failed 'postgresql*'
+      systemctl restart postgresql
+      runuser -u postgres -- psql -qX -v ON_ERROR_STOP=1 <<'END'
+      \getenv password PARAM_PASSWORD
+      SELECT 'CREATE ROLE app LOGIN' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'app') \gexec
+      SELECT 'CREATE DATABASE app OWNER app' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'app') \gexec
+      -- The server's log must not quote the password.
+      SET log_statement = none; SET log_min_error_statement = panic;
+      ALTER ROLE app PASSWORD :'password';
+      END
+  timeout_ms: 600000
+on_first_undo: [systemctl, restart, postgresql]
+confirm:
+  # postgresql.service is active whatever becomes of the server, so the server itself is asked.
+  command:
+    - sh
+    - -c
+    - PGPASSWORD=$PARAM_PASSWORD runuser -u postgres -- psql -XAtw -h 127.0.0.1 -U app -c 'SHOW max_connections' | grep -x "$PARAM_CONNECTIONS"
+  for: 3s
+  within: 1m
+  every: 1m
