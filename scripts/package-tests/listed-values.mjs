@@ -94,6 +94,10 @@ function serveRelease(leader, version) {
  * @param {readonly Machine[]} sites
  */
 async function tryUsers(leader, sites) {
+  // Most logins below are meant to fail, for which the sshd of Debian 13 would lock the leader out. That of Debian 12 lacks the option.
+  const exempt = `PerSourcePenaltyExemptList=${leader.address}`;
+  for (const machine of sites)
+    await machine.run(`if sshd -t -o ${exempt}; then echo ${exempt} >/etc/ssh/sshd_config.d/exempt.conf; fi`);
   await leader.run(copyRecipe(leader, 'users.yaml').onLeader);
   await assign(leader, 'users');
   const [ana, ben] = [leader.read('ana.pub').trim(), leader.read('ben.pub').trim()];
