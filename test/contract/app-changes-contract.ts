@@ -112,6 +112,10 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
 
     // i[verify app.check-in-place]
     it.each([
+      [
+        'names a value and the target',
+        () => [file('a.conf', { check: shell(`grep -x "[0-9]" ${path('a.conf')} | grep "$PARAM_SIZE"`) })],
+      ],
       ['lacks {{file}}', () => [file('a.conf', { check: shell('grep -qx "[0-9]" a.conf') })]],
       [
         'belongs to a file that includes it',

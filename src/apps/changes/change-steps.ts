@@ -363,7 +363,8 @@ function fileChecks(drafts: readonly Drafted[], good: readonly EarlierFile[]) {
   const runsBefore = (draft: Drafted) => {
     const names = (text: string) => draft.render.check?.command.some((word) => word.includes(text)) === true;
     if (good.some((file) => isSameFile(file, fileOf(draft)))) return false;
-    return names(paramVariable('')) || (names(candidateMark) && !draft.isSame);
+    const judgesOnlyValues = names(paramVariable('')) && !names(draft.render.target);
+    return judgesOnlyValues || (names(candidateMark) && !draft.isSame);
   };
   return { before: checked.filter(runsBefore), inPlace: checked.filter((draft) => !runsBefore(draft)) };
 }
