@@ -25,7 +25,9 @@ import {
   hasSameValues,
   healthCheckName,
   isStepDue,
+  isStoppableUnitFile,
   operationSteps,
+  paramVariable,
   runningUnit,
   type StepProgress,
 } from '../rules/index.ts';
@@ -88,13 +90,14 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress)) ?? (yield* nameLeft(run))
     );
   }
-  const refusal = (yield* checkCandidates(run, drafts, news)) ?? run.stopped('check');
+  const checks = fileChecks(drafts, goodFiles(open, values));
+  const refusal = (yield* checkCandidates(run, checks.before, news)) ?? run.stopped('check');
   if (refusal !== null) return refusal;
 
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
+  const isCheckedInPlace = definition.check !== undefined || checks.inPlace.length > 0;
   // One file is replaced in one step, so without a later judgement there is nothing to write down.
-  const isJournalled =
-    isJudged || open !== null || differing.length > (definition.check === undefined ? 1 : 0);
+  const isJournalled = isJudged || open !== null || differing.length > (isCheckedInPlace ? 0 : 1);
   const entry: JournalEntry = {
     phase: 'replacing',
     good: open?.good,
@@ -103,10 +106,12 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   };
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
+  const check = () => checkInPlace(run, checks.inPlace, news);
   const failure =
     (yield* placeAll(run, drafts)) ??
+    (yield* stopDropped(run, removable, isCheckedInPlace ? check : null)) ??
     (yield* removeAll(run, removable)) ??
-    (yield* checkApp(run, news)) ??
+    (yield* check()) ??
     (isJournalled
       ? writeJournal(
           run,
@@ -146,7 +151,8 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     operation: 'on_change',
   } as const;
   const news = newsOf(run, received, open);
-  const refusal = yield* checkCandidates(run, drafts, news);
+  const checks = fileChecks(drafts, []);
+  const refusal = yield* checkCandidates(run, checks.before, news);
   if (refusal !== null) return refusal;
 
   const entry: JournalEntry = {
@@ -160,6 +166,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
   if (unwritten !== null) run.remarks.push(unwritten.message);
+  yield* stopCreated(run, entry.earlier);
   const restored = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= restored.anyChanged;
   run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
@@ -172,7 +179,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   const failure =
-    (isChecked ? yield* checkApp(run, news) : null) ??
+    (isChecked ? yield* checkInPlace(run, checks.inPlace, news) : null) ??
     (yield* first === undefined ? run.tell(news, progress) : run.tellFirstUndo(first, news));
   const unclosed = writeJournal(run, {
     ...entry,
@@ -354,6 +361,23 @@ function* draftAll(
   return drafts;
 }
 
+// i[impl app.check-in-place]
+/**
+ * The files with a check, by when it runs. A check that runs first keeps a bad file from ever being in place. But it may also read
+ * the files on the disk, and when one of those is broken, it would refuse the very change that mends it. So it runs first only
+ * when it is given something new to judge.
+ */
+function fileChecks(drafts: readonly Drafted[], good: readonly EarlierFile[]) {
+  const checked = drafts.filter(({ render }) => render.check !== undefined);
+  const runsBefore = (draft: Drafted) => {
+    const names = (text: string) => draft.render.check?.command.some((word) => word.includes(text)) === true;
+    if (good.some((file) => isSameFile(file, fileOf(draft)))) return false;
+    const judgesOnlyValues = names(paramVariable('')) && !names(draft.render.target);
+    return judgesOnlyValues || (names(candidateMark) && !draft.isSame);
+  };
+  return { before: checked.filter(runsBefore), inPlace: checked.filter((draft) => !runsBefore(draft)) };
+}
+
 // i[impl app.check]
 function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
   const { actions } = run.parts;
@@ -373,9 +397,10 @@ function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNe
   return null;
 }
 
-function* checkApp(run: TaskRun, news: HookNews): Ending {
+function* checkInPlace(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
   const { check } = run.definition;
-  if (check === undefined) return null;
+  const refusal = yield* checkCandidates(run, drafts, news);
+  if (refusal !== null || check === undefined) return refusal;
   return yield* run.check('check', 'check', check, news);
 }
 
@@ -423,6 +448,33 @@ function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
   return null;
 }
 
+// i[impl app.stop-first]
+/**
+ * Stops the units among the dropped files while all of those are still there: an `ExecStop` may read any of them. A change that
+ * its check refuses must stop nothing, so the files are first taken away for the check alone.
+ */
+function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() => Ending) | null): Ending {
+  const units = files.map(({ target }) => target).filter(isStoppableUnitFile);
+  if (units.length === 0) return null;
+  const earlier = files.map((file) => ({ ...file, isLost: false }));
+  const refusal =
+    check === null
+      ? null
+      : ((yield* removeAll(run, files)) ?? (yield* check()) ?? (yield* restoreAll(run, earlier)).failure);
+  return refusal ?? (yield* run.stopUnits(units));
+}
+
+// i[impl app.stop-first]
+/** Stops the units that an undo is about to delete. One that does not stop must not keep the last good files away. */
+function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void> {
+  const units: string[] = [];
+  for (const { target, content, isLost } of earlier)
+    if (content === null && !isLost && isStoppableUnitFile(target) && !(yield* isTakenOver(run, target)))
+      units.push(target);
+  const failure = units.length === 0 ? null : yield* run.stopUnits(units);
+  if (failure !== null) run.remarks.push(failure.message);
+}
+
 function* removeAll(run: TaskRun, files: readonly RemovableFile[]): Ending {
   for (const { target } of files) {
     const removed = yield* place(run, target, null, '');
@@ -455,6 +507,8 @@ function* restoreAll(
 }
 
 function* putBack(run: TaskRun, entry: JournalEntry): Ending {
+  // The files of an unconfirmed change before this one go too, and that change may have started its units.
+  if (entry.tried !== null) yield* stopCreated(run, entry.earlier);
   const { failure } = yield* restoreAll(run, entry.earlier);
   run.isTouched ||= failure !== null;
   if (failure !== null) return failure;

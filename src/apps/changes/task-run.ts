@@ -42,6 +42,8 @@ type CompleteParts = AppChangesParts & { readonly actions: Required<AppActions> 
 export interface AppChangesParts {
   readonly runner: HookRunner;
   readonly actions: AppActions;
+  /** In place of `actions` for apps with `user`. */
+  readonly systemActions?: AppActions;
   readonly journal: AppJournal;
   readonly seals: FileSeals;
   /** Without it, the files that a signed definition drops are neither deleted nor named. */
@@ -305,6 +307,16 @@ export class TaskRun {
     if (remembers && standing === 'runs' && !request.wasRunning)
       this.remember({ target: unit, seal: 'runs', madeFrom: '' });
     return standing;
+  }
+
+  /** Stops the units whose files are about to be deleted. */
+  *stopUnits(files: readonly string[]): Steps<ChangeFailure | null> {
+    const outcome = yield* this.#program<ActionOutcome<readonly string[]>>((resume) =>
+      this.parts.actions.stopUnits({ id: `${this.#id}-restart`, files }, resume),
+    );
+    // A stop that failed or was cut short may have ended a service too.
+    this.isTouched ||= outcome?.ok !== true || outcome.result.length > 0;
+    return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
   }
 
   /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
