@@ -4,7 +4,7 @@ import type { SealedValue, Value } from '../protocol/types.ts';
 import type { AppDefinition, AppParam, AppValues } from './rules/app-types.ts';
 import { boundValueProblem, type Finding, secretMark } from './rules/index.ts';
 import { fillTemplate } from './template.ts';
-import { switchDoubt, switchesOf } from './template-doubts.ts';
+import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';
 
 export interface ResolvedParam {
@@ -124,7 +124,7 @@ function templateProblems(
       const param = params.find(({ name }) => name === read);
       // The remark would give a secret away.
       if (param?.follows === undefined || param.source !== 'followed' || param.isSecret) return [];
-      if (!switchesOf(template).includes(section)) return [];
+      if (!template.conditions.has(section)) return [];
       const { line, message } = switchDoubt(template, section);
       const text = `${param.follows} says false, but in line ${line} of the template of ${target}, ${message}`;
       return [{ code: 'false-section', name: param.follows, text }];

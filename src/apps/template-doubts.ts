@@ -20,22 +20,8 @@ export function templateDoubts(template: Template, params: readonly AppParam[]):
     reads === 'param' && params.some((param) => param.name === name && isFlagParam(param));
   return [
     ...jinjaDoubts(template, params),
-    ...switchesOf(template)
-      .filter(looksLikeFlag)
-      .map((section) => switchDoubt(template, section)),
+    ...[...template.conditions].filter(looksLikeFlag).map((section) => switchDoubt(template, section)),
   ];
-}
-
-/** The sections that only ask whether there is a value. A section that also writes the value is meant for `false` too. */
-export function switchesOf({ parts }: Template): readonly Section[] {
-  const sections = everyPart(parts).filter((part) => part.is === 'section');
-  const writesValue = ({ written, parts: inner, itemReads }: Section) =>
-    itemReads.has('item') || everyPart(inner).some((part) => part.is === 'value' && part.written === written);
-  const written = new Set(sections.filter(writesValue).map((section) => section.written));
-  return sections.filter(
-    (section) =>
-      !section.isFlag && !(section.isInverted ? written.has(section.written) : writesValue(section)),
-  );
 }
 
 export function switchDoubt(

@@ -30,6 +30,8 @@ export interface Template {
   readonly source: string;
   readonly parts: readonly Part[];
   readonly wantsCrlf: boolean;
+  /** The sections that only ask for a value. A section that also writes the value is meant for `0` and `no` too. */
+  readonly conditions: ReadonlySet<Section>;
 }
 
 export type Part = { readonly is: 'text'; readonly at: number; readonly text: string } | ValueTag | Section;
@@ -113,7 +115,7 @@ export function readTemplate(source: string, params: readonly string[]): Verdict
     // As a comment of the same length, the request leaves no empty line and moves no position.
     const tokens = parse(source.replace(crlfRequest, '$1{{!crlf}}'));
     const parts = partsOf(tokens, { params, depth: 0, isInList: false });
-    return { source, parts, wantsCrlf: crlfRequest.test(source) };
+    return { source, parts, wantsCrlf: crlfRequest.test(source), conditions: new Set(conditionsIn(parts)) };
   });
 }
 
@@ -136,6 +138,17 @@ export function lineAt(source: string, at: number): number {
 /** All parts, those inside sections included. */
 export function everyPart(parts: readonly Part[]): readonly Part[] {
   return parts.flatMap((part) => (part.is === 'section' ? [part, ...everyPart(part.parts)] : [part]));
+}
+
+function conditionsIn(parts: readonly Part[]): readonly Section[] {
+  const sections = everyPart(parts).filter((part) => part.is === 'section');
+  const writesValue = ({ written, parts: inner, itemReads }: Section) =>
+    itemReads.has('item') || everyPart(inner).some((part) => part.is === 'value' && part.written === written);
+  const written = new Set(sections.filter(writesValue).map((section) => section.written));
+  return sections.filter(
+    (section) =>
+      !section.isFlag && !(section.isInverted ? written.has(section.written) : writesValue(section)),
+  );
 }
 
 function parse(source: string): readonly Token[] {

@@ -62,13 +62,13 @@ export function renderTemplate(
 
 /** For a template that was read once, and is filled for many members. */
 export function fillTemplate(
-  { source, parts, wantsCrlf }: Template,
+  template: Template,
   values: AppValues,
   masked: readonly string[],
 ): Verdict<Filled, TemplateProblem> {
-  return attempt(source, () => {
-    const writer = new Writer(values, masked, wantsCrlf ? withCrlf : (text) => text);
-    writer.write(parts, null);
+  return attempt(template.source, () => {
+    const writer = new Writer(template, values, masked);
+    writer.write(template.parts, null);
     return writer.filled();
   });
 }
@@ -103,6 +103,7 @@ interface Item extends Found {
 }
 
 class Writer {
+  readonly #conditions: ReadonlySet<Section>;
   readonly #values: AppValues;
   readonly #masked: readonly string[];
   readonly #withLineEnds: (text: string) => string;
@@ -112,8 +113,9 @@ class Writer {
   #characters = 0;
   #work = 0;
 
-  constructor(values: AppValues, masked: readonly string[], withLineEnds: (text: string) => string) {
-    this.#withLineEnds = withLineEnds;
+  constructor({ conditions, wantsCrlf }: Template, values: AppValues, masked: readonly string[]) {
+    this.#conditions = conditions;
+    this.#withLineEnds = wantsCrlf ? withCrlf : (text) => text;
     this.#masked = masked;
     this.#values = values;
   }
@@ -146,13 +148,15 @@ class Writer {
     const { value, param } = this.#find(section, outer);
     const text = textOf(value);
     this.#spend(typeof value === 'object' ? text.length : 0, section.at);
-    const holds = section.isFlag ? trueFlag.test(text) : value !== false && text !== '';
+    const { reads, itemReads } = section;
+    const isOfScalarField = reads === 'field' && typeof value !== 'object';
+    // A record keeps `no`, `False` and `0` as they were typed.
+    const isFalse = isOfScalarField && this.#conditions.has(section) ? falseFlag.test(text) : value === false;
+    const holds = section.isFlag ? trueFlag.test(text) : !isFalse && text !== '';
     if (holds && !section.isFlag && falseFlag.test(text)) this.#falseSections.set(section, param);
     if (holds === section.isInverted) return;
-    const { reads, itemReads } = section;
     // In `{{#.admin}}{{.name}}{{/.admin}}` the field is a condition, and `.name` is still that of the record.
-    const isCondition = reads === 'field' && typeof value !== 'object' && !itemReads.has('item');
-    if (itemReads.size === 0 || isCondition) {
+    if (itemReads.size === 0 || (isOfScalarField && !itemReads.has('item'))) {
       this.write(section.parts, outer);
       return;
     }

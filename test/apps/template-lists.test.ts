@@ -109,3 +109,14 @@ it('a secret list makes its file private, and each of its fields is hidden', () 
     value: { text: 'psk=[secret]' },
   });
 });
+
+// i[verify app.template-records]
+it('a field that is only a condition is false for the words of a flag, and one that is written is not', () => {
+  const users = ['no', 'False', 'OFF', 0, '0', 'yes', 'wheel', [0]]
+    .map((sudo) => JSON.stringify({ name: '+', sudo }))
+    .join('\n');
+  const each = (inner: string) =>
+    rendered(`{{#users}}{{#.sudo}}${inner}{{/.sudo}}{{^.sudo}}-{{/.sudo}}{{/users}}`, { users });
+  expect(each('{{.name}}')).toBe('-----+++');
+  expect(each('{{.sudo}} ')).toBe('no False OFF 0 0 yes wheel 0 ');
+});
