@@ -23,12 +23,16 @@ const tagPattern = /\{\{\{?\s{0,9}[#^]?([A-Za-z_][\w.-]{0,99})\??\s{0,9}(?:\|[^{
 /** Words of Go's templates, which `docker inspect --format` and `kubectl` read. */
 const goWords: ReadonlySet<string> = new Set(['end', 'else', 'break', 'continue', 'println', 'nil']);
 
+/** Programs in whose arguments `%s` is a format. */
+const formatter = /\b(?:printf|date|stat|git|python3?)\b/;
+
 // i[impl app.doubts]
 export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
   const { params, render } = definition;
   const names = params.map(({ name }) => name);
   return [
     ...commandsOf(definition).flatMap(([path, command]) => commandDoubts(definition, path, command)),
+    ...checkDoubts(definition),
     ...pathsOf(definition).flatMap(([path, text]) =>
       unfilled(
         path,
@@ -91,6 +95,31 @@ function commandDoubts(definition: AppDefinition, path: Path, { command }: AppCo
   });
   const unread = empty.length > 0 ? null : unreadWords(definition, command);
   return [...unfilled(path, tags, remedy), ...empty, ...(unread === null ? [] : [{ path, message: unread }])];
+}
+
+/** A file's check runs before the file is replaced. Without the candidate's path it passes a broken file, and fails for its repair. */
+function checkDoubts({ render, check }: AppDefinition): readonly Doubt[] {
+  const ofFiles = render.flatMap(({ target, check }, index) => {
+    if (check == null) return [];
+    const [path, script] = [['render', index, 'check'], check.command.join('\n')];
+    if (hasPlaceholder(check)) return [placeholderDoubt(path, candidateMark)];
+    const testsOnlyValues = paramVariablesIn(script).length > 0 && !script.includes(target);
+    if (script.includes(candidateMark) || testsOnlyValues) return [];
+    const message = `does not name ${candidateMark}, so it tests the old file: give it "${candidateMark}", or move it out of render, where it runs with all new files in place`;
+    return [{ path, message }];
+  });
+  const remedy = `the path, or move the check to its file in render and write ${candidateMark}`;
+  return check != null && hasPlaceholder(check) ? [...ofFiles, placeholderDoubt(['check'], remedy)] : ofFiles;
+}
+
+/** The `%s` of Ansible's `validate`. */
+function hasPlaceholder({ command }: AppCommand): boolean {
+  const script = command.join('\n');
+  return /[\s="'<]%s(?:$|[\s"';])/.test(script) && !formatter.test(script);
+}
+
+function placeholderDoubt(path: Path, remedy: string): Doubt {
+  return { path, text: '%s', message: `%s stays as it is written: write ${remedy}` };
 }
 
 function unfilled(path: Path, tags: readonly string[], remedy: (tag: string) => string): readonly Doubt[] {

@@ -82,6 +82,13 @@ it.each([
   ],
   [inTemplate('{{=<% %>=}}', '{%- for one in version %}'), /^line 9: .*is Jinja.*\{\{#version\}\}/],
   [inTemplate('a', '{{#debug}}b{{/debug}}'), /^line 9: .*also for false: write \{\{#debug\?\}\}/],
+  [
+    'render: [{target: /a, template: x, check: [nginx, -t]}]',
+    /^line 5: render\[0\].check: does not name \{\{file\}\}/,
+  ],
+  ['render: [{target: /a, template: x, check: [sh, -c, "grep $PARAM_VERSION /a"]}]', /tests the old file/],
+  ['render: [{target: /a, template: x, check: [visudo, -cf, "%s"]}]', /%s stays.*write \{\{file\}\}/],
+  ['check: [sh, -c, "sshd -t -f %s"]', /^line 5: check: %s stays.*write the path/],
 ])('warns with the line and what to write: %j', (text, words) => {
   const warnings = read(head + text).warnings.map((doubt) => describeProblems([doubt], null));
   expect(warnings).toEqual([expect.stringMatching(words)]);
@@ -90,6 +97,8 @@ it.each([
 it.each([
   `confirm: [docker, inspect, -f, "{{range .Mounts}}{{.Name}}{{end}}", web]`,
   'render: [{target: /a, template: x, check: [nginx, -t, -c, "{{file}}"]}]',
+  'render: [{target: /a, template: x, check: [stat, -c, "%s", "{{file}}"]}]',
+  'render: [{target: /a, template: x, check: [sh, -c, "test $PARAM_VERSION -gt 1"]}]',
   'on_change: [sh, -c, "echo $PARAM_VERSION"]',
   inTemplate(
     '{{#debug}}debug={{debug}}{{/debug}}{{^debug}}none{{/debug}}{{#version}}v{{/version}}{{#debug?}}d{{/debug?}}',
