@@ -2,7 +2,7 @@
 import { nameInFile } from '../protocol/index.ts';
 import { withHint } from '../text/index.ts';
 import type { AppCommand, AppDefinition } from './rules/app-types.ts';
-import { candidateMark, paramVariable } from './rules/index.ts';
+import { candidateMark, oldParamVariable, paramVariable } from './rules/index.ts';
 import { jinjaBlock, templateDoubts } from './template-doubts.ts';
 import { readTemplate, show } from './template-syntax.ts';
 import { unreadWords, variablesIn } from './unread-variables.ts';
@@ -86,7 +86,10 @@ function commandDoubts(definition: AppDefinition, path: Path, { command }: AppCo
     const form = `write "$${paramVariable(nameInFile(written))}" in a script for sh -c`;
     return isPrepare ? `${noValues}, and ${form}` : form;
   };
-  const known = definition.params.map(({ name }) => `$${paramVariable(name)}`);
+  const known = definition.params.flatMap(({ name }) => [
+    `$${paramVariable(name)}`,
+    `$${oldParamVariable(name)}`,
+  ]);
   const empty = paramVariablesIn(script).flatMap((variable) => {
     const name = variable.slice(1);
     if (script.includes(`${name}=`) || (!isPrepare && known.includes(variable))) return [];
@@ -136,5 +139,7 @@ function tagsIn(text: string): readonly string[] {
 }
 
 function paramVariablesIn(text: string): readonly string[] {
-  return [...new Set(variablesIn(text).flatMap((name) => (/^PARAM_./.test(name) ? [`$${name}`] : [])))];
+  return [
+    ...new Set(variablesIn(text).flatMap((name) => (/^(?:OLD_)?PARAM_./.test(name) ? [`$${name}`] : []))),
+  ];
 }

@@ -2,9 +2,9 @@
 import { basename } from 'node:path';
 import { printable } from '../protocol/index.ts';
 import type { AppCommand, AppDefinition } from './rules/app-types.ts';
-import { paramVariable } from './rules/index.ts';
+import { oldParamVariable, paramVariable } from './rules/index.ts';
 
-/** What a command finds in its environment, beside one variable for each param. */
+/** What a command finds in its environment, beside the variables of each param. */
 const variables = [
   'APP',
   'OPERATION',
@@ -22,7 +22,10 @@ const shownCharactersMax = 200;
 // i[impl app.unread-variable]
 /** Null unless the command names one of our variables or a home directory in vain. */
 export function unreadWords({ params }: AppDefinition, command: AppCommand['command']): string | null {
-  const known = new Set([...variables, ...params.map(({ name }) => paramVariable(name))]);
+  const known = new Set([
+    ...variables,
+    ...params.flatMap(({ name }) => [paramVariable(name), oldParamVariable(name)]),
+  ]);
   if (command.some((word) => readers.test(basename(word)))) return null;
   const named = command.flatMap((word) => variablesIn(word)).find((name) => known.has(name));
   const atHome = command.find((word) => word === '~' || word.startsWith('~/'));

@@ -63,6 +63,12 @@ export const pidFileBytesMax = 4_096;
 const variableNameBytesMax = 'PARAM_='.length + nameCharactersMax + 1;
 /** The scrubbed environment, `CHANGED_PARAMS`, `OLD_VALUE`, `NEW_VALUE` and the short ones; 16 bytes of pointer for each. */
 const otherBytesMax = 65_536 + appParamsMax * (nameCharactersMax + 1) + 2 * (hookVariableBytesMax + 16);
+/** The earlier and the present values together, up to which a command gets the earlier ones as variables too. */
+export const hookValuesBytesMax =
+  hookStartBytesMax -
+  commandBytesMax -
+  otherBytesMax -
+  2 * appParamsMax * ('OLD_'.length + variableNameBytesMax + 16);
 
 assert(
   commandBytesMax + otherBytesMax + appParamsMax * (variableNameBytesMax + 16) + payloadBytesMax <=

@@ -2,6 +2,8 @@
  * Builds the input of an app's command: all values as environment variables, and again as JSON on standard input.
  */
 
+import { utf8Length } from '../../protocol/index.ts';
+import { hookValuesBytesMax } from './app-limits.ts';
 import type { AppValues, HookReason, ParamChange } from './app-types.ts';
 
 export interface HookNews {
@@ -22,6 +24,11 @@ export function paramVariable(name: string): string {
   return `PARAM_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
+/** The variable with the earlier value of a changed param. */
+export function oldParamVariable(name: string): string {
+  return `OLD_${paramVariable(name)}`;
+}
+
 /**
  * A variable is absent only when its param has no value, so a command may rely on that. Values that are too large together
  * keep the command from starting. Without a change of exactly one param there is no `OLD_VALUE` and no `NEW_VALUE`.
@@ -34,10 +41,18 @@ export function hookEnvironment(news: HookNews): { readonly [name: string]: stri
   variables.push(['APP', news.app], ['OPERATION', news.operation], ['REASON', news.reason]);
   variables.push(['CHANGED_PARAMS', news.changes.map(({ name }) => name).join(' ')]);
   variables.push(['GROVE_SEQ', news.groveSeq === null ? null : String(news.groveSeq)]);
+  variables.push(...oldVariables(news));
   const [change, ...others] = news.changes;
   if (change !== undefined && others.length === 0)
     variables.push(['OLD_VALUE', change.old_value], ['NEW_VALUE', change.new_value]);
   return Object.fromEntries(variables.flatMap(([name, value]) => (value === null ? [] : [[name, value]])));
+}
+
+/** None where they would keep the command from starting: standard input has them too. */
+function oldVariables({ values, changes }: HookNews): [string, string | null][] {
+  const all = [...Object.values(values), ...changes.map(({ old_value }) => old_value)];
+  if (utf8Length(all.join('')) > hookValuesBytesMax) return [];
+  return changes.map(({ name, old_value }) => [oldParamVariable(name), old_value]);
 }
 
 // i[impl app.stdin]

@@ -114,7 +114,7 @@ describe('what a command receives', () => {
   });
 
   // i[verify app.environment]
-  it('says old and new value only for a single change, and no number without the grove', () => {
+  it('has each earlier value, OLD_VALUE only for a single change, and no number without the grove', () => {
     const changes = [
       { name: 'one-name', old_value: 'a', new_value: 'b' },
       { name: 'two-name', old_value: 'c', new_value: null },
@@ -125,6 +125,8 @@ describe('what a command receives', () => {
       OPERATION: 'on_change',
       REASON: 'operator',
       CHANGED_PARAMS: 'one-name two-name',
+      OLD_PARAM_ONE_NAME: 'a',
+      OLD_PARAM_TWO_NAME: 'c',
     });
     const removed = hookEnvironment({ ...news, values: {}, changes: changes.slice(1) });
     expect(removed).toMatchObject({ OLD_VALUE: 'c' });
@@ -141,6 +143,13 @@ describe('what a command receives', () => {
       OLD_VALUE: values.wide,
       NEW_VALUE: values.large,
     });
+  });
+
+  it('has no earlier values where they would keep the command from starting', () => {
+    const large = 'x'.repeat(65_536);
+    const changes = [...'abcdefgh'].map((name) => ({ name, old_value: large, new_value: large }));
+    const values = Object.fromEntries(changes.map(({ name }) => [name, large]));
+    expect(Object.keys(hookEnvironment({ ...news, values, changes })).join()).not.toContain('OLD_');
   });
 
   // i[verify app.stdin]
