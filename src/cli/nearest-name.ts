@@ -7,6 +7,7 @@ import { didYouMean } from '../text/index.ts';
 import { namesFor, placeholdersAt } from './completion.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
+import { withTypedNames } from './typed-names.ts';
 
 const placeholders = ['app', 'app_param', 'param'];
 
@@ -18,10 +19,11 @@ export async function withNearestName(
   { client }: CommandContext,
 ): Promise<CtlError> {
   const { exitCode, code, message, details } = refusal;
+  const args = withTypedNames(command, command.processedArgs).flat().map(String);
   try {
-    for (const [index, typed] of command.args.entries()) {
+    for (const [index, typed] of args.entries()) {
       if (!Object.values(details ?? {}).includes(typed)) continue;
-      const position = { command, operands: command.args.slice(0, index), open: null, values: new Map() };
+      const position = { command, operands: args.slice(0, index), open: null, values: new Map() };
       for (const placeholder of placeholdersAt(position).filter((name) => placeholders.includes(name))) {
         const hint = await hintAmong(await namesFor(placeholder, await client(), position), typed);
         if (hint !== null)
@@ -35,7 +37,7 @@ export async function withNearestName(
   return refusal;
 }
 
-/** People also type a name as it stands in their file, such as `TZ`, which `apply` made `env-tz`. */
+/** People also type a name as it stands in their file, such as `PORT`, which `apply` made `port`. */
 async function hintAmong(names: readonly string[], typed: string): Promise<string | null> {
   if (names.includes(typed)) return null;
   const applied = paramNameOf(typed);

@@ -15,6 +15,7 @@ import { createOutput, type Output } from './output.ts';
 import { listByTask } from './overview.ts';
 import { completedDetails } from './released.ts';
 import { withSecretAdvice } from './secret-advice.ts';
+import { withTypedNames } from './typed-names.ts';
 
 /** Runs one command line (without the program's name) and resolves with its exit code. Never rejects. */
 export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCode> {
@@ -47,7 +48,9 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
         },
       });
       try {
-        await withSecretAdvice(context, async (advised) => action(advised, ...(given as never[])));
+        await withSecretAdvice(context, async (advised) =>
+          action(advised, ...(withTypedNames(command, given) as never[])),
+        );
       } catch (error) {
         // Programs get the node's own name of a field.
         const shown = options.json === true ? error : withFlagName(error, command);

@@ -108,3 +108,20 @@ it('the leader and the member warn of an empty value for a required param', asyn
   await apply(leader, 'DB_HOST=db', '--on', 'clinic');
   expect(await leader.run('status')).not.toContain(warning);
 });
+
+// i[verify text.param-names]
+it('commands take the names that files take', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  await apply(leader, 'kiosk_title: old\nTZ: UTC');
+  await leader.run('set', 'kiosk_title', 'my_title');
+  await leader.run('unset', 'TZ');
+  expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'my_title' });
+  await leader.run('revert', '2', 'KIOSK_TITLE');
+  expect(await leader.run('get', 'kiosk_title')).toBe('old\n');
+  expect((await leader.attempt('get', 'kiosk_titel')).stderr).toContain('did you mean kiosk-title?');
+  await leader.run('apps', 'create', 'my_app', '--param', 'my_site', '--require', 'my_site');
+  await leader.run('map', 'my_app', 'my_site', 'member.label');
+  expect(await leader.json('mappings')).toMatchObject([
+    { app: 'my-app', app_param: 'my-site', grove_param: 'member.label' },
+  ]);
+});

@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { knownStateFields } from '../../apps/rules/index.ts';
 import type { AnswerOf } from '../../operator/index.ts';
-import { isName, isParamKind, isSecretKind, nameRule, paramKinds } from '../../protocol/index.ts';
+import { isName, isParamKind, isSecretKind, nameRule, paramKinds, typedName } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { SourceAnswer } from '../answer-types.ts';
@@ -15,6 +15,7 @@ import { example, type Run } from '../help.ts';
 import { fields, safe, shownWord, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { isUnknownField } from '../released.ts';
+import { argumentAs } from '../typed-names.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
 import { addFleetCommand } from './fleet.ts';
@@ -134,9 +135,10 @@ function collect(value: string, before: readonly string[]): readonly string[] {
 
 async function createApp(
   { request, output, io }: CommandContext,
-  name: string | undefined,
+  typed: string | undefined,
   options: CreateOptions,
 ): Promise<void> {
+  const name = typed && argumentAs('app', typed);
   const { wanted, doubts } =
     options.from === undefined
       ? { wanted: fromOptions(name, options), doubts: [] }
@@ -193,13 +195,14 @@ function fromOptions(
     ...param.map((text) => paramOf(text, false)),
     ...secretParam.map((text) => paramOf(text, true)),
   ];
-  for (const required of require) {
+  const requiredNames = require.map(typedName);
+  for (const required of requiredNames) {
     if (!params.some((known) => known.name === required))
       throw usageError(`--require ${required}: there is no --param ${required}`);
   }
   return {
     app: name,
-    params: params.map((known) => ({ ...known, required: require.includes(known.name) })),
+    params: params.map((known) => ({ ...known, required: requiredNames.includes(known.name) })),
     ...(onChange === undefined ? {} : { on_change: [...commandWords(onChange, '--on-change')] }),
     ...(install === undefined ? {} : { install: [...commandWords(install, '--install')] }),
   };
@@ -207,7 +210,8 @@ function fromOptions(
 
 function paramOf(text: string, secret: boolean) {
   const [declared = '', ...rest] = text.split('=');
-  const [name = '', written = 'text', ...more] = declared.split(':');
+  const [typed = '', written = 'text', ...more] = declared.split(':');
+  const name = typedName(typed);
   const kind = written.toLowerCase();
   const default_value = rest.length === 0 ? null : rest.join('=');
   const option = secret ? '--secret-param' : '--param';

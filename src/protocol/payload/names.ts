@@ -96,6 +96,11 @@ export function paramNameOf(written: string): string {
   return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
 }
 
+/** A name that a person types is read as in a file. Blanks come from a misplaced quote, and `member.…` is meant for the label. */
+export function typedName(typed: string): string {
+  return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
+}
+
 /**
  * The name that a params file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
  * that cannot become a name stays too, so that its refusal quotes the file.

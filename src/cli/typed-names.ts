@@ -1,0 +1,23 @@
+/** Reads the names of params and apps on the command line as files read them, so that `kiosk_title` is one param everywhere. */
+import type { Command } from 'commander';
+import { typedName } from '../protocol/index.ts';
+
+// i[impl text.param-names]
+/** `given`: the arguments of an action. Their placeholders say which are names. */
+export function withTypedNames(
+  { registeredArguments }: Command,
+  given: readonly unknown[],
+): readonly unknown[] {
+  return given.map((value, index) => {
+    const read = (typed: string) => argumentAs(registeredArguments[index]?.name(), typed);
+    if (Array.isArray(value)) return value.map(read);
+    return typeof value === 'string' ? read(value) : value;
+  });
+}
+
+export function argumentAs(placeholder: string | undefined, typed: string): string {
+  // The prefix that lengthens a short name is meant for variables.
+  const isName =
+    placeholder === 'app' ? typed.length > 2 : placeholder === 'param' || placeholder === 'app_param';
+  return isName ? typedName(typed) : typed;
+}
