@@ -1,9 +1,15 @@
 /** Finds the addresses at which other nodes can reach this machine. */
 import { networkInterfaces } from 'node:os';
+import { readBytesUpTo } from '../files/index.ts';
 import { formatAddress, normalisePeerAddress, parseAddress, parseNamedAddress } from '../protocol/index.ts';
 
 /** More addresses than this help nobody. */
 export const dialableAddressesMax = 16;
+
+/** Some 400 routes. A router may have a million, and then needs `--advertise`. */
+const routeTableBytesMax = 65_536;
+/** The interfaces that Docker, Podman, libvirt, LXC and Kubernetes make for their guests. */
+const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr|cni|flannel|veth)/;
 
 // t[impl listen.dialable]
 /**
@@ -32,11 +38,44 @@ export function dialableAddresses(
 /** The machine's addresses that a wildcard socket of this family serves; `::` serves IPv4 as well. */
 function ownAddresses(family: 4 | 6, port: number): readonly string[] {
   const found: string[] = [];
-  for (const entry of Object.values(networkInterfaces()).flatMap((entries) => entries ?? [])) {
+  for (const entry of uplinksFirst()) {
     if (entry.internal || (family === 4 && entry.family !== 'IPv4')) continue;
     const text = formatAddress({ family: entry.family === 'IPv4' ? 4 : 6, ip: entry.address, port });
     const address = parseAddress(text);
     if (address?.kind === 'unicast') found.push(formatAddress(address));
   }
   return found;
+}
+
+/** Peers are told only the first few addresses, and the system lists its interfaces in the order in which they were made. */
+function uplinksFirst() {
+  const uplinks = defaultRouteInterfaces();
+  const rank = (name: string) => {
+    // `eth0:1` is a further address of `eth0`.
+    const index = uplinks.indexOf(name.replace(/:.*/, ''));
+    return index === -1 ? uplinks.length + Number(guestInterface.test(name)) : index;
+  };
+  return Object.entries(networkInterfaces())
+    .sort(([left], [right]) => rank(left) - rank(right))
+    .flatMap(([, entries]) => entries ?? []);
+}
+
+/** IPv4 before IPv6. Linux lists the routes to one destination by their metric. */
+function defaultRouteInterfaces(): readonly string[] {
+  return [
+    // Interface, destination, five other columns, mask.
+    ...routeTable('route').matchAll(/^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/gm),
+    // Destination, length of the prefix, other columns, interface.
+    ...routeTable('ipv6_route').matchAll(/^0{32} 00 .* (\S+)$/gm),
+  ].map(([, name = '']) => name);
+}
+
+/** Empty on another system than Linux, without IPv6, or in a sandbox. */
+function routeTable(name: string): string {
+  try {
+    return new TextDecoder().decode(readBytesUpTo(`/proc/net/${name}`, routeTableBytesMax));
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) return '';
+    throw error;
+  }
 }

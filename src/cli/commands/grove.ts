@@ -247,7 +247,7 @@ async function peers({ request, output }: CommandContext): Promise<void> {
       short(peer.fingerprint),
       peer.connected ? `${peer.direction ?? 'linked'}${peer.carrier === 'tcp' ? ' (TCP)' : ''}` : 'no link',
       String(peer.seq ?? peer.last_seq ?? '-'),
-      peer.addresses[0] ?? '-',
+      peer.reached_at ?? peer.addresses[0] ?? '-',
       peer.connected ? '' : unlinkedRemark(peer),
     ]);
   output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'LINK', 'VERSION', 'ADDRESS', 'REMARK'], rows));
