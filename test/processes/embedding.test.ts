@@ -1,15 +1,19 @@
 /** The package as other programs import it. */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { groveOf, type OperatedNode } from '../daemon/secret-nodes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const page = readFileSync(join(root, 'docs/embedding.md'), 'utf8');
-const [example = '', aboutGroups = ''] = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code);
+const [example = '', aboutGroups = '', member = ''] = [...page.matchAll(/```js\n(.*?)```/gs)].map(
+  ([, code]) => code,
+);
 const withGroups = `${example.slice(0, example.indexOf('const answer'))}${aboutGroups}await node.close();\n`;
 const execute = promisify(execFile);
 /** On an idle machine every step needs less than a tenth of it. */
@@ -42,6 +46,30 @@ describe('the package grove-node', () => {
     expect(await run('groups.mjs', withGroups.replace('grove-data', 'groups-data'))).toBe(`${printed}\n`);
   });
 
+  // i[verify settings.embedded]
+  it('runs the example of a member, which joins and follows a param and a secret', {
+    timeout: 2 * deadlineMs,
+  }, async () => {
+    const [leader] = (await groveOf()) as [OperatedNode];
+    await leader.run('set', 'db-host', 'db-1');
+    await leader.run('set', 'db-password', 'hunter2', '--kind', 'password');
+    const { token } = await leader.json('token', 'create', '--group', 'north');
+    writeFileSync(join(project, 'member.mjs'), member);
+    const program = spawn(process.execPath, ['member.mjs'], { cwd: project, env: { GROVE_TOKEN: token } });
+    onTestFinished(() => void program.kill('SIGKILL'));
+    const lines: unknown[] = [];
+    for (const stream of [program.stdout, program.stderr]) stream.on('data', (line) => lines.push(line));
+    const printed = () => expect.poll(() => lines.join(''), { timeout: deadlineMs });
+    await printed().toContain('db-1, with a password of 7 characters');
+    await leader.run('set', 'db-host', 'db-2');
+    await leader.run('set', 'db-password', 'hunter2345', '--on', 'north');
+    await printed().toContain('db-2, with a password of 10 characters');
+    expect(leader.settings.secret('db-password')).toEqual({ ok: true, value: 'hunter2' });
+    expect(leader.settings.secret('db-host')).toMatchObject({ reason: { code: 'not_found' } });
+    program.kill('SIGTERM');
+    expect(await once(program, 'exit')).toEqual([0, null]);
+  });
+
   it('has types that accept the example and refuse a misspelt option', {
     timeout: 2 * deadlineMs,
   }, async () => {
@@ -50,12 +78,13 @@ describe('the package grove-node', () => {
     writeFileSync(join(project, 'package.json'), '{"type":"module"}');
     writeFileSync(join(project, 'right.ts'), example);
     writeFileSync(join(project, 'groups.ts'), withGroups);
+    writeFileSync(join(project, 'member.ts'), member);
     writeFileSync(join(project, 'wrong.ts'), example.replace('dataDir:', 'dataDirectory:'));
     writeFileSync(
       join(project, 'tsconfig.json'),
       JSON.stringify({
         compilerOptions: { ...options, target: 'es2023', typeRoots },
-        files: ['right.ts', 'groups.ts', 'wrong.ts'],
+        files: ['right.ts', 'groups.ts', 'member.ts', 'wrong.ts'],
       }),
     );
     const compiler = join(root, 'node_modules/typescript/bin/tsc');

@@ -16,7 +16,7 @@ import { ownWords } from '../schema-words.ts';
 import { refuseShape } from '../schemas.ts';
 import { applySettings, setParam, unsetParam } from './apply.ts';
 import { addToGroup, removeFromGroup } from './groups.ts';
-import { readGroups, readParams, readValues } from './read.ts';
+import { readGroups, readOwnSecret, readParams, readValues } from './read.ts';
 import { revertSettings } from './revert.ts';
 import { readTrial, takeStep } from './trial.ts';
 
@@ -42,6 +42,8 @@ export interface GroveSettings {
   groups(): Answer<'/grove/groups'>;
   /** This node's values, or with `on` those of a member or a group. */
   params(request?: ParamsOf<'/grove/params'>): Answer<'/grove/params'>;
+  /** The text of this node's value of a secret, which `params` leaves empty. No operator method gives it. */
+  secret?(name: string): Verdict<string, Refusal>;
   /** The values of all levels. */
   values(request?: ParamsOf<'/grove/values'>): Answer<'/grove/values'>;
   set(request: RequestOf<'/grove/params/set'>, actor: RequestActor): Promise<Answer<'/grove/params/set'>>;
@@ -111,6 +113,7 @@ export function settingsOf(given: NodeControl): Required<GroveSettings> {
   return {
     groups: () => readGroups(control),
     params: reading('/grove/params', readParams),
+    secret: (name) => readOwnSecret(control, name),
     values: reading('/grove/values', readValues),
     set: changing('/grove/params/set', setParam),
     unset: changing('/grove/params/unset', unsetParam),

@@ -1,10 +1,18 @@
 /** Reads the groups and values of a node's payload. */
 
-import { type ChangeProgress, groupsByMember, isSealed, placeKey } from '../../protocol/index.ts';
+import {
+  type ChangeProgress,
+  groupsByMember,
+  isSealed,
+  placeKey,
+  printable,
+  readableValues,
+} from '../../protocol/index.ts';
 import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
 import type { CompleteControl } from '../control.ts';
+import { refuse } from '../errors.ts';
 import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';
@@ -63,6 +71,20 @@ export function readParams(
       : (changedAt.get(`${value.isTried === true} ${placeKey(value)}`) ?? null),
   }));
   return { ok: true, value: rows };
+}
+
+// i[impl settings.embedded]
+/** No operator method may answer with this: only a program that embeds the node has the node's key anyway. */
+export function readOwnSecret(control: CompleteControl, name: string): Verdict<string, Refusal> {
+  const held = control.version();
+  if (!held.ok) return held;
+  const secret = readableValues(held.value, control.ownFingerprint).get(name);
+  if (secret === undefined || !isSealed(secret))
+    return refuse('not_found', `this node has no secret ${printable(name, 64)}: see \`params\``);
+  const value = control.openSecret(held.value, secret);
+  return value === null
+    ? refuse('requirements_invalid', `this node has no key to ${name} yet: ask again after the next version`)
+    : { ok: true, value };
 }
 
 export async function readProgress(
