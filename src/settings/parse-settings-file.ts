@@ -1,6 +1,7 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
 import { paramNameOf, paramsMax } from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
 import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
 import { holdsSecret } from './choose-secrets.ts';
@@ -8,6 +9,12 @@ import { isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, readFlatMap } from './read-flat.ts';
 import { hasLevels, readLevels } from './read-levels.ts';
 import type { ParsedSettings } from './types.ts';
+
+export interface ParseOptions {
+  readonly flatten?: boolean | undefined;
+  /** The version in force, whose lists of records `flatten` leaves whole. */
+  readonly payload?: Payload | undefined;
+}
 
 /** Room for every param a grove can have, whole. */
 const fileBytesMax = 8_388_608;
@@ -17,12 +24,9 @@ const limitText = `a grove has at most ${paramsMax} params`;
 
 // i[impl ctl.apply-file] i[impl settings.forms]
 /** Returns the first 20 mistakes of the file, and never throws. */
-export function parseSettingsFile(
-  given: string,
-  { flatten = false }: { readonly flatten?: boolean | undefined } = {},
-): ParsedSettings {
+export function parseSettingsFile(given: string, options: ParseOptions = {}): ParsedSettings {
   const text = withoutCodeFence(withLineFeeds(withoutByteOrderMark(given)));
-  const parsed = parseText(text, flatten);
+  const parsed = parseText(text, options);
   // An encrypted file has mistakes in most lines, and one cause.
   const problem = parsed.problems.length === 0 ? null : wrappingProblem(text);
   return problem === null
@@ -30,23 +34,23 @@ export function parseSettingsFile(
     : { file: parsed.file, problems: [{ line: 1, field: 'file', problem }], warnings: [] };
 }
 
-function parseText(text: string, flatten: boolean): ParsedSettings {
+function parseText(text: string, options: ParseOptions): ParsedSettings {
   if (isEnvFile(text)) return flatSettings(readEnvFile(text));
   const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
-  const { file, problems, warnings } = readYaml(yaml, flatten);
+  const { problems, warnings, ...read } = readYaml(yaml, options);
   const lines = text.split('\n');
   const discreet = (found: FileProblem) =>
     looksSecret(lines.slice(0, found.line)) ? unquoted(found) : found;
   return {
-    file,
+    ...read,
     problems: problems.map(discreet).sort((left, right) => left.line - right.line),
     warnings: warnings.map(discreet),
   };
 }
 
-function readYaml(yaml: YamlFile, flatten: boolean): ParsedSettings {
+function readYaml(yaml: YamlFile, { flatten, payload }: ParseOptions): ParsedSettings {
   const { root } = yaml;
-  if (isMap(root) && !hasLevels(root)) return flatSettings(readFlatMap(yaml, root, flatten));
+  if (isMap(root) && !hasLevels(root)) return flatSettings(readFlatMap(yaml, root, flatten, payload));
   if (yaml.problems.length === 0 && !isMap(root))
     yaml.report(
       0,

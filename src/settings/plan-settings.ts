@@ -30,6 +30,7 @@ import type { Level, NamedMember, ParsedSettings, ValueSource, WantedGroup, Want
 
 export interface PlanOptions extends SecretChoices {
   readonly prune: boolean;
+  readonly flatten?: boolean | undefined;
   /** The level of a flat file: a group as the grove spells it, or a member's fingerprint. Default: the grove. */
   readonly on?: string | undefined;
   /** The fingerprints of revoked members, and their labels in lower case. Needed only if `namesStrangers`. */
@@ -72,7 +73,7 @@ export interface SettingsPlan {
   readonly sealed?: readonly string[];
   /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
   readonly prunesAll: boolean;
-  /** Files and variables that give no value. */
+  /** Files, variables and lines that give no value. */
   readonly unreadable: readonly FileProblem[];
   /** What does not fit this grove. */
   readonly problems: readonly FileProblem[];
@@ -323,6 +324,13 @@ class Planner {
     const names = [...this.#values.values(), ...(this.#payload.trial?.set ?? [])]
       .filter((value) => value.on === on && !isSealed(value) && value.kind !== 'app' && !kept.has(value.name))
       .map(({ name }) => name);
+    // A value that a script failed to fill in must not be pruned unasked.
+    for (const { name, remark } of this.#options.flatten ? [] : (this.#parsed.valueless ?? []))
+      if (isChosen(name, names))
+        this.#unreadable.push({
+          ...remark,
+          problem: 'has no value: write "" for an empty text, or delete the line to prune the param',
+        });
     this.#request.unset = [...new Set(names)].map((name) => (on === undefined ? name : { name, on }));
     this.#request.expect_seq = this.#payload.seq;
   }

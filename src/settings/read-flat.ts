@@ -1,10 +1,20 @@
 /** Flat files, which were written for other programs: reads a map of names and values, and makes names of params of their names. */
 import { isAlias, isCollection, isMap, isSeq, type YAMLMap } from 'yaml';
-import { isName, nameRule, paramNameOf, paramsMax, printable } from '../protocol/index.ts';
+import {
+  allValues,
+  isName,
+  isSealed,
+  looksLikeRecord,
+  nameRule,
+  paramNameOf,
+  paramsMax,
+  printable,
+} from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
 import { didYouMean } from '../text/index.ts';
 import { type FileProblem, isEmpty, offset, problemsMax, textOf, type YamlFile } from '../text/yaml/index.ts';
 import { readList } from './read-list.ts';
-import type { ParsedSettings, WantedParam } from './types.ts';
+import type { ParsedSettings, Valueless, WantedParam } from './types.ts';
 
 export interface FlatEntry extends Pick<WantedParam, 'list' | 'outerNames'> {
   /** As it is written. */
@@ -13,7 +23,7 @@ export interface FlatEntry extends Pick<WantedParam, 'list' | 'outerNames'> {
   readonly line: number;
 }
 
-export interface FlatFile {
+export interface FlatFile extends Pick<ParsedSettings, 'valueless'> {
   readonly entries: readonly FlatEntry[];
   readonly problems: readonly FileProblem[];
   readonly warnings: readonly FileProblem[];
@@ -25,19 +35,23 @@ const variable = /\{\{[^{}]{1,200}\}\}|%\{[^{}]{1,200}\}/;
 
 // i[impl settings.flat-map]
 /** Numbers and booleans are the text that was written: `010`, `no` and `1.10` stay so. */
-export function readFlatMap(yaml: YamlFile, root: YAMLMap, flatten = false): FlatFile {
+export function readFlatMap(yaml: YamlFile, root: YAMLMap, flatten = false, payload?: Payload): FlatFile {
   const top = root.items.map(
     ({ key, value }): Field => ({ name: textOf(key) ?? '?', at: offset(key), node: value }),
   );
-  const leftOut: FileProblem[] = [];
-  const entries = (flatten ? flattened(top) : top).flatMap(({ at, node, ...names }): FlatEntry[] => {
+  const valueless: Valueless[] = [];
+  const fields = flatten ? flattened(top, recordListsOf(payload)) : top;
+  const entries = fields.flatMap(({ at, node, ...names }): FlatEntry[] => {
     const [field, line] = [printable(names.name, shownCharactersMax), yaml.lineAt(at)];
-    if (flatten && isEmpty(node)) {
-      leftOut.push({ line, field, problem: 'has no value, and is left out' });
+    if (isEmpty(node) || (isMap(node) && node.items.length === 0)) {
+      const problem = flatten
+        ? 'has no value, and is left out'
+        : 'has no value: write "" for an empty text. As it stands, it is left out';
+      valueless.push({ name: paramNameOf(names.name), remark: { line, field, problem } });
       return [];
     }
     if (isSeq(node)) return readList(yaml, node, field).map((read) => ({ ...names, line, ...read }));
-    const value = isEmpty(node) ? null : textOf(node);
+    const value = textOf(node);
     return value === null
       ? yaml.report(at, field, whyNoValue(names.name, node))
       : [{ ...names, value, line }];
@@ -47,13 +61,18 @@ export function readFlatMap(yaml: YamlFile, root: YAMLMap, flatten = false): Fla
   const unexpanded = entries
     .filter(({ value }) => variable.test(value))
     .map(({ name, line }) => ({ line, field: printable(name, shownCharactersMax), problem }));
-  return { entries, problems: yaml.problems, warnings: [...yaml.warnings, ...leftOut, ...unexpanded] };
+  const leftOut = valueless.map(({ remark }) => remark);
+  return {
+    entries,
+    valueless,
+    problems: yaml.problems,
+    warnings: [...yaml.warnings, ...unexpanded, ...leftOut],
+  };
 }
 
 function whyNoValue(name: string, node: unknown): string {
   if (isAlias(node)) return 'must be written out: aliases are not read';
-  if (!isMap(node))
-    return 'has no value: write "" for an empty text, or delete the line. --flatten leaves such names out';
+  if (!isMap(node)) return 'has no value: write "" for an empty text, or delete the line';
   const hint = didYouMean(name, ['set', 'groups', 'members']);
   if (hint !== null) return `is a nested map, and no field of a params file: ${hint}`;
   const joined = paramNameOf(`${name}-${textOf(node.items[0]?.key) ?? 'name'}`);
@@ -61,7 +80,12 @@ function whyNoValue(name: string, node: unknown): string {
 }
 
 // i[impl settings.names]
-export function flatSettings({ entries, problems: found, warnings }: FlatFile): ParsedSettings {
+export function flatSettings({
+  entries,
+  problems: found,
+  warnings,
+  valueless = [],
+}: FlatFile): ParsedSettings {
   if (entries.length > paramsMax) {
     const problem = `has ${entries.length} params: a grove has at most ${paramsMax} params`;
     return { file: { set: [], unset: [] }, problems: [{ line: 1, field: 'file', problem }], warnings: [] };
@@ -82,6 +106,7 @@ export function flatSettings({ entries, problems: found, warnings }: FlatFile): 
     file: { set, unset: [], isFlat: true },
     problems: problems.sort((left, right) => left.line - right.line).slice(0, problemsMax),
     warnings: warnings.slice(0, problemsMax),
+    ...(valueless.length > 0 && { valueless }),
   };
 }
 
@@ -114,19 +139,33 @@ const pathCharactersMax = 256;
  * `apply --flatten`: names each value inside the maps and lists of a file by its path, as Ansible and Hiera do: `users.0.name`.
  * Leaves out `lookup_options`, which tells Hiera how to merge files. `YamlFile` has bounded the depth.
  */
-function flattened(top: readonly Field[]): readonly Field[] {
-  return top.filter(({ name }) => name !== 'lookup_options').flatMap(leavesOf);
+function flattened(top: readonly Field[], recordLists: ReadonlySet<string>): readonly Field[] {
+  return top.filter(({ name }) => name !== 'lookup_options').flatMap((field) => leavesOf(field, recordLists));
 }
 
-function leavesOf(field: Field): readonly Field[] {
+/** The names, in lower case, of the params that have records on some level. A secret or an empty list may be such a param too. */
+function recordListsOf(payload: Payload | undefined): ReadonlySet<string> {
+  const values = payload === undefined ? [] : [...allValues(payload), ...(payload.trial?.set ?? [])];
+  const lists = values.filter(
+    (one) =>
+      isSealed(one) ||
+      (one.kind === 'multiline' && one.value === '') ||
+      one.value.split('\n').some(looksLikeRecord),
+  );
+  return new Set(lists.map(({ name }) => name.toLowerCase()));
+}
+
+function leavesOf(field: Field, recordLists: ReadonlySet<string>): readonly Field[] {
   const { node, outerNames = [] } = field;
   const path = field.name.slice(0, pathCharactersMax);
   const below = (part: string | number, at: number, inner: unknown, labels: readonly string[] = []) =>
-    leavesOf({ name: `${path}.${part}`, at, node: inner, outerNames: [...outerNames, path, ...labels] });
-  if (isSeq(node) && node.items.some(isCollection))
+    leavesOf(
+      { name: `${path}.${part}`, at, node: inner, outerNames: [...outerNames, path, ...labels] },
+      recordLists,
+    );
+  if (isSeq(node) && node.items.some(isCollection) && !recordLists.has(paramNameOf(path).toLowerCase()))
     return node.items.flatMap((item, index) => below(index, offset(item), item));
-  if (!isMap(node)) return [field];
-  if (node.items.length === 0) return [{ ...field, node: null }];
+  if (!isMap(node) || node.items.length === 0) return [field];
   return node.items.flatMap(({ key, value }) =>
     below(textOf(key) ?? '?', offset(key), value, textOf(key) === 'value' ? labelsOf(node) : []),
   );

@@ -20,7 +20,7 @@ export function readList(
       return refuse(
         isMap(item)
           ? `a map that has an alias in it, or is nested more than ${recordDepthMax} deep: write it out, with fewer levels`
-          : 'a list or an alias in it: write each item as one text or as a map. In a flat file, --flatten gives each value a numbered name',
+          : 'a list or an alias in it: write each item as one text or as a map',
       );
     if (/[\r\n]/.test(line))
       return refuse('an item of several lines, which would become several items: give it a name at the top');

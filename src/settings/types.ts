@@ -47,7 +47,14 @@ export interface SettingsFile extends Level {
   readonly isFlat?: true;
 }
 
+/** A name of a flat map such as `proxy:`. Its remark is among the warnings. */
+export interface Valueless {
+  readonly name: string;
+  readonly remark: FileProblem;
+}
+
 export interface ParsedSettings {
+  readonly valueless?: readonly Valueless[];
   readonly file: SettingsFile;
   /** A file with a problem must not be applied. */
   readonly problems: readonly FileProblem[];

@@ -89,7 +89,7 @@ it.each([
   ['DIR="C:\\temp"', /^line 1: DIR has \\n, \\r or \\t between double quotes/],
   ['MOTTO=“kia ora”', /^line 1: MOTTO stands in curly quotes/],
   ['db:\n  host: a', /^line 1: db is a nested map.* such as db-host\./],
-  ['hosts:\n- a\n- [b]', /^line 3: hosts is a list with a list.*--flatten/],
+  ['hosts:\n- a\n- [b]', /^line 3: hosts is a list with a list.*or as a map$/],
   ['pin: !vault |\n  $ANSIBLE_VAULT;1.1;AES256\n  3132', /on the text below each `!vault`/],
   ['hosts: ["a\\nb"]', /^line 1: hosts is a list with an item of several lines/],
   ['{"host": null}', /^line 1: host has no value: write ""/],

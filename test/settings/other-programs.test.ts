@@ -66,6 +66,18 @@ it('--flatten names nested values by their paths, seals nested passwords and lea
   );
 });
 
+// i[verify settings.flat-map] i[verify settings.flatten]
+it('an empty name needs no --flatten, which leaves the records of the grove whole', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  expect(await apply(leader, 'proxy:\nextra: {}\nsite_users: [{name: ana}]')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('flatten'),
+  });
+  await apply(leader, 'site: {zone: UTC, users: [{name: ben}]}', '--flatten');
+  expect((await apply(leader, 'site_zone:\nmotd: x', '--prune')).exitCode).toBe(2);
+  expect(valuesOn(leader)).toEqual({ 'site-users': '{"name":"ben"}', 'site-zone': 'UTC' });
+});
+
 // i[verify settings.flat-level]
 it('--on sets, seals and prunes on its level only', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];

@@ -126,7 +126,7 @@ members:
       'set:\n  greeting: [[a]]',
       2,
       'set.greeting',
-      'is a list with a list or an alias in it: write each item as one text or as a map. In a flat file, --flatten gives each value a numbered name',
+      'is a list with a list or an alias in it: write each item as one text or as a map',
     ],
     ['set:\n  greeting:\n    kind: text', 2, 'set.greeting', 'has no value'],
     [

@@ -68,7 +68,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .description('publish the groups, values and secrets of a params file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
-    .option('--flatten', 'for an Ansible or Hiera file: make a param of each nested value, and skip nulls')
+    .option('--flatten', 'for an Ansible or Hiera file: make a param of each value in a nested map')
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
     .option('--secret <name>', 'in a .env or flat file: make this name a secret; may be repeated', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
@@ -99,7 +99,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const parsed = await withAppFiles(
     context.io,
     path,
-    parseFile(inputName(path), await readInput(context.io, path), options),
+    await parseFile(context, path, options),
     (param, file) => readSignedFile(context.io, param, file, doubts),
   );
   const params = await publishParams(context, options);
@@ -180,17 +180,22 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   }
 }
 
-function parseFile(name: string, text: string, { flatten }: ApplyOptions): ParsedSettings {
-  const parsed = parseSettingsFile(text, { flatten });
+async function parseFile(
+  { io, request }: CommandContext,
+  path: string,
+  { flatten }: ApplyOptions,
+): Promise<ParsedSettings> {
+  const text = await readInput(io, path);
+  const parsed = parseSettingsFile(text, { flatten, payload: flatten && (await readVersion(request)) });
   if (parsed.problems.length === 0) return parsed;
   // A value that a comment swallowed is missing: the warning says why.
-  throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], name));
+  throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], inputName(path)));
 }
 
 async function planFile(
   { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
-  { prune, secret, plain, on }: ApplyOptions,
+  { prune, flatten, secret, plain, on }: ApplyOptions,
 ): Promise<Required<SettingsPlan>> {
   const name = inputName(path);
   const misnamed = choicesProblem(parsed.file, { secret, plain, on });
@@ -201,6 +206,7 @@ async function planFile(
     ...(on !== undefined && findLevel(payload, on)),
     secret,
     plain,
+    flatten,
     prune: prune === true,
     readSource: (source) => readSource(io, path, source),
   });

@@ -34,12 +34,12 @@ export const settingsFileMethods = [
   }),
   implement('/grove/apply-file', async (call, params) => {
     const { text, flatten, prune, secret, plain, on, expect_seq, ...options } = params;
-    const parsed = parseSettingsFile(text, { flatten });
+    const version = call.control.version();
+    const parsed = parseSettingsFile(text, { flatten, payload: version.ok ? version.value : undefined });
     if (parsed.problems.length > 0)
       return refuseFile('invalid_request', [...parsed.problems, ...parsed.warnings]);
     const misnamed = choicesProblem(parsed.file, { secret, plain, on });
     if (misnamed !== null) return refuse('invalid_request', misnamed);
-    const version = call.control.version();
     if (!version.ok) return version;
     const level = new Names(version.value).level(on);
     if (!level.ok) return level;
@@ -48,6 +48,7 @@ export const settingsFileMethods = [
       ...level.value,
       revoked,
       prune,
+      flatten,
       secret,
       plain,
       readSource: refuseSource,
