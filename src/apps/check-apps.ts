@@ -97,6 +97,8 @@ class Check {
   readonly #meant: ReadonlyMap<Value, readonly string[]>;
   /** The names that have a value on some level. */
   readonly #known: readonly string[];
+  /** The names that some app follows, also one that is not checked. */
+  readonly #followed: ReadonlySet<string>;
   readonly #ids = new Map<Value | undefined, number>();
   readonly #resolved = new Map<string, ResolvedApp>();
   readonly #nameProblems = new Map<AppDefinition, readonly AppProblem[]>();
@@ -106,6 +108,7 @@ class Check {
     this.#payload = payload;
     this.#options = options;
     this.#meant = new Map(meant.map((app) => [app, followedBy(app.value)]));
+    this.#followed = new Set(appValues(payload).flatMap(({ value }) => followedBy(value)));
     this.#known = [
       ...new Set([...allValues(payload), ...(payload.trial?.set ?? [])].map(({ name }) => name)),
     ];
@@ -192,7 +195,8 @@ class Check {
   /** That no level has a name says more than that one member lacks it. */
   #withNameProblems(app: ResolvedApp): ResolvedApp {
     const { definition } = app;
-    const ofNames = this.#nameProblems.get(definition) ?? nameProblems(definition, this.#known);
+    const ofNames =
+      this.#nameProblems.get(definition) ?? nameProblems(definition, this.#known, this.#followed);
     this.#nameProblems.set(definition, ofNames);
     if (ofNames.length === 0) return app;
     const others = app.problems.filter(({ name }) => !ofNames.some((problem) => problem.name === name));
@@ -231,6 +235,7 @@ class Check {
 function nameProblems(
   { name: app, params, follow = {} }: AppDefinition,
   known: readonly string[],
+  followedByAny: ReadonlySet<string>,
 ): readonly AppProblem[] {
   const followed = Object.values(follow);
   const unfollowed = [memberLabelName, ...known].filter(
@@ -246,12 +251,18 @@ function nameProblems(
       return [{ code: 'no-follow', name: meant, text }];
     }
     if (name === memberLabelName || known.includes(name)) return [];
-    const slip = didYouMeanInstead(name, unfollowed);
+    // A name that another app follows is meant as it is, so `db-port` beside `web-port` is no slip.
+    const slip = didYouMeanInstead(
+      name,
+      unfollowed.filter(
+        (other) => !followedByAny.has(other) || editDistance(name.toLowerCase(), other.toLowerCase()) <= 1,
+      ),
+    );
     // The empty default is how a definition says that a name needs no value.
     if (default_value === '' && slip === null) return [];
-    const effect = default_value === null ? withoutValue(param) : `${own} gets its default. Set a value`;
+    const effect = default_value === null ? withoutValue(param) : `${own} gets its default`;
     const text = `${own} follows ${name}, which no level has${nearestText(name, unfollowed, slip)}, so ${effect}`;
-    return [{ code: 'unknown-name', name, text }];
+    return [{ code: 'unknown-name', name, text, isHarmless: default_value !== null && slip === null }];
   });
 }
 

@@ -58,5 +58,11 @@ export {
   type TemplateProblem,
   templateProblem,
 } from './template.ts';
-export { anchorTemplates, rewriteTemplateFiles, templateFileDoubts } from './template-files.ts';
+export { jinjaBlock } from './template-doubts.ts';
+export {
+  anchorTemplates,
+  readableSecretNotes,
+  rewriteTemplateFiles,
+  templateFileDoubts,
+} from './template-files.ts';
 export { watchFiles } from './watch-files.ts';

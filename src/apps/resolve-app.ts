@@ -24,6 +24,8 @@ export interface AppProblem {
   readonly name?: string;
   /** Never holds a value. */
   readonly text: string;
+  /** The app runs with a default, and nothing suggests that another value was meant. */
+  readonly isHarmless?: boolean;
 }
 
 export interface ResolvedApp {

@@ -1,8 +1,10 @@
 /** The `template_file` fields of a definition: changes their paths in its text, keeping comments and lines, and warns of their content. */
+import { constants } from 'node:fs';
 import { resolve } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { readTextFile } from '../files/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from './rules/index.ts';
+import { namesIn } from './template.ts';
 import { templateDoubts } from './template-doubts.ts';
 import { readTemplate } from './template-syntax.ts';
 
@@ -32,18 +34,35 @@ export function rewriteTemplateFiles(text: string, rewrite: (path: string) => st
 }
 
 // i[impl app.doubts]
-/** Sentences that begin with the file and the line. A template that cannot be read here may lie on the node's machine, which judges it. */
+/** Sentences that begin with the file and the line. */
 export function templateFileDoubts({ render, params }: AppDefinition): readonly string[] {
   const names = params.map(({ name }) => name);
   return [...new Set(render.flatMap(({ template_file }) => template_file ?? []))].flatMap((path) => {
-    let text: string;
-    try {
-      text = readTextFile(path, templateFileBytesMax);
-    } catch {
-      return [];
-    }
-    const read = readTemplate(text, names);
+    const read = readTemplate(textIfHere(path), names);
     const doubts = read.ok ? templateDoubts(read.value, params) : [read.reason];
     return doubts.map(({ line, message }) => `${path}:${line}: ${message}`);
   });
+}
+
+// i[impl check.notes]
+/** One sentence for each file whose `mode` lets every user read a secret. */
+export function readableSecretNotes({ name: app, render, params }: AppDefinition): readonly string[] {
+  const names = params.map(({ name }) => name);
+  return render.flatMap(({ target, mode, template, template_file }) => {
+    if ((Number.parseInt(mode ?? '0', 8) & constants.S_IROTH) === 0) return [];
+    const read = readTemplate(template ?? textIfHere(template_file ?? ''), names);
+    const written = read.ok ? namesIn(read.value.parts, []) : [];
+    const secret = params.find(({ name, secret }) => secret && written.includes(name));
+    if (secret === undefined) return [];
+    return `${app} writes the secret ${secret.name} into ${target}, which everybody may read with the mode ${mode}: write 0600, or 0640 with a group`;
+  });
+}
+
+/** A template that cannot be read here may lie on the node's machine, which judges it. */
+function textIfHere(path: string): string {
+  try {
+    return readTextFile(path, templateFileBytesMax);
+  } catch {
+    return '';
+  }
 }

@@ -74,7 +74,7 @@ export function fillTemplate(
 }
 
 /** `lists`: the params of the repeating sections around the parts, the innermost last. */
-function namesIn(parts: readonly Part[], lists: readonly string[]): readonly string[] {
+export function namesIn(parts: readonly Part[], lists: readonly string[]): readonly string[] {
   return parts.flatMap((part) => {
     if (part.is === 'text') return [];
     if (part.is === 'value') return part.reads === 'param' ? [part.name] : lists;

@@ -1,5 +1,5 @@
 /** Mistakes that are found before a publish: by `check` on a laptop, and by the leader. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkApps } from '../../src/apps/index.ts';
@@ -122,6 +122,84 @@ describe('check', () => {
     expect(messagesIn((await check('--json')).stdout)).toEqual([
       expect.stringMatching(/on south: port will refuse/),
     ]);
+  });
+
+  // i[verify check.unfollowed]
+  it.each([
+    ['a forgotten follow', 'port: kiosk_port, ', '', /port follows nothing.*follow: \{port: kiosk-port\}/],
+    [
+      'a misspelt override',
+      'kiosk-port: 9091',
+      'kiosk-prot: 9091',
+      /kiosk-prot on south: did you mean kiosk-port/,
+    ],
+    [
+      'a value that only a rival group has',
+      ', title: Hello}\ngroups:',
+      '}\ngroups:\n  shops: {set: {title: Hi, app-kiosk: {kind: app, file: apps/kiosk.yaml}}}',
+      /on north, south: title follows title, which has no value/,
+    ],
+  ])('fails for %s', async (_name, from, to, words) => {
+    make(from, to);
+    const { exitCode, stdout } = await check('--json');
+    expect([exitCode, messagesIn(stdout)]).toEqual([1, [expect.stringMatching(words)]]);
+  });
+
+  const large = [1, 2, 3, 4].map((number) => `big-${number}: ${'x '.repeat(32_000)}`).join(', ');
+
+  // i[verify check.notes] i[verify check.unfollowed] i[verify check.unknown-name]
+  it.each([
+    [
+      'a default that nobody overrides',
+      'debug, default_value: ""',
+      'debug, default_value: x',
+      /debug gets its default/,
+    ],
+    [
+      "a value from a token's group",
+      ', title: Hello}\ngroups:',
+      '}\ngroups:\n  shops: {set: {title: Hi}}',
+      /title must come from/,
+    ],
+    ['a value that no app follows', 'Hello', 'Hello, kiosk-host: a', /no app of the file follows kiosk-host/],
+    ['a value on a member without the app', '  south: {', '  west: {', /no app follows kiosk-port on west/],
+    ['a file above the default limit', 'Hello', `Hello, ${large}`, /about 25\d KiB.*240 KiB/],
+    ['a Jinja variable in a value', 'Hello', '"{{ site }}"', /title has .*Jinja/],
+    ['a Jinja block in a value', 'Hello', '"{% if a %}"', /title has .*Jinja/],
+    [
+      'a secret that everybody may read',
+      '    template:',
+      '    mode: 0644\n    template:',
+      /secret token into \/etc\/kiosk.conf/,
+    ],
+    ['an empty name in a flat map', settings, 'proxy:\nmotto: warm', /proxy has no value/],
+  ])('only notes %s', async (_name, from, to, words) => {
+    expect((await check()).stderr).not.toMatch(words);
+    make(from, to);
+    expect(await check()).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(words) });
+  });
+
+  it('takes the name that another app follows for no misspelling, and notes a param of that name', async () => {
+    const params = '[{name: port, default_value: 1}, {name: title, default_value: x}]';
+    write(
+      'apps/other.yaml',
+      `app: other\nuser: root\nconfirm: false\nparams: ${params}\nfollow: {port: kiosk-host}`,
+    );
+    make('Hello', 'Hello, app-other: {kind: app, file: apps/other.yaml}');
+    expect(await check()).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('other: title follows nothing'),
+    });
+  });
+
+  const docs = join(import.meta.dirname, '../../docs');
+  const examples = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((path) =>
+    /^(?:recipes|example-repository)\/.*\.yaml$/.test(path),
+  );
+
+  it.each(examples)('passes docs/%s', async (path) => {
+    const { exitCode, stderr } = await ctl(['check', join(docs, path)]);
+    expect(exitCode, stderr).toBe(0);
   });
 
   // i[verify check.on]

@@ -1,13 +1,14 @@
 /** A mistake that is found before a member meets it. The leader's answers and `check` have the same. */
 export interface Finding {
   /**
-   * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: a required param follows nothing.
-   * `doubt`: in the text of a definition. `unchecked`: the check took too long.
+   * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: an app param lacks its line in `follow`.
+   * `unfollowed`: a value is a slip away from a followed name. `doubt`: in the text of a definition. `unchecked`: the check took too long.
    */
   readonly code:
     | 'unknown-name'
     | 'no-value'
     | 'no-follow'
+    | 'unfollowed'
     | 'refused-value'
     | 'template'
     | 'false-section'

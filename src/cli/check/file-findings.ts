@@ -11,18 +11,12 @@ import {
   uncheckedFinding,
 } from '../../apps/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
-import {
-  allValues,
-  assignedApps,
-  groupsOf,
-  isFingerprint,
-  levelsProblem,
-  paramOfApp,
-} from '../../protocol/index.ts';
+import { allValues, groupsOf, isFingerprint, levelsProblem } from '../../protocol/index.ts';
 import type { Member, Payload } from '../../protocol/types.ts';
 import { didYouMeanInstead, editDistance } from '../../text/index.ts';
 import { refusal } from '../signed-files.ts';
 import { type FileGrove, withGroupJoined } from './file-grove.ts';
+import { type Remarks, unfollowedValues } from './unfollowed-values.ts';
 
 const checkWithinMs = 30_000;
 
@@ -37,10 +31,8 @@ export function checkGrove(
 }
 
 // i[impl check.file]
-export function findingsOfFile(grove: FileGrove): {
-  readonly findings: readonly Finding[];
-  readonly notes: readonly string[];
-} {
+/** Without all definitions it is unknown which values the apps follow. */
+export function findingsOfFile(grove: FileGrove, hasAllDefinitions: boolean): Remarks {
   const conflict = levelsProblem(grove.payload);
   if (conflict !== null) throw refusal(conflict.reason.message);
   const checked = checkGrove(grove, grove.payload);
@@ -53,6 +45,10 @@ export function findingsOfFile(grove: FileGrove): {
       );
       continue;
     }
+    if (problem.isHarmless === true) {
+      notes.push(findingOf(problem).message);
+      continue;
+    }
     const doubtful = new Set(problem.members.filter((member) => mayHaveValue(grove, problem, member)));
     const certain = problem.members.filter((member) => !doubtful.has(member));
     if (certain.length > 0) findings.push(findingOf({ ...problem, members: certain }));
@@ -61,7 +57,9 @@ export function findingsOfFile(grove: FileGrove): {
       notes.push(findingOf({ ...problem, members: [...doubtful], text }).message);
     }
   }
-  return { findings, notes };
+  if (!hasAllDefinitions) return { findings, notes };
+  const unfollowed = unfollowedValues(grove, findings);
+  return { findings: [...findings, ...unfollowed.findings], notes: [...notes, ...unfollowed.notes] };
 }
 
 /** A token may have put a member with values of its own into any of its groups, whose apps then get those values. */
@@ -98,18 +96,23 @@ function isSecretSetByHand(
 /** Whether a member that lacks a value in the file may have one in the real grove. */
 function mayHaveValue(
   { payload, others, tokenGroups, standIns }: FileGrove,
-  { code, app, name }: MembersProblem,
+  { code, name }: MembersProblem,
   member: Member,
 ): boolean {
   if (code !== 'no-value') return false;
   if (member.fp === others.fp) return true;
-  const levels = (payload.values ?? []).flatMap((value) => (value.name === name ? [value.on ?? ''] : []));
-  const ofGroups = levels.flatMap((level) => tokenGroups.get(level) ?? []);
-  if (!standIns.has(member.fp)) return ofGroups.length > 0 && groupsOf(payload, member.fp).length === 0;
-  // A group that has the app too is a sibling, such as north beside south, and no second group of the same machines.
-  return (
-    levels.some(isFingerprint) || ofGroups.some(({ fp }) => !assignedApps(payload, fp).has(paramOfApp(app)))
-  );
+  const { values = [] } = payload;
+  const levelsOf = (param?: string) =>
+    values.flatMap((value) => (value.name === param ? [value.on ?? ''] : []));
+  const mayBeOwn = (level: string) => (standIns.has(member.fp) ? isFingerprint(level) : level === member.fp);
+  const groups = groupsOf(payload, member.fp);
+  // Groups that set the same param, such as north and south, share only members with an own value of it.
+  const canJoin = (group: string) =>
+    values
+      .filter(({ on }) => on === group)
+      .map((value) => levelsOf(value.name))
+      .every((levels) => levels.some(mayBeOwn) || !levels.some((level) => groups.includes(level)));
+  return levelsOf(name).some((level) => mayBeOwn(level) || (tokenGroups.has(level) && canJoin(level)));
 }
 
 // i[impl check.empty-group]

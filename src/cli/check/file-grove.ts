@@ -2,7 +2,10 @@
  * The grove that a params file describes, for a check without a node. Its members are those that the file names. A stand-in
  * takes the place of those that it cannot name: one for each group that tokens fill, and one for the members of no group.
  */
+import { assignedDefinition } from '../../apps/index.ts';
+import type { AppDefinition } from '../../apps/rules/index.ts';
 import {
+  appValues,
   isFingerprint,
   isSecretKind,
   kindOfValue,
@@ -70,7 +73,9 @@ export function groveOfFile(
     seq: 1,
     created_at: '',
     leader_fp: others.fp,
-    members: [...new Map(all.map((member) => [member.fp, member])).values()],
+    members: [...new Map(all.map((member) => [member.fp, member])).values()].sort((left, right) =>
+      left.fp < right.fp ? -1 : 1,
+    ),
     params: [],
     secrets: [],
   };
@@ -129,6 +134,12 @@ function valuesOf({ set }: PlannedRequest): readonly Value[] {
     if (!isSecretKind(kind)) return value;
     return { ...value, seq: 1, ...(readers && { for: readers.map((fp) => ({ fp, key: '' })) }) };
   });
+}
+
+/** Each valid definition once, on whatever levels it is assigned. */
+export function definitionsIn(payload: Payload): readonly AppDefinition[] {
+  const files = [...new Set(appValues(payload).map(({ value }) => value))].map(assignedDefinition);
+  return files.flatMap((file) => (file.ok ? [file.definition] : []));
 }
 
 /** The same grove with these members in one more group. */

@@ -7,6 +7,7 @@ import {
   isUnchangedSince,
   nameProblem,
   parseDefinitionFile,
+  readableSecretNotes,
   readSignableApp,
   templateFileDoubts,
 } from '../../apps/index.ts';
@@ -22,6 +23,8 @@ export class Definitions {
   readonly notes = new Set<string>();
   /** The values that `read` has given. */
   readonly values = new Set<string>();
+  /** False once `read` has met a definition that it cannot read. */
+  isComplete = true;
   readonly #io: CtlIo;
 
   constructor(io: CtlIo) {
@@ -44,6 +47,7 @@ export class Definitions {
       return value;
     } catch (error) {
       this.mistakes.add((error as Error).message);
+      this.isComplete = false;
       return '';
     }
   }
@@ -58,6 +62,7 @@ export class Definitions {
         ]
       : [describeProblems(parsed.problems, path)];
     for (const sentence of sentences) this.mistakes.add(sentence);
+    for (const note of parsed.ok ? readableSecretNotes(parsed.definition) : []) this.notes.add(note);
   }
 
   /** For a signed text that stands in the params file, as `export` writes it, or in a file of its own. */

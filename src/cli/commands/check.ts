@@ -7,6 +7,7 @@ import { changeWarnings, choicesProblem, parseSettingsFile } from '../../setting
 import { describeProblems, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import { findingsOfFile } from '../check/file-findings.ts';
 import { groveOfFile } from '../check/file-grove.ts';
+import { notesOfFile } from '../check/file-notes.ts';
 import { Definitions } from '../check/read-definitions.ts';
 import { filesOfSite, type SiteFile } from '../check/site-files.ts';
 import type { CommandContext } from '../context.ts';
@@ -85,7 +86,7 @@ function checkDefinition({ io }: CommandContext, path: string, text: string, { o
     );
   const definitions = new Definitions(io);
   definitions.readAlone(inputName(path), text);
-  return { apps: [], findings: ofFiles([...definitions.mistakes]), notes: [] };
+  return { apps: [], findings: ofFiles([...definitions.mistakes]), notes: [...definitions.notes] };
 }
 
 async function checkSettings(
@@ -108,15 +109,16 @@ async function checkSettings(
   for (const app of assigned)
     if (!definitions.values.has(app.value)) definitions.noteDoubts(app.name, app.value);
   const texts = plan.request.set.filter(({ name, kind }) => kind !== 'app' && !plan.secrets.includes(name));
-  const { findings, notes } = findingsOfFile(grove);
+  // A flat file cannot assign apps.
+  const { findings, notes } = findingsOfFile(grove, definitions.isComplete && parsed.file.isFlat !== true);
+  const leftOut = (written.valueless ?? []).map(({ remark }) => remark);
+  const warnings = plan.warnings.filter((one) => !leftOut.includes(one));
   const site = on === undefined ? null : filesOfSite(grove, on);
   return {
     apps: [...new Set(assigned.map((app) => appOfParam(app.name) ?? app.name))].sort(),
     findings: [
       ...ofFiles([
-        ...[...plan.unreadable, ...plan.problems, ...plan.warnings].map((one) =>
-          describeProblems([one], name),
-        ),
+        ...[...plan.unreadable, ...plan.problems, ...warnings].map((one) => describeProblems([one], name)),
         ...changeWarnings(
           texts.map(({ name, value }) => ({ change: 'param-set', name, new_value: value })),
           plain,
@@ -125,7 +127,13 @@ async function checkSettings(
       ]),
       ...findings,
     ],
-    notes: [...definitions.notes, ...notes, ...(site?.notes ?? [])],
+    notes: [
+      ...definitions.notes,
+      ...leftOut.map((one) => describeProblems([one], name)),
+      ...notes,
+      ...notesOfFile(payload),
+      ...(site?.notes ?? []),
+    ],
     ...(site !== null && { files: site.files }),
   };
 }
