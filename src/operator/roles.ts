@@ -8,10 +8,14 @@ export type Role = (typeof roles)[number];
 
 // i[impl roles.refusal]
 /** Null when the role suffices. `action` is the subject of the message: "changing groups". */
-export function refuseBelow(needed: Role, role: Role, action: string): Refused | null {
+export function refuseBelow(
+  needed: Role,
+  role: Role,
+  action: string,
+  advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``,
+): Refused | null {
   // A caller from before roles names none, and is `admin`.
   if (!roles.slice(0, roles.indexOf(needed)).includes(role)) return null;
-  const advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``;
   const message = `${action} needs the role ${needed}, and this key has the role ${role}: ${advice}`;
   return refuse('unauthorized', message, { role, role_needed: needed });
 }

@@ -13,7 +13,7 @@ import {
   plainValue,
   printable,
 } from '../protocol/index.ts';
-import type { ParamKind, Payload, Value, Verdict } from '../protocol/types.ts';
+import type { ParamKind, Payload, Place, Value, Verdict } from '../protocol/types.ts';
 import {
   type Found,
   type Named,
@@ -37,6 +37,8 @@ export interface PlanOptions extends SecretChoices {
   readonly revoked?: readonly string[] | undefined;
   /** Definitions that are taken without a signature. Only for a plan that is not sent. */
   readonly unsigned?: ReadonlySet<string>;
+  /** For a preview whose key may not compare secrets: none is read or sent. */
+  readonly skipsSecrets?: boolean;
   /** The value, or why there is none, to end a sentence that begins with the param. */
   readSource(source: ValueSource): Verdict<string, string>;
 }
@@ -71,6 +73,8 @@ export interface SettingsPlan {
   readonly secrets: readonly string[];
   /** Those of them that a flat file makes secrets. */
   readonly sealed?: readonly string[];
+  /** The secrets that `skipsSecrets` has left out. */
+  readonly skipped?: readonly Place[];
   /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
   readonly prunesAll: boolean;
   /** Files, variables and lines that give no value. */
@@ -118,6 +122,7 @@ class Planner {
   readonly #newLists = new Set<string>();
   readonly #secrets = new Set<string>();
   readonly #sealed: string[] = [];
+  readonly #skipped: Place[] = [];
   readonly #unreadable: FileProblem[] = [];
   readonly #problems: FileProblem[] = [];
   readonly #warnings: FileProblem[] = [];
@@ -147,7 +152,7 @@ class Planner {
     this.#addMembers(members);
     // A list of groups, also an empty one, tells the leader that the readers come from a file. Released nodes would refuse a new field.
     if (this.#secrets.size > 0) this.#request.groups ??= [];
-    const isEmpty = this.#request.set.length + groups.length === 0;
+    const isEmpty = this.#request.set.length + this.#skipped.length + groups.length === 0;
     if (this.#options.prune && !isEmpty) this.#addPruning();
     const tried = this.#payload.trial?.set ?? [];
     const hasPlain = [...this.#values.values(), ...tried].some((value) => !isSealed(value));
@@ -158,6 +163,7 @@ class Planner {
       renamed: this.#renamed,
       secrets: [...this.#secrets],
       sealed: this.#sealed,
+      skipped: this.#skipped,
       prunesAll: this.#options.prune && isEmpty && (hasPlain || this.#hasGroupToPrune()),
       unreadable: this.#unreadable.slice(0, problemsMax),
       problems: this.#problems.slice(0, problemsMax),
@@ -249,6 +255,10 @@ class Planner {
 
   #addValue(param: WantedParam, on: string | undefined, field: string): void {
     const { name, line } = param;
+    if (this.#skips(param)) {
+      this.#skip(param, on, field);
+      return;
+    }
     const read =
       'value' in param ? ({ ok: true, value: param.value } as const) : this.#options.readSource(param.source);
     if (!read.ok) {
@@ -265,10 +275,8 @@ class Planner {
         ? `. A list needs the kind multiline, in the apps too: \`seedling-ctl set ${name} VALUE --kind multiline\``
         : '';
     if (problem !== null) this.#problems.push({ line, field, problem: problem + remedy });
-    if (isSecret) {
-      this.#secrets.add(name);
-      for (let at = line; at <= (param.list?.lastLine ?? line); at += 1) this.#secretLines.add(at);
-    } else if (
+    if (isSecret) this.#markSecret(param);
+    else if (
       value === '' &&
       param.list === undefined &&
       this.#parsed.file.isFlat === true &&
@@ -289,6 +297,31 @@ class Planner {
       ...(param.for === undefined ? {} : { for: this.#readers(param.for, `${field}.for`) }),
       ...(param.forAll === true ? { for_all: true } : {}),
     });
+  }
+
+  #markSecret({ name, line, list }: WantedParam): void {
+    this.#secrets.add(name);
+    for (let at = line; at <= (list?.lastLine ?? line); at += 1) this.#secretLines.add(at);
+  }
+
+  // i[impl roles.preview]
+  /** A secret's value inside a params file is a mistake with any key. */
+  #skips(param: WantedParam): boolean {
+    const kind = param.kind ?? this.#kinds.get(param.name) ?? '';
+    const isInline = 'value' in param && this.#parsed.file.isFlat !== true;
+    return this.#options.skipsSecrets === true && isParamKind(kind) && isSecretKind(kind) && !isInline;
+  }
+
+  #skip(param: WantedParam, on: string | undefined, field: string): void {
+    const place = { name: param.name, ...(on !== undefined && { on }) };
+    this.#markSecret(param);
+    this.#skipped.push(place);
+    // Reports a reader that is no member.
+    this.#fingerprints(param.for ?? [], `${field}.for`);
+    // The plain value that the secret will replace must not seem to be pruned.
+    const present = this.#values.get(placeOf(param.name, on));
+    if (present !== undefined && !isSealed(present))
+      this.#request.set.push({ ...place, value: present.value });
   }
 
   // i[impl settings.secrets]
@@ -316,7 +349,13 @@ class Planner {
   /** A flat file cannot name other levels and signed apps, so their absence says nothing. */
   #addPruning(): void {
     if (this.#parsed.file.isFlat !== true) {
-      this.#request.prune = true;
+      const { set, groups = [] } = this.#request;
+      if (set.length + groups.length > 0) this.#request.prune = true;
+      // Only skipped secrets are left, and the leader prunes nothing for an empty request.
+      else
+        this.#request.unset = [...this.#values.values()]
+          .filter((value) => !isSealed(value))
+          .map(({ name, on }) => (on === undefined ? name : { name, on }));
       return;
     }
     const kept = new Set(this.#request.set.map(({ name }) => name));

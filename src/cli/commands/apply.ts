@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
-import { allValues, byPlace, describePlaces, isSealed, placeKey, plainValue } from '../../protocol/index.ts';
+import { allValues, describePlaces, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import {
   changeWarnings,
@@ -22,6 +22,12 @@ import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
+import {
+  mayOnlyRead,
+  newAmongSkipped,
+  unnamedSecretNotes,
+  withSkipped,
+} from '../apply/uncompared-secrets.ts';
 import { awaitedValues, failIfLeftOut } from '../apply/unconfirmed.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
@@ -110,7 +116,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     // Only the leader knows who follows a param, and only while the param exists.
     const followed = await request('/grove/params');
     const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
-    return { payload, plan, followed, answer: withSourceDoubts(answer, doubts) };
+    return { payload, plan, followed, answer: withSkipped(withSourceDoubts(answer, doubts), payload, plan) };
   });
 
   const { seq } = answer;
@@ -160,7 +166,10 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   }
   showConcerned(output, answer);
   showBakeTime(context);
+  const added = newAmongSkipped(payload, plan);
+  for (const place of added) output.line(`+ ${safe(describePlaces(payload, [place]))}: a new secret`);
   const differences = [
+    ...(added.length === 0 ? [] : [`${count(added.length, 'secret')} would be new`]),
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
     ...(answer.left_out === undefined
       ? []
@@ -195,7 +204,7 @@ async function parseFile(
 async function planFile(
   { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
-  { prune, flatten, secret, plain, on }: ApplyOptions,
+  { prune, flatten, secret, plain, on, dryRun }: ApplyOptions,
 ): Promise<Required<SettingsPlan>> {
   const name = inputName(path);
   const misnamed = choicesProblem(parsed.file, { secret, plain, on });
@@ -208,6 +217,7 @@ async function planFile(
     plain,
     flatten,
     prune: prune === true,
+    skipsSecrets: dryRun === true && (await mayOnlyRead(request)),
     readSource: (source) => readSource(io, path, source),
   });
   if (plan.unreadable.length > 0) throw usageError(describeProblems(plan.unreadable, name));
@@ -279,26 +289,4 @@ function unsetWarnings(changes: readonly ChangeAnswer[], params: readonly ParamA
   return changes
     .filter((change) => isOfGrove(change) && change.change === 'param-unset')
     .flatMap(({ name }) => followerWarnings(params.find((param) => param.name === name)));
-}
-
-// i[impl settings.exit-code]
-/**
- * The secrets of the grove that a file does not name. `export` leaves secrets out and `--prune` keeps them, so they are no difference.
- * A flat file describes one level, so the secrets of other levels do not count for it.
- */
-function unnamedSecretNotes(
-  payload: Payload,
-  { file }: ParsedSettings,
-  { request, on }: SettingsPlan,
-): readonly string[] {
-  const named = byPlace(
-    [...request.set, ...request.unset].map((place) => (typeof place === 'string' ? { name: place } : place)),
-  );
-  const secrets = allValues(payload).filter(
-    (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
-  );
-  if (secrets.length === 0) return [];
-  return [
-    `Only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}.`,
-  ];
 }

@@ -281,7 +281,9 @@ function describe(
 // i[impl roles.preview]
 /** A dry run tells whether a secret is the present one, so a key that may only read could test guesses. */
 export function refuseGuesses({ role = 'admin' }: Caller, { secrets = [] }: SettingsEdit): Refused | null {
-  return secrets.length === 0 ? null : refuseBelow('publish', role, 'comparing a secret');
+  return secrets.length === 0
+    ? null
+    : refuseBelow('publish', role, 'comparing a secret', 'leave the secrets out of the preview');
 }
 
 // i[impl settings.groups-need-admin]

@@ -1,0 +1,58 @@
+/** The secrets that a dry run does not compare: those that its key may not, and those that the file does not name. */
+import { allValues, byPlace, describePlaces, isSealed, placeKey } from '../../protocol/index.ts';
+import type { Payload, Place } from '../../protocol/types.ts';
+import type { ParsedSettings, SettingsPlan } from '../../settings/index.ts';
+import type { PublishedAnswer } from '../answer-types.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
+
+export async function mayOnlyRead(request: CommandContext['request']): Promise<boolean> {
+  return (await ifKnown(request('/server/caller')))?.role === 'read';
+}
+
+// i[impl roles.preview]
+/** Names the skipped secrets. The leader has not seen them, so its findings that they lack a value are dropped. */
+export function withSkipped<Answer extends Pick<PublishedAnswer, 'notes' | 'findings'>>(
+  answer: Answer,
+  payload: Payload,
+  { skipped = [] }: SettingsPlan,
+): Answer {
+  if (skipped.length === 0) return answer;
+  const { notes = [], findings } = answer;
+  const names = new Set(skipped.map(({ name }) => name));
+  const note = `Skipped, because a key with the role read cannot compare secrets: ${describePlaces(payload, skipped)}.`;
+  return {
+    ...answer,
+    notes: [...notes, note],
+    ...(findings && { findings: findings.filter(({ name = '' }) => !names.has(name)) }),
+  };
+}
+
+/** The skipped secrets that the grove lacks, which differ whatever their values. */
+export function newAmongSkipped(payload: Payload, { skipped = [] }: SettingsPlan): readonly Place[] {
+  const present = byPlace(allValues(payload).filter(isSealed));
+  return skipped.filter((place) => !present.has(placeKey(place)));
+}
+
+// i[impl settings.exit-code]
+/**
+ * The secrets of the grove that a file does not name. `export` leaves secrets out and `--prune` keeps them, so they are no difference.
+ * A flat file describes one level, so the secrets of other levels do not count for it.
+ */
+export function unnamedSecretNotes(
+  payload: Payload,
+  { file }: ParsedSettings,
+  { request, on, skipped = [] }: SettingsPlan,
+): readonly string[] {
+  const named = byPlace(
+    [...request.set, ...request.unset, ...skipped].map((place) =>
+      typeof place === 'string' ? { name: place } : place,
+    ),
+  );
+  const secrets = allValues(payload).filter(
+    (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
+  );
+  if (secrets.length === 0) return [];
+  return [
+    `Only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}.`,
+  ];
+}
