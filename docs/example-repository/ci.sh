@@ -14,5 +14,10 @@ echo "$GROVE_KEY" | base64 -d > "$XDG_STATE_HOME/seedling/client.key"
 
 seedling-ctl apply settings.yaml --prune --dry-run
 [ "${1:-}" = publish ] || exit 0
+# A commit that changes nothing is not to blame for a broken site.
+if seedling-ctl apply settings.yaml --prune --dry-run --exit-code >/dev/null 2>&1; then
+	seedling-ctl rollout
+	exit 0
+fi
 seedling-ctl apply settings.yaml --prune --try-on 2 --bake "${BAKE:-10m}" --promote --wait \
 	--message "$(git log -1 --format=%s 2>/dev/null)"

@@ -10,6 +10,8 @@ import {
   readLocalOperatorKey,
   settingsOf,
 } from '../../src/operator/index.ts';
+import { completeControl } from '../../src/operator/released.ts';
+import { applySettings } from '../../src/operator/settings/apply.ts';
 import { decodeEnrolmentToken } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
@@ -145,7 +147,7 @@ describe('a group', () => {
   });
 
   // i[verify settings.groups-need-admin]
-  it('is not changed by a key with the role publish, which may apply a file that has the same groups', async () => {
+  it('is not changed by a plain request of a key with the role publish, which may apply a file that has the same groups', async () => {
     const key = createEphemeralIdentity();
     await done('/keys/authorise', { fingerprint: key.fingerprint, label: 'ci', role: 'publish' });
     const job = await connect(key);
@@ -165,6 +167,17 @@ describe('a group', () => {
     ] as const)
       expect(await refused(method, params, job)).toMatchObject({ code: 'unauthorized' });
     await job.dispose();
+  });
+
+  it('gets no member from a publish key on top of a secret that is published at the same moment', async () => {
+    const control = completeControl(node.control);
+    const groups = [{ name: 'north', members: ['clinic-3'] }];
+    const joining = { groups, dry_run: false, force: true, expect_seq: seq() + 1 };
+    const answers = await Promise.all([
+      node.settings.set({ name: 'key', kind: 'password', value: 'hunter2', on: 'north' }, actor),
+      applySettings({ control, actor, role: 'publish' }, joining),
+    ]);
+    expect(answers).toMatchObject([{ ok: true }, { ok: false }]);
   });
 });
 

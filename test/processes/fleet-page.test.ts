@@ -108,7 +108,7 @@ describe('the page on changing a fleet safely', () => {
   });
 
   // i[verify ctl.trial-wait] i[verify roles.refusal]
-  it('lets a CI job preview a change, fail on a bad release and promote a good one, but not change groups', async () => {
+  it('lets a CI job preview a change, fail on a bad release and promote a good one, and change a group unless that has a secret', async () => {
     await succeeds(shell(makeKey));
     const exported = readFileSync(join(work, 'settings.yaml'), 'utf8');
     const variables = {
@@ -136,10 +136,21 @@ describe('the page on changing a fleet safely', () => {
     expect(deployed().map((releases) => releases.at(-1))).toEqual(['1.8.0', '1.8.0', '1.8.0']);
     expect((await leader.ctl('history')).stdout).toMatch(/ by ci\n {2}"Use 1\.8\.0"\n/);
 
+    await succeeds(commit('clinic-2', 'clinic-3', 'publish'));
+    expect((await leader.ctl('get', 'ntp-server', '--on', 'clinic-3')).stdout).toBe('192.0.2.9\n');
+    await leader.ask('group', 'add', 'north', 'clinic-2');
+    await leader.ask('group', 'remove', 'north', 'clinic-3');
+    await leader.ask('set', 'vpn-key', 'hunter2', '--kind', 'password', '--on', 'north');
     expect(await commit('clinic-2', 'clinic-3', 'publish')).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining('needs the role admin'),
     });
+
+    const breaking = ['set', 'release', 'broken', '--on', 'clinic-3', '--accept', 'failed-value', '--wait'];
+    expect((await leader.ctl(...breaking)).exitCode).toBe(4);
+    await succeeds(shell('seedling-ctl export > settings.yaml'));
+    await succeeds(shell('sh job.sh publish', variables));
+    await leader.ask('unset', 'release', '--on', 'clinic-3', '--wait');
   });
 });
 

@@ -12,7 +12,7 @@ import type { PublishOptions } from '../publish-options.ts';
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
 
 // i[impl ctl.unconfirmed-once]
-/** The values that `--wait` judges if nothing was published: not those that are left out, nor the own values of members that are away. */
+/** The values that `--wait` judges if nothing was published: none if the rest of the file is left out, and never the own values of members that are away. */
 export async function awaitedValues(
   { request }: CommandContext,
   values: PlannedRequest['set'],
@@ -20,14 +20,12 @@ export async function awaitedValues(
   { tryOn, wait, all }: PublishOptions,
 ): Promise<PlannedRequest['set']> {
   if (changes.length > 0 || tryOn === undefined || wait !== true || all === true) return values;
+  if (left_out.length > 0) return [];
   const { members } = await request('/grove/rollout');
   const away = new Set(
     members.flatMap(({ fingerprint, state }) => (awayStates.includes(state) ? [fingerprint] : [])),
   );
-  return values.filter(
-    ({ name, on }) =>
-      !away.has(on ?? '') && !left_out.some((place) => place.name === name && place.group === on),
-  );
+  return values.filter(({ on = '' }) => !away.has(on));
 }
 
 const awayStates: readonly string[] = ['off', 'silent', 'invited'];

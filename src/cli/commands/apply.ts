@@ -18,6 +18,7 @@ import {
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
+import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
@@ -34,13 +35,21 @@ import { type CommandContext, ifKnown } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
+import {
+  count,
+  labelList,
+  safe,
+  sentenceCharactersMax,
+  showNotes,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
 import { inputName, readInput } from '../read-input.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../released.ts';
 import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
-import { answerWarnings, countingDown, finishPublish } from './rollout.ts';
+import { answerWarnings, awaitRollout, countingDown, failUnlessThrough, finishPublish } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
@@ -98,7 +107,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
 
 // i[impl ctl.apply-once]
 async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
-  const { request, output } = context;
+  const { output } = context;
   if (options.exitCode === true && options.dryRun !== true)
     throw usageError('--exit-code says whether a dry run found changes: add --dry-run');
   const doubts: SourceDoubts = new Map();
@@ -110,14 +119,13 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   );
   const params = await publishParams(context, options);
   const optionsNow = countingDown(options);
-  const { payload, plan, followed, answer } = await inTurn(context, optionsNow, async () => {
-    const payload = await readVersion(request);
-    const plan = await planFile(context, { path, parsed, payload }, options);
-    // Only the leader knows who follows a param, and only while the param exists.
-    const followed = await request('/grove/params');
-    const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
-    return { payload, plan, followed, answer: withSkipped(withSourceDoubts(answer, doubts), payload, plan) };
-  });
+  const { payload, plan, followed, sent, regrouped } = await sendFile(
+    context,
+    { path, parsed },
+    params,
+    optionsNow,
+  );
+  const answer = withSkipped(withSourceDoubts(sent, doubts), payload, plan);
 
   const { seq } = answer;
   const notes = [
@@ -147,6 +155,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const result = {
     ...answer,
     changes: shown,
+    ...(regrouped !== null && { groups_seq: regrouped }),
     ...(notes.length > 0 ? { notes } : {}),
     ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
     ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
@@ -162,6 +171,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       await promoteWhenPassed(context, answer.trial, optionsNow);
     const values = await awaitedValues(context, plan.request.set, answer, options);
     await finishPublish(context, result as Json, seq, { ...optionsNow(), values }, warnings);
+    if (regrouped !== null && options.wait === true) await awaitGroups(context, regrouped, optionsNow());
     return failIfLeftOut(answer);
   }
   showConcerned(output, answer);
@@ -187,6 +197,42 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     const message = `version ${seq} differs from ${inputName(path)}: ${differences.join('; ')}`;
     throw new CtlError(exitCodes.differs, 'differs', message, { details: { seq } });
   }
+}
+
+/** `regrouped`: the version of the change of groups, if that went out before the answer's version. */
+async function sendFile(
+  context: CommandContext,
+  file: { readonly path: string; readonly parsed: ParsedSettings },
+  params: RequestOptions,
+  options: () => ApplyOptions,
+) {
+  const { request, output } = context;
+  let regrouped: number | null = null;
+  return inTurn(context, options, async () => {
+    const payload = await readVersion(request);
+    const plan = await planFile(context, { ...file, payload }, options());
+    // Only the leader knows who follows a param, and only while the param exists.
+    const followed = await request('/grove/params');
+    const fields = { ...params, ...planParams(plan, options()) };
+    const done = (sent: Applied) => ({ payload, plan, followed, sent, regrouped });
+    const first = await sendGroupsFirst(payload, plan.request, fields, (part, given) =>
+      send(context, { plan: { ...plan, request: part }, payload }, given),
+    );
+    if (first === null) return done(await send(context, { plan, payload }, fields));
+    if (first.isAll) return done(first.answer);
+    const { seq, changes, notes = [] } = first.answer;
+    regrouped = seq;
+    showApplied(output, withoutSecretLooks(changes, plan.secrets), allValues(payload));
+    output.line(`published the change of groups as version ${seq}`);
+    showNotes(output, notes);
+    return done(await send(context, { plan, payload }, { ...fields, expect_seq: seq }));
+  });
+}
+
+/** Judged last, because a group's apps may need the tried values. Where those replaced a value, the trial has judged its members. */
+async function awaitGroups(context: CommandContext, seq: number, options: ApplyOptions): Promise<void> {
+  const ended = await awaitRollout(context, seq, options, null, { seq });
+  if ((ended.overtaken ?? []).length === 0) failUnlessThrough(ended);
 }
 
 async function parseFile(

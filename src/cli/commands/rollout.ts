@@ -423,7 +423,7 @@ export async function finishTrial(
 }
 
 /** Ends the command with exit code 4 unless the wait succeeded. */
-function failUnlessThrough(ended: EndedRollout | null): void {
+export function failUnlessThrough(ended: EndedRollout | null): void {
   if (ended === null || ended.isThrough) return;
   const { missing, lost, seq, overtaken = [] } = ended;
   if (overtaken.length > 0) {

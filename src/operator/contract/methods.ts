@@ -401,14 +401,14 @@ export const contract = {
   '/grove/params/set': { role: 'publish', params: setParams, result: result<ParamPublished, 'changes'>() },
   /** Removes a value. */
   '/grove/params/unset': { role: 'publish', params: unsetParams, result: result<Published, 'changes'>() },
-  /** Changes groups, values and secrets in one version. Changing groups needs `admin`. */
+  /** Changes groups, values and secrets in one version. Changing groups may need `admin`. */
   '/grove/params/apply': {
     role: 'publish',
     dryRunRole: 'read',
     params: applyParams,
     result: result<Published, 'changes'>(),
   },
-  /** Applies the text of a params file. Changing groups needs `admin`. */
+  /** Applies the text of a params file. Changing groups may need `admin`. */
   '/grove/apply-file': {
     role: 'publish',
     params: () =>

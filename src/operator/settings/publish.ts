@@ -36,6 +36,7 @@ import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
+import { refuseGroupEdits } from './group-rights.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
 import {
   mayAssignApps,
@@ -71,7 +72,8 @@ export async function publishSettings(
   const { edit, secretValues, aborts, isState = false, objections: met = [] } = planned;
   const refusal =
     refuseGuesses(call, edit) ??
-    refuseGroupEdits(call, edit) ??
+    refuseGroupEdits(call, held, planned) ??
+    refuseLaterBase(call, held, edit, options) ??
     (edit.set?.some(({ kind }) => kind === 'app') ? await refuseBadApps(held, edit) : null);
   if (refusal !== null) return refusal;
   const wanted = { kind: 'settings' as const, ...edit, ...(aborts === undefined ? {} : { aborts }) };
@@ -286,14 +288,15 @@ export function refuseGuesses({ role = 'admin' }: Caller, { secrets = [] }: Sett
     : refuseBelow('publish', role, 'comparing a secret', 'leave the secrets out of the preview');
 }
 
-// i[impl settings.groups-need-admin]
-/** A member that is put into a group can read the group's secrets. */
-function refuseGroupEdits(
+/** A key's rights about groups were judged by `held`, so its edit must not wait for a version that is still on its way. */
+function refuseLaterBase(
   { role = 'admin' }: Caller,
-  { groups = [], dropGroups = [] }: SettingsEdit,
+  { seq }: Payload,
+  { derivedFrom }: SettingsEdit,
+  { expect_seq = seq }: ChangeOptions,
 ): Refused | null {
-  const names = [...groups.map(({ name }) => name), ...dropGroups];
-  return names.length === 0 ? null : refuseBelow('admin', role, `changing groups (${names.join(', ')})`);
+  const isLater = role !== 'admin' && derivedFrom !== undefined && expect_seq > seq;
+  return isLater ? refusalOf('came-first', { current: seq, expected: expect_seq }) : null;
 }
 
 function refuseFirstSecret(call: Caller, held: Payload, { secrets = [] }: SettingsEdit): Refused | null {

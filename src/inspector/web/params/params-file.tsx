@@ -44,7 +44,7 @@ export function ApplyFileDialog() {
     <Dialog title="Apply a file" close={closeDialog}>
       <ActionForm
         method="/grove/apply-file"
-        params={() => ({ ...file, ...(isReady ? optionParams(options) : { dry_run: true }) })}
+        params={() => ({ ...file, ...(isReady && optionParams(options)), dry_run: !isReady })}
         {...(isReady ? { basis: { seq: preview.seq, changed: () => 'the preview is out of date' } } : {})}
         cameFirst={() => setPreviewed(null)}
         submit={
