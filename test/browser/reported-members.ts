@@ -113,14 +113,12 @@ async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Pro
   // The leader seals secrets for the keys in its members' reports.
   const store = openStore({ directory: dataDir });
   store.keepReports(
-    sites
-      .map(reportsAt(status))
-      .map((report) => ({
-        fingerprint: fingerprintOfKey(report.key),
-        report,
-        heardAt: report.at,
-        since: report.at,
-      })),
+    sites.map(reportsAt(status)).map((report) => ({
+      fingerprint: fingerprintOfKey(report.key),
+      report,
+      heardAt: report.at,
+      since: report.at,
+    })),
   );
   store.close();
   const set = recipes.map((recipe) => ({ ...recipe, on: 'sites' }));

@@ -66,6 +66,18 @@ it('--flatten names nested values by their paths, seals nested passwords and lea
   );
 });
 
+// i[verify settings.flat-map] i[verify settings.flatten]
+it('an empty name needs no --flatten, which leaves the records of the grove whole', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  expect(await apply(leader, 'proxy:\nextra: {}\nsite_users: [{name: ana}]')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('flatten'),
+  });
+  await apply(leader, 'site: {zone: UTC, users: [{name: ben}]}', '--flatten');
+  expect((await apply(leader, 'site_zone:\nmotd: x', '--prune')).exitCode).toBe(2);
+  expect(valuesOn(leader)).toEqual({ 'site-users': '{"name":"ben"}', 'site-zone': 'UTC' });
+});
+
 // i[verify settings.flat-level]
 it('--on sets, seals and prunes on its level only', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
@@ -107,4 +119,21 @@ it('the leader and the member warn of an empty value for a required param', asyn
   expect(await member.run('apps', 'param', 'set', 'shop', 'own', '')).toContain('own is empty');
   await apply(leader, 'DB_HOST=db', '--on', 'clinic');
   expect(await leader.run('status')).not.toContain(warning);
+});
+
+// i[verify text.param-names]
+it('commands take the names that files take', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  await apply(leader, 'kiosk_title: old\nTZ: UTC');
+  await leader.run('set', 'kiosk_title', 'my_title');
+  await leader.run('unset', 'TZ');
+  expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'my_title' });
+  await leader.run('revert', '2', 'KIOSK_TITLE');
+  expect(await leader.run('get', 'kiosk_title')).toBe('old\n');
+  expect((await leader.attempt('get', 'kiosk_titel')).stderr).toContain('did you mean kiosk-title?');
+  await leader.run('apps', 'create', 'my_app', '--param', 'my_site', '--require', 'my_site');
+  await leader.run('map', 'my_app', 'my_site', 'member.label');
+  expect(await leader.json('mappings')).toMatchObject([
+    { app: 'my-app', app_param: 'my-site', grove_param: 'member.label' },
+  ]);
 });

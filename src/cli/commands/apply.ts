@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
-import { allValues, byPlace, describePlaces, isSealed, placeKey, plainValue } from '../../protocol/index.ts';
+import { allValues, describePlaces, plainValue } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import {
   changeWarnings,
@@ -18,23 +18,38 @@ import {
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
+import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
+import {
+  mayOnlyRead,
+  newAmongSkipped,
+  unnamedSecretNotes,
+  withSkipped,
+} from '../apply/uncompared-secrets.ts';
 import { awaitedValues, failIfLeftOut } from '../apply/unconfirmed.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { count, labelList, safe, sentenceCharactersMax, showWarnings, withWarnings } from '../output.ts';
+import {
+  count,
+  labelList,
+  safe,
+  sentenceCharactersMax,
+  showNotes,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
 import { inputName, readParamsFile } from '../read-input.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../released.ts';
 import { readSignedFile, type SourceDoubts, withAppFiles, withSourceDoubts } from '../signed-files.ts';
 import { followerWarnings, levelOption } from './params.ts';
-import { answerWarnings, countingDown, finishPublish } from './rollout.ts';
+import { answerWarnings, awaitRollout, countingDown, failUnlessThrough, finishPublish } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 
@@ -68,7 +83,7 @@ export function addApplyCommand(grove: Command, run: Run): void {
     .description('publish the groups, values and secrets of a params file as one version (leader only)')
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
-    .option('--flatten', 'for an Ansible or Hiera file: make a param of each nested value, and skip nulls')
+    .option('--flatten', 'for an Ansible or Hiera file: make a param of each value in a nested map')
     .option('--prune', 'also remove the values and groups that the file lacks; never secrets')
     .option('--secret <name>', 'in a .env or flat file: make this name a secret; may be repeated', withName)
     .option('--plain <name>', 'publish this name as plain text, although it looks like a password', withName)
@@ -92,26 +107,25 @@ export function addApplyCommand(grove: Command, run: Run): void {
 
 // i[impl ctl.apply-once]
 async function applyFile(context: CommandContext, path: string, options: ApplyOptions): Promise<void> {
-  const { request, output } = context;
+  const { output } = context;
   if (options.exitCode === true && options.dryRun !== true)
     throw usageError('--exit-code says whether a dry run found changes: add --dry-run');
   const doubts: SourceDoubts = new Map();
   const parsed = await withAppFiles(
     context.io,
     path,
-    parseFile(inputName(path), await readParamsFile(context.io, path), options),
+    await parseFile(context, path, options),
     (param, file) => readSignedFile(context.io, param, file, doubts),
   );
   const params = await publishParams(context, options);
   const optionsNow = countingDown(options);
-  const { payload, plan, followed, answer } = await inTurn(context, optionsNow, async () => {
-    const payload = await readVersion(request);
-    const plan = await planFile(context, { path, parsed, payload }, options);
-    // Only the leader knows who follows a param, and only while the param exists.
-    const followed = await request('/grove/params');
-    const answer = await send(context, { plan, payload }, { ...params, ...planParams(plan, options) });
-    return { payload, plan, followed, answer: withSourceDoubts(answer, doubts) };
-  });
+  const { payload, plan, followed, sent, regrouped } = await sendFile(
+    context,
+    { path, parsed },
+    params,
+    optionsNow,
+  );
+  const answer = withSkipped(withSourceDoubts(sent, doubts), payload, plan);
 
   const { seq } = answer;
   const notes = [
@@ -141,6 +155,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const result = {
     ...answer,
     changes: shown,
+    ...(regrouped !== null && { groups_seq: regrouped }),
     ...(notes.length > 0 ? { notes } : {}),
     ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
     ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
@@ -156,11 +171,15 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
       await promoteWhenPassed(context, answer.trial, optionsNow);
     const values = await awaitedValues(context, plan.request.set, answer, options);
     await finishPublish(context, result as Json, seq, { ...optionsNow(), values }, warnings);
+    if (regrouped !== null && options.wait === true) await awaitGroups(context, regrouped, optionsNow());
     return failIfLeftOut(answer);
   }
   showConcerned(output, answer);
   showBakeTime(context);
+  const added = newAmongSkipped(payload, plan);
+  for (const place of added) output.line(`+ ${safe(describePlaces(payload, [place]))}: a new secret`);
   const differences = [
+    ...(added.length === 0 ? [] : [`${count(added.length, 'secret')} would be new`]),
     ...(changes.length === 0 ? [] : [`${amount} would be published`]),
     ...(answer.left_out === undefined
       ? []
@@ -180,17 +199,58 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   }
 }
 
-function parseFile(name: string, text: string, { flatten }: ApplyOptions): ParsedSettings {
-  const parsed = parseSettingsFile(text, { flatten });
+/** `regrouped`: the version of the change of groups, if that went out before the answer's version. */
+async function sendFile(
+  context: CommandContext,
+  file: { readonly path: string; readonly parsed: ParsedSettings },
+  params: RequestOptions,
+  options: () => ApplyOptions,
+) {
+  const { request, output } = context;
+  let regrouped: number | null = null;
+  return inTurn(context, options, async () => {
+    const payload = await readVersion(request);
+    const plan = await planFile(context, { ...file, payload }, options());
+    // Only the leader knows who follows a param, and only while the param exists.
+    const followed = await request('/grove/params');
+    const fields = { ...params, ...planParams(plan, options()) };
+    const done = (sent: Applied) => ({ payload, plan, followed, sent, regrouped });
+    const first = await sendGroupsFirst(payload, plan.request, fields, (part, given) =>
+      send(context, { plan: { ...plan, request: part }, payload }, given),
+    );
+    if (first === null) return done(await send(context, { plan, payload }, fields));
+    if (first.isAll) return done(first.answer);
+    const { seq, changes, notes = [] } = first.answer;
+    regrouped = seq;
+    showApplied(output, withoutSecretLooks(changes, plan.secrets), allValues(payload));
+    output.line(`published the change of groups as version ${seq}`);
+    showNotes(output, notes);
+    return done(await send(context, { plan, payload }, { ...fields, expect_seq: seq }));
+  });
+}
+
+/** Judged last, because a group's apps may need the tried values. Where those replaced a value, the trial has judged its members. */
+async function awaitGroups(context: CommandContext, seq: number, options: ApplyOptions): Promise<void> {
+  const ended = await awaitRollout(context, seq, options, null, { seq });
+  if ((ended.overtaken ?? []).length === 0) failUnlessThrough(ended);
+}
+
+async function parseFile(
+  { io, request }: CommandContext,
+  path: string,
+  { flatten }: ApplyOptions,
+): Promise<ParsedSettings> {
+  const text = await readParamsFile(io, path);
+  const parsed = parseSettingsFile(text, { flatten, payload: flatten && (await readVersion(request)) });
   if (parsed.problems.length === 0) return parsed;
   // A value that a comment swallowed is missing: the warning says why.
-  throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], name));
+  throw usageError(describeProblems([...parsed.problems, ...parsed.warnings], inputName(path)));
 }
 
 async function planFile(
   { io, request }: CommandContext,
   { path, parsed, payload }: { path: string; parsed: ParsedSettings; payload: Payload },
-  { prune, secret, plain, on }: ApplyOptions,
+  { prune, flatten, secret, plain, on, dryRun }: ApplyOptions,
 ): Promise<Required<SettingsPlan>> {
   const name = inputName(path);
   const misnamed = choicesProblem(parsed.file, { secret, plain, on });
@@ -201,7 +261,9 @@ async function planFile(
     ...(on !== undefined && findLevel(payload, on)),
     secret,
     plain,
+    flatten,
     prune: prune === true,
+    skipsSecrets: dryRun === true && (await mayOnlyRead(request)),
     readSource: (source) => readSource(io, path, source),
   });
   if (plan.unreadable.length > 0) throw usageError(describeProblems(plan.unreadable, name));
@@ -273,26 +335,4 @@ function unsetWarnings(changes: readonly ChangeAnswer[], params: readonly ParamA
   return changes
     .filter((change) => isOfGrove(change) && change.change === 'param-unset')
     .flatMap(({ name }) => followerWarnings(params.find((param) => param.name === name)));
-}
-
-// i[impl settings.exit-code]
-/**
- * The secrets of the grove that a file does not name. `export` leaves secrets out and `--prune` keeps them, so they are no difference.
- * A flat file describes one level, so the secrets of other levels do not count for it.
- */
-function unnamedSecretNotes(
-  payload: Payload,
-  { file }: ParsedSettings,
-  { request, on }: SettingsPlan,
-): readonly string[] {
-  const named = byPlace(
-    [...request.set, ...request.unset].map((place) => (typeof place === 'string' ? { name: place } : place)),
-  );
-  const secrets = allValues(payload).filter(
-    (value) => isSealed(value) && !named.has(placeKey(value)) && (file.isFlat !== true || value.on === on),
-  );
-  if (secrets.length === 0) return [];
-  return [
-    `Only the grove has the ${secrets.length === 1 ? 'secret' : 'secrets'} ${describePlaces(payload, secrets)}.`,
-  ];
 }

@@ -63,28 +63,24 @@ it('a member comes back whichever page of its database is zeros', { timeout }, a
 });
 
 // In a short run, `healing.test.ts` shows this for one page.
-longRun.it(
-  'a running member takes the next version whichever page becomes zeros',
-  { timeout },
-  async () => {
-    const grove = await leaderAndSite();
-    await grove.site.close();
-    const putBack = snapshotOf(grove.dataDir, grove.machine);
-    const path = join(grove.dataDir, 'grove.db');
-    let release = '2';
-    for (const page of usedPages(path)) {
-      putBack();
-      const site = await grove.start();
-      await grove.expectBack(site, release);
-      await recorded(site, release);
-      zeroPageUnderNode(path, page);
-      release = `page-${page + 1}`;
-      await grove.leader.run('set', 'release', release);
-      await grove.expectBack(site, release);
-      await site.close();
-    }
-  },
-);
+longRun.it('a running member takes the next version whichever page becomes zeros', { timeout }, async () => {
+  const grove = await leaderAndSite();
+  await grove.site.close();
+  const putBack = snapshotOf(grove.dataDir, grove.machine);
+  const path = join(grove.dataDir, 'grove.db');
+  let release = '2';
+  for (const page of usedPages(path)) {
+    putBack();
+    const site = await grove.start();
+    await grove.expectBack(site, release);
+    await recorded(site, release);
+    zeroPageUnderNode(path, page);
+    release = `page-${page + 1}`;
+    await grove.leader.run('set', 'release', release);
+    await grove.expectBack(site, release);
+    await site.close();
+  }
+});
 
 const damages = {
   empty: (path: string) => truncateSync(path),
