@@ -1,6 +1,6 @@
 /** An app as the rules see it: its row and its values, those of secret params opened. */
 
-import type { AppStanding } from '../../machines/apps/app-events.ts';
+import type { TimedPhase } from '../../machines/apps/app-events.ts';
 import type { AppDefinition, HookReason } from '../../src/apps/rules/app-types.ts';
 import {
   effectiveValues,
@@ -25,12 +25,12 @@ export function storedApp({ store }: Pick<NodePorts, 'store'>, app: string): App
 }
 
 /** The app's stored phase with its clocks. Call it only while no operation runs. */
-export function standingOf(
+export function timedPhaseOf(
   { ports, pace }: WithPorts<'store'> & { readonly pace: ChangePace },
   app: string,
-): AppStanding {
+): TimedPhase {
   const row = storedApp(ports, app);
-  return pace.standingOf(row, targetDefinition(row));
+  return pace.timedPhaseOf(row, targetDefinition(row));
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]

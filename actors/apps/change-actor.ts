@@ -38,7 +38,7 @@ import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import type { KeptAsk } from './app-resources.ts';
-import { isSecret, lostSecret, readApp, sealValues, standingOf, storedApp } from './app-values.ts';
+import { isSecret, lostSecret, readApp, sealValues, storedApp, timedPhaseOf } from './app-values.ts';
 import {
   assignedRefusal,
   assignmentOf,
@@ -89,7 +89,7 @@ export function changeAppActor(parts: ChangeNeeds) {
         sendFrom(self, self.system.get(reportsName), { type: 'facts.changed' });
       sendBack(
         whenStoreFails<ChangeDone>(
-          () => (runs ? done : { ...done, standing: standingOf(parts, input.app) }),
+          () => (runs ? done : { ...done, timedPhase: timedPhaseOf(parts, input.app) }),
           () => done,
         ),
       );

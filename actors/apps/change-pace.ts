@@ -2,7 +2,7 @@
  * When the apps of a node may change: after their rest and their share of the spread, and some of them one at a time.
  * Nothing here is stored, so after a start every wait and every probation has its whole time again.
  */
-import type { AppStanding } from '../../machines/apps/app-events.ts';
+import type { TimedPhase } from '../../machines/apps/app-events.ts';
 import {
   type AppConfirm,
   type AppDefinition,
@@ -95,7 +95,7 @@ export class ChangePace {
   }
 
   // g[impl change.one-at-a-time]
-  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `standingOf` releases it. */
+  /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `timedPhaseOf` releases it. */
   takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
     const known = this.#turns.get(name);
     if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
@@ -119,10 +119,10 @@ export class ChangePace {
   }
 
   /** Call it only while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
-  standingOf(
+  timedPhaseOf(
     app: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>,
     target = app.definition,
-  ): AppStanding {
+  ): TimedPhase {
     const { clock } = this.#ports;
     const { definition, phase, hold, attempts } = app;
     const notes = this.of(definition.name);
@@ -138,13 +138,13 @@ export class ChangePace {
       return { phase: phase.is, probationMs: leftMs };
     }
     notes.probation = undefined;
-    const standing = { phase: phase.is };
-    if (isFirstUndo || phase.is === 'promoted') return standing;
+    const timedPhase = { phase: phase.is };
+    if (isFirstUndo || phase.is === 'promoted') return timedPhase;
     if (hold !== null || phase.is === 'stopped')
-      return { ...standing, holdMs: hold && holdLeftMs(hold, clock.now()) };
+      return { ...timedPhase, holdMs: hold && holdLeftMs(hold, clock.now()) };
     return isGoingBack(phase) || (phase.is === 'undone' && phase.retry === 'now')
-      ? { ...standing, isRetried: true }
-      : standing;
+      ? { ...timedPhase, isRetried: true }
+      : timedPhase;
   }
 
   /** Measured by the wall clock, because the last run may belong to an earlier process. */

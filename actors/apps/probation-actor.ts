@@ -19,7 +19,7 @@ import type { GroveLog } from '../grove-ports.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { readApp, standingOf, storedApp } from './app-values.ts';
+import { readApp, storedApp, timedPhaseOf } from './app-values.ts';
 import { lateFailure } from './health-check.ts';
 import { paramsApplied, rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
@@ -56,7 +56,7 @@ export function recordVerdictActor(needs: VerdictNeeds) {
     const stored = (): VerdictDone => {
       if (isGood) files.look(app);
       const events = isGood ? passedEvents(needs, row, step.phase) : [];
-      return { type: 'verdict.recorded', isGood, standing: standingOf(needs, app), events };
+      return { type: 'verdict.recorded', isGood, timedPhase: timedPhaseOf(needs, app), events };
     };
     const propose = () =>
       proposeStep(self, apps, { row, next: step }, (answer) =>

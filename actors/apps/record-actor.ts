@@ -10,7 +10,7 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { OperationOutcome } from './app-resources.ts';
-import { standingOf, storedApp } from './app-values.ts';
+import { storedApp, timedPhaseOf } from './app-values.ts';
 import { runKindOf } from './operation-actor.ts';
 import { operationFinished, paramsApplied, rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
@@ -107,7 +107,7 @@ function endOf(needs: RecordNeeds, { app, operation }: RunInput, outcome: Operat
       type: 'operation.recorded',
       succeeded: failure === null,
       ...(isCancelled || outcome.isSuperseded === true ? { held: true } : {}),
-      standing: standingOf(needs, app),
+      timedPhase: timedPhaseOf(needs, app),
       events,
     };
   };

@@ -28,12 +28,12 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
     const signs =
       (trial.apps?.includes(app) ? definitionSigns(apps, seen) : null) ?? valueSigns(needs, trial, seen);
     const setbacks = retried.filter((one) => one.app === app).length;
-    return signs === null ? [] : [standingOf(app, withSetback(signs, setbacks))];
+    return signs === null ? [] : [triedStatusOf(app, withSetback(signs, setbacks))];
   });
   // g[impl trial.bystanders]
   const bystanders = (tried.length === 0 ? [] : (needs.bystanders.of(trial) ?? []))
     .filter((app) => !mappings.has(app))
-    .map((app) => standingOf(app, bystanderSigns(needs, trial, app)));
+    .map((app) => triedStatusOf(app, bystanderSigns(needs, trial, app)));
   const troublesOf = (word: string) =>
     [...tried, ...bystanders].flatMap(({ is, trouble }) => (is === word && trouble ? [trouble] : []));
   const [failing, waiting] = [troublesOf('failing'), troublesOf('waiting')];
@@ -63,7 +63,7 @@ function withSetback(signs: AppSigns, setbacks: number): AppSigns {
     : signs;
 }
 
-function standingOf(app: string, signs: AppSigns) {
+function triedStatusOf(app: string, signs: AppSigns) {
   const { tried: is, troubles } = appStatus(signs);
   const first = troubles.find(({ tried }) => tried === is);
   return { is, trouble: first && { app, ...first.trouble } };

@@ -10,9 +10,9 @@ import type {
   AppOperation,
   AppRequest,
   AppSeed,
-  AppStanding,
   AppToActuator,
   ProbationVerdict,
+  TimedPhase,
   VerdictReached,
 } from './app-events.ts';
 
@@ -33,7 +33,7 @@ export interface AppContext {
   readonly request: AppRequest | null;
   readonly operation: AppOperation | null;
   /** Null during an operation, and until the worker's first step. */
-  readonly standing: AppStanding | null;
+  readonly timedPhase: TimedPhase | null;
   readonly unfinished?: AppSeed['unfinished'] | null;
   /** A change waits this long for its rest or its share of the spread; null when none waits. */
   readonly waitMs: number | null;
@@ -61,9 +61,9 @@ export interface ChangeInput {
   readonly request: AppRequest | null;
   readonly installAgain: boolean;
 }
-/** `standing` is absent when the change left it unchanged. */
+/** `timedPhase` is absent when the change left it unchanged. */
 export type ChangeDone = {
-  readonly standing?: AppStanding | null;
+  readonly timedPhase?: TimedPhase | null;
 } /** The change is stored. `operation` has to run next, unless it is null. */ & (
   | {
       readonly type: 'change.made';
@@ -106,7 +106,7 @@ export type RecordDone =
       readonly succeeded: boolean;
       /** No back-off follows: an operator, a newer definition or a retry has ended the operation. */
       readonly held?: boolean;
-      readonly standing?: AppStanding | null;
+      readonly timedPhase?: TimedPhase | null;
       readonly events: readonly GroveEvent[];
     }
   | { readonly type: 'record.failed'; readonly detail: string };
@@ -118,7 +118,7 @@ export type VerdictDone =
   | {
       readonly type: 'verdict.recorded';
       readonly isGood: boolean;
-      readonly standing: AppStanding | null;
+      readonly timedPhase: TimedPhase | null;
       readonly events: readonly GroveEvent[];
     }
   | Extract<RecordDone, { type: 'record.failed' }>;
@@ -156,7 +156,7 @@ export function initialAppContext(seed: AppSeed): AppContext {
     failed,
     request: null,
     operation: null,
-    standing: null,
+    timedPhase: null,
     waitMs: null,
     verdict: null,
     leftovers,

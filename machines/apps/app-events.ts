@@ -34,7 +34,7 @@ export interface AppOperation {
 }
 
 /** The app's phase and its clocks, while nothing runs. Times count from now. */
-export interface AppStanding {
+export interface TimedPhase {
   readonly phase: AppPhase['is'];
   /** The time that is left of the probation of a change, a repair or an undo. */
   readonly probationMs?: number;
@@ -138,7 +138,7 @@ export type ActuatorToApp = AppRequest | AppWork;
 export type WorkerToApp =
   | { readonly type: 'operation.began' }
   /** The worker has nothing to do now. `failed`: it waits for a back-off. */
-  | { readonly type: 'worker.rested'; readonly standing: AppStanding | null; readonly failed: boolean };
+  | { readonly type: 'worker.rested'; readonly timedPhase: TimedPhase | null; readonly failed: boolean };
 export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
 /** The worker is to store the verdict on a probation, or on tried values. */
 export type VerdictReached = { readonly type: 'verdict.reached'; readonly verdict: ProbationVerdict };

@@ -14,35 +14,35 @@ import {
   settled,
   type VerdictDone,
 } from './app-context.ts';
-import type { AppRequest, AppStanding, AppWork } from './app-events.ts';
+import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
 
 type Of<Union, Type> = Extract<Union, { type: Type }>;
 
 /** After a failure, an undo or an interrupted installation waits for its back-off first. */
-export function hasWork({ work, request, waitMs, installAgain, standing, failed }: AppContext): boolean {
-  return work || request !== null || waitMs !== null || ((installAgain || isUndoDue(standing)) && !failed);
+export function hasWork({ work, request, waitMs, installAgain, timedPhase, failed }: AppContext): boolean {
+  return work || request !== null || waitMs !== null || ((installAgain || isUndoDue(timedPhase)) && !failed);
 }
 
 // g[impl actuation.retry] g[impl change.rest] g[impl change.spread] g[impl apps.hold]
 /** The time until the next decision; null when only an event causes one. */
-export function pauseMs({ waitMs, standing, failed, attempts }: AppContext): number | null {
-  if (waitMs !== null || isProbing(standing)) return waitMs;
+export function pauseMs({ waitMs, timedPhase, failed, attempts }: AppContext): number | null {
+  if (waitMs !== null || isProbing(timedPhase)) return waitMs;
   if (failed) return retryDelay(attempts);
-  return standing?.holdMs ?? null;
+  return timedPhase?.holdMs ?? null;
 }
 
-export function isProbing(standing: AppStanding | null): boolean {
-  return standing?.probationMs !== undefined;
+export function isProbing(timedPhase: TimedPhase | null): boolean {
+  return timedPhase?.probationMs !== undefined;
 }
 
 /** The phase in which the app goes on by itself; null while it waits for its probes or is held. */
-export function activePhase(standing: AppStanding | null): AppStanding['phase'] | null {
-  return isProbing(standing) || standing?.holdMs !== undefined ? null : (standing?.phase ?? 'settled');
+export function activePhase(timedPhase: TimedPhase | null): TimedPhase['phase'] | null {
+  return isProbing(timedPhase) || timedPhase?.holdMs !== undefined ? null : (timedPhase?.phase ?? 'settled');
 }
 
 /** The last good state has yet to be put in force. */
-export function isUndoDue(standing: AppStanding | null): boolean {
-  const phase = activePhase(standing);
+export function isUndoDue(timedPhase: TimedPhase | null): boolean {
+  const phase = activePhase(timedPhase);
   return phase === 'undoing' || phase === 'mending';
 }
 
@@ -101,7 +101,7 @@ export function beginChange(): AppStep {
 }
 
 export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'change.made'>): AppStep {
-  const { operation, attempts, value, events, standing = null } = done;
+  const { operation, attempts, value, events, timedPhase = null } = done;
   const answer = request === null ? [] : [settled(request.requestId, { ok: true, value })];
   return {
     changes: {
@@ -110,7 +110,7 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
       attempts,
       installAgain: done.leavesInstall === true,
       failed: false,
-      standing,
+      timedPhase,
       waitMs: null,
       ...(done.leavesWork && { work: true }),
     },
@@ -119,8 +119,8 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
 }
 
 export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change.postponed'>): AppStep {
-  const { waitMs, events, standing = null } = done;
-  return { changes: { waitMs, standing, failed: false }, effects: happened(events) };
+  const { waitMs, events, timedPhase = null } = done;
+  return { changes: { waitMs, timedPhase, failed: false }, effects: happened(events) };
 }
 
 /**
@@ -128,68 +128,68 @@ export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change
  * cannot run.
  */
 export function noteRefused(
-  { request, installAgain, standing: before }: AppContext,
+  { request, installAgain, timedPhase: before }: AppContext,
   done: Of<ChangeDone, 'change.refused'>,
 ): AppStep {
-  const { standing = before } = done;
-  if (request === null) return { changes: { installAgain: false, standing, waitMs: null }, effects: [] };
+  const { timedPhase = before } = done;
+  if (request === null) return { changes: { installAgain: false, timedPhase, waitMs: null }, effects: [] };
   const answer = settled(request.requestId, { ok: false, reason: done.refusal });
-  return { changes: { request: null, installAgain, standing }, effects: [answer] };
+  return { changes: { request: null, installAgain, timedPhase }, effects: [answer] };
 }
 
 // g[impl actuation.full-disk]
 /** A full disk cannot store the retry count, so count in memory to keep the back-off growing. */
 export function noteChangeFailed(
-  { request, attempts: before, standing: known }: AppContext,
+  { request, attempts: before, timedPhase: known }: AppContext,
   done: Of<ChangeDone, 'change.failed'>,
 ): AppStep {
-  const { refusal, events, standing = known } = done;
+  const { refusal, events, timedPhase = known } = done;
   const attempts = Math.max(done.attempts, before + 1);
   const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return {
-    changes: { request: null, attempts, failed: true, standing, waitMs: null },
+    changes: { request: null, attempts, failed: true, timedPhase, waitMs: null },
     effects: [...happened(events), ...answer],
   };
 }
 
 export function noteRecorded(
   { operation, attempts }: AppContext,
-  { succeeded, held = false, standing = null, events }: Of<RecordDone, 'operation.recorded'>,
+  { succeeded, held = false, timedPhase = null, events }: Of<RecordDone, 'operation.recorded'>,
 ): AppStep {
-  const over = { operation: null, standing, failed: false };
+  const over = { operation: null, timedPhase, failed: false };
   const effects = happened(events);
   // g[impl change.undo-retried]
   // An undo and `prepare` take no new values, so look for pending ones next, or after the back-off.
   if (operation?.isUndo === true || operation?.isPrepare === true) {
-    const isUndoNext = isUndoDue(standing) && standing?.isRetried !== true;
+    const isUndoNext = isUndoDue(timedPhase) && timedPhase?.isRetried !== true;
     return {
       changes: { ...over, ...(succeeded || held || isUndoNext ? { work: true } : { failed: true }) },
       effects,
     };
   }
   if (succeeded)
-    return { changes: { ...over, attempts: isOver(standing) ? 0 : attempts, installed: true }, effects };
+    return { changes: { ...over, attempts: isOver(timedPhase) ? 0 : attempts, installed: true }, effects };
   // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at once.
   return {
-    changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(standing) },
+    changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(timedPhase) },
     effects,
   };
 }
 
 export function noteVerdict(
-  { attempts, work, failed, standing: before }: AppContext,
-  { isGood, standing, events }: Of<VerdictDone, 'verdict.recorded'>,
+  { attempts, work, failed, timedPhase: before }: AppContext,
+  { isGood, timedPhase, events }: Of<VerdictDone, 'verdict.recorded'>,
 ): AppStep {
   const isOfUndo = isProbing(before) && before?.phase !== 'probation';
   return {
     changes: {
       verdict: null,
-      standing,
+      timedPhase,
       attempts: isGood && !isOfUndo ? 0 : attempts,
       // Values that arrived with a promotion or during an undo have waited for this verdict.
       work: work || before?.phase === 'promoted' || (isOfUndo && isGood),
       // A bad verdict that begins no undo is about the last good state, which is retried.
-      failed: failed || (!isGood && (isOver(standing) || standing?.isRetried === true)),
+      failed: failed || (!isGood && (isOver(timedPhase) || timedPhase?.isRetried === true)),
     },
     effects: happened(events),
   };
@@ -213,10 +213,10 @@ export function noteRemoveFailed(
 }
 
 /** Neither a probation nor an undo follows the run. */
-function isOver(standing: AppStanding | null): boolean {
-  const phase = activePhase(standing);
-  if (phase === 'undone') return standing?.isRetried === true;
-  return phase !== null && phase !== 'promoted' && !isUndoDue(standing);
+function isOver(timedPhase: TimedPhase | null): boolean {
+  const phase = activePhase(timedPhase);
+  if (phase === 'undone') return timedPhase?.isRetried === true;
+  return phase !== null && phase !== 'promoted' && !isUndoDue(timedPhase);
 }
 
 function withChanges(heard: AppContext['heard'], params: AppWork['params']): AppContext['heard'] {

@@ -115,7 +115,7 @@ export const phaseMachine = base
         const pace = paceAfter(news);
         if (!context.isHealthDown) enqueue.sendTo('health', { type: 'health.pace', pace });
         if (pace === context.pace) return;
-        enqueue.assign({ pace, withinMs: ('standing' in news && news.standing?.probationMs) || 0 });
+        enqueue.assign({ pace, withinMs: ('timedPhase' in news && news.timedPhase?.probationMs) || 0 });
         if (pace === 'probation')
           enqueue.raise({ type: 'probation.expired' }, { id: 'within', delay: 'within' });
         else if (context.pace === 'probation') enqueue.cancel('within');
@@ -250,7 +250,7 @@ export function phaseAfter(
 /** The checks pause while steps run, because a service that restarts fails them, and during a hold. */
 function paceAfter(news: WorkerToApp): HealthPace {
   if (news.type === 'operation.began') return 'paused';
-  const { standing, failed } = news;
-  if (isProbing(standing)) return 'probation';
-  return !failed && (activePhase(standing) === null || isUndoDue(standing)) ? 'paused' : 'routine';
+  const { timedPhase, failed } = news;
+  if (isProbing(timedPhase)) return 'probation';
+  return !failed && (activePhase(timedPhase) === null || isUndoDue(timedPhase)) ? 'paused' : 'routine';
 }

@@ -45,15 +45,15 @@ const base = setup({
     hasLeftovers: ({ context }) => context.leftovers.length > 0,
     hasWork: ({ context }) => steps.hasWork(context),
     hasPause: ({ context }) => steps.pauseMs(context) !== null,
-    isPromoted: ({ context }) => context.standing?.phase === 'promoted',
-    awaitsVerdict: ({ context: { standing } }) =>
-      steps.isProbing(standing) || steps.activePhase(standing) === 'baking',
+    isPromoted: ({ context }) => context.timedPhase?.phase === 'promoted',
+    awaitsVerdict: ({ context: { timedPhase } }) =>
+      steps.isProbing(timedPhase) || steps.activePhase(timedPhase) === 'baking',
     isGuarded: ({ event }) => event.type === 'change.made' && event.operation?.isGuarded === true,
     operates: ({ event }) => event.type === 'change.made' && event.operation !== null,
     removes: ({ event }) => event.type === 'app.request' && event.what === 'remove',
     cancels: ({ event }) => event.type === 'app.request' && event.what === 'cancel',
     cancelsProbation: ({ context, event }) =>
-      event.type === 'app.request' && event.what === 'cancel' && steps.isProbing(context.standing),
+      event.type === 'app.request' && event.what === 'cancel' && steps.isProbing(context.timedPhase),
     isPreparing: ({ context }) => context.operation?.isPrepare === true,
     mayEndPrepare: ({ context: { operation, request }, event }) =>
       event.type === 'app.request' &&
@@ -266,8 +266,8 @@ export const workerMachine = base
     },
   });
 
-function rested({ standing, failed }: AppContext): WorkerToApp {
-  return { type: 'worker.rested', standing, failed };
+function rested({ timedPhase, failed }: AppContext): WorkerToApp {
+  return { type: 'worker.rested', timedPhase, failed };
 }
 
 function runInput({ app, operation: running }: AppContext): RunInput {

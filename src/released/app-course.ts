@@ -1,5 +1,5 @@
-/** `AppStanding` in the form of version 0.2.0. */
-import type { AppStanding } from '../../machines/apps/app-events.ts';
+/** `TimedPhase` in the form of version 0.2.0. */
+import type { TimedPhase } from '../../machines/apps/app-events.ts';
 import type { AppPhase } from '../apps/rules/index.ts';
 
 /** What the app's stored phase asks of its worker while nothing runs. Times count from now. */
@@ -17,8 +17,8 @@ export type AppCourse =
 /** All probes have passed for long enough. */
 export type ProbationPassed = { readonly type: 'probation.passed' };
 
-export function courseOfStanding(
-  { probationMs, holdMs, isRetried }: AppStanding,
+export function courseOfTimedPhase(
+  { probationMs, holdMs, isRetried }: TimedPhase,
   phase: AppPhase,
 ): AppCourse | null {
   if (probationMs !== undefined)
@@ -32,7 +32,7 @@ export function courseOfStanding(
     : null;
 }
 
-export function standingOfCourse(course: AppCourse | null): AppStanding | null {
+export function timedPhaseOfCourse(course: AppCourse | null): TimedPhase | null {
   switch (course?.kind) {
     case undefined:
       return null;

@@ -29,7 +29,7 @@ import {
 import { phaseMachine } from '../../machines/apps/phase-machine.ts';
 import { workerMachine } from '../../machines/apps/worker-machine.ts';
 import { unprovidedActor } from '../../machines/unprovided.ts';
-import { type ProbationPassed, standingOfCourse } from './app-course.ts';
+import { type ProbationPassed, timedPhaseOfCourse } from './app-course.ts';
 
 type WorkerSources = Parameters<typeof workerMachine.provide>[0];
 type DelayName = 'storeRetry' | 'operationRetry' | 'restAndSpread' | 'within' | 'holdFor';
@@ -65,7 +65,7 @@ const probingMachine = setup({
   },
 });
 
-/** A program's own actors answer with `course`, where today's have `standing`. */
+/** A program's own actors answer with `course`, where today's have `timedPhase`. */
 const takingCourse = Object.fromEntries(
   Object.entries({
     noteChanged,
@@ -78,7 +78,7 @@ const takingCourse = Object.fromEntries(
     name,
     enqueueActions<AppContext, AnyEventObject, undefined>(({ context, event, enqueue }) => {
       const answer =
-        event.course === undefined ? event : { ...event, standing: standingOfCourse(event.course) };
+        event.course === undefined ? event : { ...event, timedPhase: timedPhaseOfCourse(event.course) };
       const { changes, effects } = step(context, answer as never);
       enqueue.assign(changes);
       for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);

@@ -14,8 +14,6 @@ const judgement = fields({
 });
 const standing = fields({
   ...plain('groveId', 'leaderFingerprint', 'leaderKey', 'role', 'createdAt', 'lineBytes'),
-  // Of an app.
-  ...plain('phase', 'probationMs', 'holdMs', 'isRetried'),
   version,
   signature: 'hidden',
   members: each('plain'),
@@ -105,6 +103,7 @@ const patch = fields(plain('base', 'lineBytes'));
 const offer = fields({ ...plain('lineBytes'), version, patch });
 const appRequest = fields(plain('requestId', 'app', 'what'));
 const operation = fields(plain('id', 'kind', 'isUndo', 'isPrepare', 'isGuarded'));
+const timedPhase = fields(plain('phase', 'probationMs', 'holdMs', 'isRetried'));
 const checkPlan = plain('waitMs', 'lapseMs', 'isInDoubt');
 const waitingParam = fields(plain('appParam', 'seq'));
 const appSeed = fields({
@@ -307,7 +306,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
   health: { ...plain('app', 'isRetried', 'limitMs'), ...checkPlan },
   worker: {
     ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed', 'waitMs', 'verdict'),
-    standing,
+    timedPhase,
     unfinished: fields(plain('operation')),
     heard: each('plain'),
     request: appRequest,
@@ -364,6 +363,7 @@ export const eventShape: Fields = {
   patch,
   splices: 'hidden',
   ...plain('app', 'installAgain', 'attempts', 'succeeded', 'waitMs', 'isGood'),
+  timedPhase,
   plan: fields(checkPlan),
   operation,
   request: appRequest,

@@ -1,7 +1,7 @@
 /** The released module `actors/apps/app-pace.ts`. */
 import { ChangePace, type AppNotes as Notes } from '../../../actors/apps/change-pace.ts';
 import type { AppDefinition } from '../../apps/rules/index.ts';
-import { type AppCourse, courseOfStanding } from '../app-course.ts';
+import { type AppCourse, courseOfTimedPhase } from '../app-course.ts';
 import { type AppSafety, phaseOfSafety } from '../app-trial.ts';
 
 export { holdLeftMs, type ProbationNotes } from '../../../actors/apps/change-pace.ts';
@@ -22,8 +22,8 @@ export class AppPace extends ChangePace {
     return super.of(app);
   }
 
-  follow(...[app, target]: Parameters<ChangePace['standingOf']>): AppCourse | null {
-    return courseOfStanding(this.standingOf(app, target), app.phase);
+  follow(...[app, target]: Parameters<ChangePace['timedPhaseOf']>): AppCourse | null {
+    return courseOfTimedPhase(this.timedPhaseOf(app, target), app.phase);
   }
 
   /** @deprecated `follow` in the form of version 0.2.0. */

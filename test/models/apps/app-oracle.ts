@@ -117,6 +117,6 @@ function verdict(word: string): object {
 
 function paceOf(event: AppEvent): HealthPace | null {
   if (event.type !== 'worker.rested') return event.type === 'operation.began' ? 'paused' : null;
-  if (event.standing?.probationMs !== undefined) return 'probation';
-  return event.standing?.holdMs === undefined ? 'routine' : 'paused';
+  if (event.timedPhase?.probationMs !== undefined) return 'probation';
+  return event.timedPhase?.holdMs === undefined ? 'routine' : 'paused';
 }

@@ -1,7 +1,7 @@
 /** The worker of one app in each possible state at start, with everything that operators, the grove and its commands can do. */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
 import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
-import type { AppAskKind, AppOperation, AppSeed, AppStanding } from '../../../machines/apps/app-events.ts';
+import type { AppAskKind, AppOperation, AppSeed, TimedPhase } from '../../../machines/apps/app-events.ts';
 import { deferWork, noteChangeFailed, noteRecorded, pauseMs } from '../../../machines/apps/app-steps.ts';
 import { workerMachine } from '../../../machines/apps/worker-machine.ts';
 import { redefined, state } from '../mistakes.ts';
@@ -142,7 +142,7 @@ function answers(
 }
 
 const probation = { phase: 'probation', probationMs: 60_000 } as const;
-const standings: { readonly [label: string]: AppStanding } = {
+const timedPhases: { readonly [label: string]: TimedPhase } = {
   'on probation': probation,
   'on the probation of an undo': { ...probation, phase: 'undoing' },
   'to be undone': { phase: 'undoing' },
@@ -159,7 +159,7 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
   const { doing: now, installed, request, succeeded, verdict, operation } = memory;
   const events = [told];
   const named = (...labels: string[]) =>
-    Object.entries(standings).filter(([label]) => labels.includes(label));
+    Object.entries(timedPhases).filter(([label]) => labels.includes(label));
   switch (now) {
     case 'changing': {
       const guarded = operations(memory).map((one) =>
@@ -167,11 +167,11 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
       );
       if (!installed) return guarded;
       const undo = { id: 9, kind: 'on_change', isUndo: true } as const;
-      const postponed = [null, probation].map((standing) =>
-        possible(`postponed ${standing?.phase ?? ''}`, {
+      const postponed = [null, probation].map((timedPhase) =>
+        possible(`postponed ${timedPhase?.phase ?? ''}`, {
           type: 'change.postponed',
           waitMs: 3_000,
-          standing,
+          timedPhase,
           events,
         }),
       );
@@ -182,14 +182,14 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
         ),
         made('made, prepare is to run', { id: 6, kind: 'on_change', isPrepare: true }, 1),
         ...(request === null ? postponed : []),
-        ...Object.entries(standings).map(([label, standing]) =>
+        ...Object.entries(timedPhases).map(([label, timedPhase]) =>
           possible(`made, ${label}`, {
             type: 'change.made',
             operation: null,
             attempts: 1,
             value: {},
             events,
-            standing,
+            timedPhase,
           }),
         ),
       ];
@@ -203,8 +203,8 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
       const labels = operation?.isUndo
         ? [succeeded ? 'rolled back' : 'to be undone again', 'to be undone', 'held']
         : [succeeded ? 'on probation' : 'to be undone'];
-      return named(...(installed ? labels : [])).map(([label, standing]) =>
-        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, standing, events }),
+      return named(...(installed ? labels : [])).map(([label, timedPhase]) =>
+        possible(`recorded, ${label}`, { type: 'operation.recorded', succeeded, timedPhase, events }),
       );
     }
     case 'running':
@@ -219,17 +219,17 @@ function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Pos
         possible('judged', {
           type: 'verdict.recorded',
           isGood,
-          standing: isGood ? null : { phase: 'undoing' },
+          timedPhase: isGood ? null : { phase: 'undoing' },
           events,
         }),
         ...(isGood
           ? []
           : [
-              possible('a repair has failed', { type: 'verdict.recorded', isGood, standing: null, events }),
+              possible('a repair has failed', { type: 'verdict.recorded', isGood, timedPhase: null, events }),
               possible('an undo has failed', {
                 type: 'verdict.recorded',
                 isGood,
-                standing: { phase: 'undoing', isRetried: true },
+                timedPhase: { phase: 'undoing', isRetried: true },
                 events,
               }),
             ]),
@@ -322,7 +322,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
     request: context.request,
     operation: context.operation,
     heard: context.heard,
-    standing: context.standing,
+    timedPhase: context.timedPhase,
     waitMs: context.waitMs,
     verdict: context.verdict,
   }),

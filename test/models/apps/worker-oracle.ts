@@ -8,7 +8,7 @@ import type {
   AppOperation,
   AppRequest,
   AppSeed,
-  AppStanding,
+  TimedPhase,
   WaitingParam,
 } from '../../../machines/apps/app-events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
@@ -47,7 +47,7 @@ export interface AppMemory {
   /** The newest number seen for each changed param. */
   readonly heard: { readonly [param: string]: number };
   readonly leftovers: readonly string[];
-  readonly standing: AppStanding | null;
+  readonly timedPhase: TimedPhase | null;
   readonly waitMs: number | null;
   readonly verdict: ProbationVerdict | null;
 }
@@ -87,7 +87,7 @@ export function beginApp(seed: AppSeed, { rows, after }: Omit<Happening<never>, 
     succeeded: false,
     heard: {},
     leftovers,
-    standing: null,
+    timedPhase: null,
     waitMs: null,
     verdict: null,
   };
@@ -120,11 +120,11 @@ function isAside({ doing }: AppMemory, { type }: AppMachineEvent): boolean {
   return doing !== 'nothing' && ['app.request', 'app.work', 'operation.kept'].includes(type);
 }
 
-export function isCancellable({ doing, standing }: AppMemory): boolean {
+export function isCancellable({ doing, timedPhase }: AppMemory): boolean {
   return (
     doing === 'preparing' ||
     doing === 'running' ||
-    (doing === 'nothing' && standing?.probationMs !== undefined)
+    (doing === 'nothing' && timedPhase?.probationMs !== undefined)
   );
 }
 
@@ -139,7 +139,7 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
       // A cancelled operation receives a stop signal and reports its end later.
       if (['preparing', 'running'].includes(memory.doing) && event.what === 'cancel')
         return { memory, said: [`answers ${event.requestId} ok`] };
-      if (free && memory.standing?.probationMs !== undefined && event.what === 'cancel')
+      if (free && memory.timedPhase?.probationMs !== undefined && event.what === 'cancel')
         return { memory: judge(memory, 'cancelled'), said: [`answers ${event.requestId} ok`] };
       // The request waits for the end of the `prepare` that it may stop.
       if (isPreparing(memory) && memory.request === null && ['retry', 'apply'].includes(event.what))
@@ -162,9 +162,9 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
     case 'leftovers.gone':
       return { memory: rest(memory), said: [] };
     case 'change.postponed': {
-      const { waitMs, standing = null, events } = event;
+      const { waitMs, timedPhase = null, events } = event;
       return {
-        memory: { ...memory, doing: 'nothing', waitMs, standing, failed: false },
+        memory: { ...memory, doing: 'nothing', waitMs, timedPhase, failed: false },
         said: events.map(({ type }) => type),
       };
     }
@@ -173,19 +173,19 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
     case 'operation.kept':
       return { memory: { ...memory, request: null }, said: answer(memory, busy) };
     case 'verdict.reached': {
-      const isAwaited = memory.standing?.probationMs !== undefined || memory.standing?.phase === 'baking';
+      const isAwaited = memory.timedPhase?.probationMs !== undefined || memory.timedPhase?.phase === 'baking';
       return { memory: isAwaited ? judge(memory, event.verdict) : memory, said: [] };
     }
     case 'verdict.recorded': {
       const isUndone =
-        event.isGood && memory.standing?.probationMs !== undefined && memory.standing.phase === 'undoing';
-      const isRetried = event.standing === null || event.standing.isRetried === true;
+        event.isGood && memory.timedPhase?.probationMs !== undefined && memory.timedPhase.phase === 'undoing';
+      const isRetried = event.timedPhase === null || event.timedPhase.isRetried === true;
       const judged = {
         ...memory,
         verdict: null,
-        standing: event.standing,
+        timedPhase: event.timedPhase,
         tries: event.isGood && !isUndone ? 0 : memory.tries,
-        waits: memory.waits || memory.standing?.phase === 'promoted' || isUndone,
+        waits: memory.waits || memory.timedPhase?.phase === 'promoted' || isUndone,
         failed: memory.failed || (!event.isGood && isRetried),
       };
       return { memory: rest(judged), said: event.events.map(({ type }) => type) };
@@ -198,7 +198,7 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
       return { memory: { ...memory, doing: 'recording', succeeded: event.succeeded }, said: [] };
     case 'operation.recorded':
       return {
-        memory: recorded({ ...memory, standing: event.standing ?? null }, event.held ?? false),
+        memory: recorded({ ...memory, timedPhase: event.timedPhase ?? null }, event.held ?? false),
         said: event.events.map(({ type }) => type),
       };
     case 'record.failed':
@@ -242,7 +242,7 @@ function changed(memory: AppMemory, event: Changed): Outcome {
   const over = {
     ...memory,
     request: null,
-    standing: event.standing === undefined ? memory.standing : event.standing,
+    timedPhase: event.timedPhase === undefined ? memory.timedPhase : event.timedPhase,
   };
   switch (event.type) {
     case 'change.made': {
@@ -254,7 +254,7 @@ function changed(memory: AppMemory, event: Changed): Outcome {
         failed: false,
         installAgain: false,
         waitMs: null,
-        standing: event.standing ?? null,
+        timedPhase: event.timedPhase ?? null,
       };
       const said = [...event.events.map(({ type }) => type), ...answer(memory, 'ok')];
       return {
@@ -283,9 +283,9 @@ function changed(memory: AppMemory, event: Changed): Outcome {
 function recorded(memory: AppMemory, held: boolean): AppMemory {
   const isInstall = memory.operation?.kind === 'install';
   const over = { ...memory, operation: null };
-  const isSettled = memory.standing === null;
+  const isSettled = memory.timedPhase === null;
   const isBack = memory.operation?.isPrepare || memory.operation?.isUndo;
-  if (isBack && isUndoNext(memory.standing) && !memory.standing?.isRetried)
+  if (isBack && isUndoNext(memory.timedPhase) && !memory.timedPhase?.isRetried)
     return change({ ...over, failed: false });
   if (isBack)
     return memory.succeeded || held ? change({ ...over, failed: false }) : rest({ ...over, failed: true });
@@ -296,15 +296,15 @@ function recorded(memory: AppMemory, held: boolean): AppMemory {
 
 /** Waiting changes are handled before any back-off; failed operations wait for theirs. */
 function rest(memory: AppMemory): AppMemory {
-  const { waits, waitMs, installAgain, standing, failed } = memory;
+  const { waits, waitMs, installAgain, timedPhase, failed } = memory;
   if (
     waits ||
     memory.request !== null ||
     waitMs !== null ||
-    (!failed && (installAgain || isUndoNext(standing)))
+    (!failed && (installAgain || isUndoNext(timedPhase)))
   )
     return change(memory);
-  if (!failed && standing?.phase === 'promoted') return judge(memory, 'good');
+  if (!failed && timedPhase?.phase === 'promoted') return judge(memory, 'good');
   return { ...memory, doing: 'nothing' };
 }
 
@@ -362,27 +362,28 @@ function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], af
   const inputs = rows.flatMap((row) => ('spawn' in row ? [JSON.stringify(row.input)] : []));
   const due = begins && doer !== undefined ? [JSON.stringify(inputOf(memory))] : [];
   demand(inputs.join() === due.join(), `begins ${inputs}, should begin ${due}`);
-  const { failed, installAgain, tries, standing, waitMs } = memory;
-  const again = (failed || installAgain) && standing?.probationMs === undefined;
-  const pauseMs = waitMs ?? (again ? waitAfter(tries) : (standing?.holdMs ?? null));
+  const { failed, installAgain, tries, timedPhase, waitMs } = memory;
+  const again = (failed || installAgain) && timedPhase?.probationMs === undefined;
+  const pauseMs = waitMs ?? (again ? waitAfter(tries) : (timedPhase?.holdMs ?? null));
   judgeWait('pause', doing === 'nothing' ? pauseMs : null, { begins, rows, after });
   judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
 }
 
 /** The app hears when an operation begins, and when the worker has nothing left to do. */
 function judgeNews(
-  { doing, operation, standing, failed }: AppMemory,
+  { doing, operation, timedPhase, failed }: AppMemory,
   isDue: boolean,
   rows: readonly Row[],
 ): void {
-  const news = operation === null ? { type: 'worker.rested', standing, failed } : { type: 'operation.began' };
+  const news =
+    operation === null ? { type: 'worker.rested', timedPhase, failed } : { type: 'operation.began' };
   const [told, due] = [to(rows, '#_parent'), [news]].map((events) => JSON.stringify(events));
   if (isDue && (doing === 'nothing' || operation !== null))
     demand(told === due, `tells ${told}, should tell ${due}`);
 }
 
-function isUndoNext(standing: AppStanding | null): boolean {
-  return standing?.phase === 'undoing' && standing.probationMs === undefined;
+function isUndoNext(timedPhase: TimedPhase | null): boolean {
+  return timedPhase?.phase === 'undoing' && timedPhase.probationMs === undefined;
 }
 
 function judgeWait(
