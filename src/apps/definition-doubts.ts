@@ -56,7 +56,7 @@ export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
 }
 
 function commandsOf(definition: AppDefinition): readonly (readonly [Path, AppCommand])[] {
-  const fields = ['prepare', 'install', 'on_change', 'on_first_undo', 'check'] as const;
+  const fields = ['prepare', 'install', 'on_change', 'on_first_undo', 'diagnose', 'check'] as const;
   const commands: readonly (readonly [Path, AppCommand | null | undefined])[] = [
     ...fields.map((field) => [[field], definition[field]] as const),
     [['confirm'], definition.confirm?.command],

@@ -101,6 +101,7 @@ const filledSchema = z
       user: userField.optional(),
       prepare: commandField.optional(),
       on_first_undo: commandField.optional(),
+      diagnose: commandField.optional(),
       check: commandField.optional(),
       confirm: confirmField.optional(),
       rest: durationField.optional(),
@@ -110,7 +111,7 @@ const filledSchema = z
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, check, confirm, rest, spread, tell_leader and only_with',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, diagnose, check, confirm, rest, spread, tell_leader and only_with',
     ),
   )
   .transform(
@@ -127,6 +128,7 @@ const filledSchema = z
       user,
       prepare,
       on_first_undo,
+      diagnose,
       check,
       confirm,
       rest,
@@ -146,6 +148,7 @@ const filledSchema = z
       ...(user === undefined ? {} : { user }),
       ...(prepare === undefined ? {} : { prepare }),
       ...(on_first_undo === undefined ? {} : { on_first_undo }),
+      ...(diagnose === undefined ? {} : { diagnose }),
       ...(check === undefined ? {} : { check }),
       ...(confirm === undefined ? {} : { confirm }),
       ...(rest === undefined ? {} : { rest_ms: rest }),
@@ -183,6 +186,7 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
     ...(user === undefined ? {} : { user }),
     ...(prepare === undefined ? {} : { prepare: { ...prepare } }),
     ...(on_first_undo === undefined ? {} : { on_first_undo: { ...on_first_undo } }),
+    ...(definition.diagnose && { diagnose: { ...definition.diagnose } }),
     ...(check === undefined ? {} : { check: { ...check } }),
     ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
     ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),

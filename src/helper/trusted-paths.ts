@@ -25,6 +25,7 @@ export function untrustedPart(definition: AppDefinition, account: Account, searc
     install,
     on_change,
     on_first_undo,
+    definition.diagnose,
     check,
     confirm?.command,
     ...render.map((file) => file.check),

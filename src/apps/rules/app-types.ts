@@ -99,6 +99,8 @@ export interface AppDefinition {
   readonly prepare?: AppCommand;
   /** Undoes a change of an app without last good values, in place of `on_change` and the signal or restart. */
   readonly on_first_undo?: AppCommand;
+  /** Prints what an operator of the leader needs to know about the app. It runs only on request, and should change nothing. */
+  readonly diagnose?: AppCommand;
   /** Judges the app with all new files in place, before anything else runs. */
   readonly check?: AppCommand;
   /** Absent: a change is never undone. */

@@ -101,6 +101,7 @@ const fieldsInOrder = [
   'user',
   'prepare',
   'on_first_undo',
+  'diagnose',
   'check',
   'confirm',
   'rest_ms',
