@@ -1,5 +1,5 @@
 /**
- * The signer of the daemon and of the simulation: libsodium or OpenSSL behind the signer port. The two libraries refuse
+ * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries refuse
  * different invalid keys, so the protocol's own checks come first. A test compares both with the plain implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
@@ -9,6 +9,7 @@ import { type Ed25519Library, seedOf, type VerifyWithKey } from './ed25519-libra
 import { loadLibsodium } from './libsodium.ts';
 import { nodeAgreement, nodeSealing } from './node-sealing.ts';
 import { openssl } from './openssl.ts';
+import { isVersion, signVersion } from './sign-version.ts';
 
 /** The key pair of a node. */
 export interface KeyPair {
@@ -49,7 +50,8 @@ export function createNodeSigner(identity: KeyPair, library = fastestLibrary()):
   return {
     publicKey: identity.publicKey,
     fingerprint: identity.fingerprint,
-    sign: (message) => sign(message).toString('hex'),
+    sign: (message) =>
+      (isVersion(message) ? signVersion(message, identity.privateKey) : sign(message)).toString('hex'),
     verify: createVerifier(library),
     agree: (publicKey) => {
       agree ??= nodeAgreement(agreementSecret(seedOf(identity.privateKey)));

@@ -25,7 +25,7 @@ const rooms: { readonly [room: string]: Room } = {
     rooms: ['machines', 'src/protocol', 'src/apps/rules', 'src/ports'],
     packages: ['xstate', 'nanoid'],
   },
-  'src/keys': { rooms: ['src/protocol', 'src/ports'], packages: ['node:*'] },
+  'src/keys': { rooms: ['src/protocol', 'src/ports'], packages: ['node:*', '@noble/ed25519'] },
   'src/transport': {
     rooms: ['src/keys', 'src/files', 'src/protocol', 'src/ports'],
     packages: ['*', 'node:*'],

@@ -10,7 +10,8 @@ import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import { sha256Hex } from './hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, signatureRefusal } from './keys.ts';
 
-hashes.sha512 = sha512;
+// The setting is global, and a node puts its faster SHA-512 there.
+hashes.sha512 ??= sha512;
 
 const groupOrder = Point.CURVE().n;
 

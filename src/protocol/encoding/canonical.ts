@@ -10,23 +10,9 @@ const serialise = canonicalize as unknown as (value: Json) => string | undefined
 // g[impl payload.canonical]
 /** The canonical text of a value that came from the strict reader, or was made from checked parts. */
 export function canonicalText(value: Json): string {
-  const text = isInOrder(value) ? JSON.stringify(value) : serialise(value);
+  const text = serialise(value);
   assert(text !== undefined, 'only JSON has a canonical form');
   return text;
-}
-
-/** With sorted fields and whole numbers the platform prints the canonical text, many times faster. */
-function isInOrder(value: Json | undefined): boolean {
-  if (typeof value === 'number') return Number.isSafeInteger(value);
-  if (typeof value !== 'object' || value === null) return value !== undefined;
-  if (Array.isArray(value)) return value.every(isInOrder);
-  const fields = value as { readonly [key: string]: Json };
-  let previous: string | null = null;
-  for (const key in fields) {
-    if ((previous !== null && key <= previous) || !isInOrder(fields[key])) return false;
-    previous = key;
-  }
-  return true;
 }
 
 /** The bytes that objects were read from, where those were canonical. What was read is never changed. */

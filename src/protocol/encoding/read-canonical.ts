@@ -10,13 +10,13 @@ type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
 // g[impl read.canonical]
 /** The object in these bytes; null when they are not canonical or hold what the strict reader refuses. */
 export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadLimits): JsonObject | null {
-  return readPrinted(decodeStrictly(bytes), canonicalText, limits);
+  return readPrinted(decodeStrictly(bytes), reprint, limits);
 }
 
 /** The same for fields of an object, without the braces around them. */
 export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObject | null {
   const fields = decodeStrictly(bytes);
-  return fields === null ? null : readPrinted(`{${fields}}`, canonicalText, limits);
+  return fields === null ? null : readPrinted(`{${fields}}`, reprint, limits);
 }
 
 export function readPrinted(
@@ -27,4 +27,22 @@ export function readPrinted(
   if (text === null || !text.startsWith('{')) return null;
   const read = parseStrictText(text, limits);
   return read.ok && print(read.value.value) === text ? (read.value.value as JsonObject) : null;
+}
+
+/** With sorted fields and whole numbers the platform prints the canonical text, many times faster. */
+function reprint(value: Json): string {
+  return isInOrder(value) ? JSON.stringify(value) : canonicalText(value);
+}
+
+function isInOrder(value: Json | undefined): boolean {
+  if (typeof value === 'number') return Number.isSafeInteger(value);
+  if (typeof value !== 'object' || value === null) return value !== undefined;
+  if (Array.isArray(value)) return value.every(isInOrder);
+  const fields = value as { readonly [key: string]: Json };
+  let previous: string | null = null;
+  for (const key in fields) {
+    if ((previous !== null && key <= previous) || !isInOrder(fields[key])) return false;
+    previous = key;
+  }
+  return true;
 }

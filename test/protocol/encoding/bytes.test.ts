@@ -2,6 +2,7 @@
 import canonicalize from 'canonicalize';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
 import {
   canonicalText,
   exceedsBytes,
@@ -30,12 +31,15 @@ it('any text is encoded, joined and measured as UTF-8', () => {
 });
 
 // g[verify payload.canonical]
-it('values have the canonical text of the reference package, whether or not their fields are sorted', () => {
+it('values have the canonical text of the reference package, and only that text is read as canonical', () => {
   const reference = canonicalize as unknown as (value: unknown) => string;
   fc.assert(
     fc.property(wireJson, (value) => {
       const text = reference(value);
       expect([canonicalText(value), canonicalText(JSON.parse(text))]).toEqual([text, text]);
+      const read = (field: string) => readCanonicalObject(utf8Bytes(`{"a":${field}}`));
+      expect(read(text)).toEqual({ a: JSON.parse(text) });
+      if (JSON.stringify(value) !== text) expect(read(JSON.stringify(value))).toBeNull();
     }),
     { examples: [[{ 9: 1, 10: 2, a: [{ b: 1, a: 2 }] }]] },
   );
