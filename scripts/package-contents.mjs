@@ -37,7 +37,7 @@ export function removeForeignBinaries(directory, processor) {
     if (entry.isDirectory()) return removeForeignBinaries(path, processor);
     const start = entry.isFile() ? startOf(path) : Buffer.alloc(0);
     if (!binaryStart.test(start.toString('hex'))) return [];
-    const isOurs = start[0] === 0x7f && start.readUInt16LE(18) === machines[processor];
+    const isOurs = processorOf(path) === processor;
     if (isOurs && path.endsWith('.node') && !/\/[^/]*(?:android|musl|bsd)[^/]*\/[^/]+$/.test(path))
       return [path];
     rmSync(path);
@@ -45,6 +45,17 @@ export function removeForeignBinaries(directory, processor) {
   });
   if (readdirSync(directory).length === 0) rmdirSync(directory);
   return kept;
+}
+
+/**
+ * The processor that an ELF file is for; null for any other file or processor.
+ *
+ * @param {string} path
+ */
+export function processorOf(path) {
+  const start = startOf(path);
+  const processors = /** @type {(keyof typeof machines)[]} */ (Object.keys(machines));
+  return processors.find((name) => start[0] === 0x7f && start.readUInt16LE(18) === machines[name]) ?? null;
 }
 
 /** @param {string} path */
@@ -61,7 +72,7 @@ function startOf(path) {
  * Throws for a package without a licence.
  *
  * @param {string} modules the package's node_modules
- * @param {string} node the directory of Node
+ * @param {{ readonly directory: string, readonly version: string }} node
  */
 export function bundledLicences(modules, node) {
   const inside = join(root, 'packaging/licences');
@@ -74,7 +85,7 @@ export function bundledLicences(modules, node) {
     };
   });
   const parts = [
-    { title: `Node.js ${manifestOf(node).version}`, text: licenceIn(node) },
+    { title: `Node.js ${node.version}`, text: licenceIn(node.directory) },
     ...new Map(packages.map((part) => [part.title, part])).values(),
     ...readdirSync(inside).map((name) => ({
       title: name.replace('.txt', ''),

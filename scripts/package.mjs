@@ -11,13 +11,25 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { bashCompletion, fishCompletion, manualPage, zshCompletion } from './command-pages.mjs';
+import {
+  downloadNode,
+  NodeRefused,
+  NodeUnreachable,
+  nodeOfArchive,
+  testCopyOfNode,
+} from './node-release.mjs';
 import { bundledLicences, removeForeignBinaries } from './package-contents.mjs';
-import { compilerPrefixes, compileSqlite, fetchNode, installModules } from './packaged-node.mjs';
+import { compilerPrefixes, compileSqlite, installModules } from './packaged-modules.mjs';
 
+const otherWays = `  --node-archive FILE   take Node from this archive of nodejs.org; one for each processor
+  --test-build          take a copy of Node from npm that is not from its makers, and mark the package as a test build`;
 const usage = `npm run package -- [options]
-  --arch x64       the processor to build for, may be repeated (default: all of them)
-  --revision 1     the Debian revision; a later build of the same version needs a higher one
-  --out packages   where the packages go`;
+  --arch x64            the processor to build for, may be repeated (default: all, or those of --node-archive)
+  --revision 1          the Debian revision; a later build of the same version needs a higher one
+  --out packages        where the packages go
+${otherWays}
+
+Node is downloaded from nodejs.org, or from NODEJS_ORG_MIRROR, and checked against the sums that are published there.`;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const debianNames = { x64: 'amd64', arm64: 'arm64' };
@@ -25,23 +37,28 @@ const debianNames = { x64: 'amd64', arm64: 'arm64' };
 const libstdcxxReleases = { 28: 10, 29: 11, 30: 12, 31: 13, 32: 13, 33: 14, 34: 15 };
 
 /** @typedef {keyof typeof debianNames} Processor */
+/** @typedef {import('./node-release.mjs').NodeRelease} NodeRelease */
 
 const maintainer = 'The Grove maintainers <maintainers@grove-node.invalid>';
+const testBuildNotice = 'TEST BUILD: its Node.js is not from the makers of Node.js.';
 const units = ['seedlingd.service', 'seedling-helper.service', 'seedling-helper.socket'];
 
 const options = readOptions();
+const releases = await getNode().catch(explainRefusal);
 checkNeeds();
 execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-stale'], { stdio: 'inherit' });
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 process.umask(0o022);
 mkdirSync(options.out, { recursive: true });
-for (const processor of options.processors) await build(processor);
+for (const release of releases) await build(release);
 
 function readOptions() {
   try {
     const { values } = parseArgs({
       options: {
-        arch: { type: 'string', multiple: true, default: Object.keys(debianNames) },
+        arch: { type: 'string', multiple: true, default: [] },
+        'node-archive': { type: 'string', multiple: true, default: [] },
+        'test-build': { type: 'boolean', default: false },
         revision: { type: 'string', default: '1' },
         out: { type: 'string', default: join(root, 'packages') },
         help: { type: 'boolean', short: 'h' },
@@ -59,15 +76,50 @@ function readOptions() {
         `--revision ${values.revision}: must begin with a digit and have only letters, digits, . + and ~`,
       );
     const processors = /** @type {readonly Processor[]} */ (values.arch);
-    return { processors, revision: values.revision, out: resolve(values.out) };
+    const { 'node-archive': archives, 'test-build': isTestBuild } = values;
+    if (isTestBuild && archives.length > 0) throw new Error('give --node-archive or --test-build, not both');
+    return { processors, archives, isTestBuild, revision: values.revision, out: resolve(values.out) };
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : error}\n\n${usage}`);
     process.exit(2);
   }
 }
 
+/** One Node for each package. */
+async function getNode() {
+  const { processors, archives, isTestBuild } = options;
+  /** @type {NodeRelease[]} */
+  const found = [];
+  if (archives.length === 0) {
+    const all = /** @type {Processor[]} */ (Object.keys(debianNames));
+    for (const processor of processors.length > 0 ? processors : all)
+      found.push(await (isTestBuild ? testCopyOfNode(processor) : downloadNode(processor)));
+    return found;
+  }
+  for (const archive of archives) found.push(await nodeOfArchive(archive));
+  const wanted = processors.length > 0 ? processors : found.map(({ processor }) => processor);
+  return wanted.flatMap((processor) => {
+    const fitting = found.filter((release) => release.processor === processor);
+    if (fitting.length !== 1)
+      throw new NodeRefused(`${processor} needs one --node-archive, and has ${fitting.length}`);
+    return fitting;
+  });
+}
+
+/**
+ * @param {unknown} error
+ * @returns {never}
+ */
+function explainRefusal(error) {
+  if (!(error instanceof NodeRefused)) throw error;
+  console.error(`package: ${error.message}`);
+  if (error instanceof NodeUnreachable)
+    console.error(`Set NODEJS_ORG_MIRROR to a mirror, or use one of these:\n${otherWays}`);
+  process.exit(1);
+}
+
 function checkNeeds() {
-  const needs = ['dpkg-deb', ...options.processors.map((processor) => `${compilerPrefixes[processor]}-g++`)];
+  const needs = ['dpkg-deb', ...releases.map(({ processor }) => `${compilerPrefixes[processor]}-g++`)];
   const missing = needs.filter((name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0);
   if (missing.length === 0) return;
   console.error(
@@ -76,16 +128,17 @@ function checkNeeds() {
   process.exit(1);
 }
 
-/** @param {Processor} processor */
-async function build(processor) {
-  const name = `grove-node-${manifest.version}-linux-${processor}`;
+/** @param {NodeRelease} release */
+async function build(release) {
+  const { processor } = release;
+  const name = `grove-node-${manifest.version}${options.isTestBuild ? '-test' : ''}-linux-${processor}`;
   const place = join(tmpdir(), `grove-package-${process.pid}`);
   const tree = join(place, name);
   try {
-    const binaries = copyPrograms(join(tree, 'lib/grove'), processor);
+    const binaries = copyPrograms(join(tree, 'lib/grove'), release);
     writeLaunchers(tree);
     await writePages(join(tree, 'share'));
-    copyDocuments(tree, processor);
+    copyDocuments(tree, release);
     for (const unit of units) copyInto(join(tree, 'lib/systemd/system'), `packaging/${unit}`);
     copyInto(join(tree, 'lib/sysctl.d'), 'packaging/50-seedling.conf');
     // Root runs the helper from these files, whatever the umask of this build was.
@@ -105,14 +158,15 @@ async function build(processor) {
  * Copies the programs with Node and the modules they need, and returns the files that the processor runs.
  *
  * @param {string} target
- * @param {Processor} processor
+ * @param {NodeRelease} release
  */
-function copyPrograms(target, processor) {
+function copyPrograms(target, release) {
+  const { processor } = release;
   const node = join(target, 'bin/node');
   const sqlite = join(target, 'node_modules/better-sqlite3');
   const compiled = join(sqlite, 'build/Release/better_sqlite3.node');
   mkdirSync(dirname(node), { recursive: true });
-  cpSync(join(fetchNode(processor), 'bin/node'), node);
+  cpSync(join(release.directory, 'bin/node'), node);
   for (const part of ['dist', 'migrations', 'package.json'])
     cpSync(join(root, part), join(target, part), { recursive: true });
   cpSync(installModules(processor), join(target, 'node_modules'), {
@@ -122,7 +176,7 @@ function copyPrograms(target, processor) {
   // SQLite sources are needed only for compiling.
   for (const part of ['deps', 'src', 'build']) rmSync(join(sqlite, part), { recursive: true, force: true });
   mkdirSync(dirname(compiled), { recursive: true });
-  cpSync(compileSqlite(processor), compiled);
+  cpSync(compileSqlite(release), compiled);
   // Modules also bring their authors' settings and links to programs. Only Node is ever executed.
   execFileSync('find', [
     join(target, 'node_modules'),
@@ -176,16 +230,17 @@ async function writePages(share) {
 
 /**
  * @param {string} tree
- * @param {Processor} processor
+ * @param {NodeRelease} release
  */
-function copyDocuments(tree, processor) {
+function copyDocuments(tree, release) {
   const target = join(tree, 'share/doc/grove-node');
   for (const name of ['README.md', 'CHANGELOG.md', 'docs']) copyInto(target, name);
   const others =
     'The package bundles Node.js and modules of other authors. Their licences are in\nbundled-licences.txt, beside this file.';
   write(join(target, 'copyright'), `${readFileSync(join(root, 'LICENSE'), 'utf8')}\n${others}\n`);
-  const licences = bundledLicences(join(tree, 'lib/grove/node_modules'), fetchNode(processor));
+  const licences = bundledLicences(join(tree, 'lib/grove/node_modules'), release);
   write(join(target, 'bundled-licences.txt'), licences);
+  if (options.isTestBuild) write(join(target, 'TEST-BUILD'), `${testBuildNotice}\n`);
 }
 
 /**
@@ -196,7 +251,8 @@ function copyDocuments(tree, processor) {
  */
 function buildDebian(place, tree, processor, binaries) {
   const architecture = debianNames[processor];
-  const version = `${manifest.version.replace('-', '~')}-${options.revision}`;
+  // A tilde sorts first, so apt replaces a test build with the real package.
+  const version = `${manifest.version.replace('-', '~')}-${options.revision}${options.isTestBuild ? '~test' : ''}`;
   const staged = join(place, 'debian');
   const control = join(staged, 'DEBIAN');
   mkdirSync(staged);
@@ -225,7 +281,7 @@ function buildDebian(place, tree, processor, binaries) {
     Depends: ['passwd', 'openssh-client', ...systemLibraries(binaries)].join(', '),
     Section: 'net',
     Priority: 'optional',
-    Description: `shares signed params between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.`,
+    Description: `shares signed params between small servers\n ${manifest.description.replaceAll(/(.{1,76})(?: |$)/g, '$1\n ').trimEnd()}.${options.isTestBuild ? `\n ${testBuildNotice}` : ''}`,
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   write(join(control, 'control'), lines.join(''));

@@ -140,6 +140,7 @@ function prepare() {
   try {
     const build = [
       join(root, 'scripts/package.mjs'),
+      '--test-build',
       '--revision',
       '2',
       '--out',

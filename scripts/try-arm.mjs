@@ -16,7 +16,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { copyInstallation } from './copy-installation.mjs';
-import { compilerPrefixes, compileSqlite, fetchNode } from './packaged-node.mjs';
+import { testCopyOfNode } from './node-release.mjs';
+import { compilerPrefixes, compileSqlite } from './packaged-modules.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const libraries = `/usr/${compilerPrefixes.arm64}`;
@@ -30,8 +31,9 @@ const execute = promisify(execFile);
 const children = [];
 
 checkNeeds();
-const emulated = ['qemu-aarch64-static', '-L', libraries, join(fetchNode('arm64'), 'bin/node')];
-const compiled = compileSqlite('arm64');
+const armNode = await testCopyOfNode('arm64');
+const emulated = ['qemu-aarch64-static', '-L', libraries, join(armNode.directory, 'bin/node')];
+const compiled = compileSqlite(armNode);
 execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-stale'], { stdio: 'inherit' });
 const place = mkdtempSync(join(tmpdir(), 'grove-arm-'));
 const installation = join(place, 'installation');

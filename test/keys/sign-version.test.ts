@@ -10,7 +10,7 @@ const identity = createEphemeralIdentity();
 const signer = createNodeSigner(identity);
 
 it('signs a version with @noble/ed25519, and gets the signature that OpenSSL makes', () => {
-  const hashOfNoble = vi.spyOn(hashes, 'sha512');
+  const hashOfNoble = vi.spyOn(hashes as { sha512(message: Uint8Array): Uint8Array }, 'sha512');
   onTestFinished(() => hashOfNoble.mockRestore());
   const { signed, digest } = signPayload({ seq: 1 }, signer);
   expect(hashOfNoble).toHaveBeenCalled();
