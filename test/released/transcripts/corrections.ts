@@ -47,23 +47,23 @@ export const corrections: readonly Correction[] = [
     differences: /: undo \{previous version\} \| /,
   },
   {
-    reason: 'Since 0.3.0, `revert` leaves the members of groups alone unless it has `--groups`.',
+    reason: '`revert` leaves the members of groups alone unless it has `--groups`.',
     releases: ['961862f5'],
     differences: /: grove revert 4 --secrets --dry-run \| field .changes\[\].(fingerprint|label)/,
   },
   {
-    reason: 'Since 0.2.0, `found-again` is refused while the leader answers.',
+    reason: '`found-again` is refused while the leader answers.',
     releases: ['ea6f906'],
     differences: /: grove found-again \| /,
   },
   {
     reason:
-      'Since 0.2.0, piped text says "version" where it said "seq", and `params` has the column FOLLOWERS before the value.',
+      'Piped text says "version" where it said "seq", and `params` has the column FOLLOWERS before the value.',
     releases: ['f6b46d1', 'ea6f906'],
     differences: /\| line (seq\b|.* {2}SEQ {2}|NAME {2}KIND {2}SINCE {2}VALUE)/,
   },
   {
-    reason: 'Since 0.1.0, `audit` names the local user, and `apps show` indents the output of commands.',
+    reason: '`audit` names the local user, and `apps show` indents the output of commands.',
     releases: ['f6b46d1'],
     differences: /: (audit \| line <time> {2}local|apps show sign \| no row is broken)/,
   },
