@@ -26,7 +26,7 @@ export function addPublishOptions(command: Command): Command {
     .addOption(
       new Option(
         '--try-on <member|group,...>',
-        'try the change on these members or groups first, or on at most this number of members for each changed value',
+        'begin a trial (canary rollout) on these members or groups, or on at most this number of members for each changed value',
       ).argParser(withNames),
     )
     .addOption(

@@ -80,7 +80,9 @@ A .env file, or a flat map such as those of Ansible and Hiera, sets values for t
 export function addApplyCommand(grove: Command, run: Run): void {
   const apply = grove
     .command('apply')
-    .description('publish the groups, values and secrets of a params file as one version (leader only)')
+    .description(
+      'publish the groups, values and secrets of a params file, the desired state, as one version (leader only)',
+    )
     .argument('<file>', 'YAML, JSON or .env; - reads standard input')
     .addOption(levelOption('for a .env or flat file: set its values for this member or group'))
     .option('--flatten', 'for an Ansible or Hiera file: make a param of each value in a nested map')
@@ -96,8 +98,8 @@ export function addApplyCommand(grove: Command, run: Run): void {
       'after',
       fileHelp +
         example(
-          'seedling-ctl apply params.yaml --prune --dry-run --exit-code',
-          'seedling-ctl apply params.yaml --prune --try-on 2 --promote --wait',
+          'seedling-ctl apply settings.yaml --prune --dry-run --exit-code',
+          'seedling-ctl apply settings.yaml --prune --try-on 2 --promote --wait',
           'seedling-ctl apply .env',
           'seedling-ctl apply group_vars/north.yml --on north',
         ),

@@ -41,7 +41,7 @@ export function addCheckCommand(program: Command, run: Run): void {
     .option('--on <member|group>', 'print the files that this member or group would get, with secrets hidden')
     .option('--flatten', 'read the file as `apply --flatten` does')
     .option('--plain <name>', 'take this name as plain text, as `apply --plain` does', withName);
-  withExamples(command, 'params.yaml', 'params.yaml --on clinic-7').action(run(check));
+  withExamples(command, 'settings.yaml', 'settings.yaml --on clinic-7').action(run(check));
 }
 
 // i[impl check.command]

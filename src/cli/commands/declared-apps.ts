@@ -29,7 +29,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .action(run(applyApps));
   apps
     .command('diff')
-    .description('how the files of an app differ from their expected content; secrets are not shown')
+    .description('how the files of an app differ from their expected content (drift); secrets are not shown')
     .argument('<app>')
     .addHelpText('after', example('seedling-ctl apps diff web'))
     .action(run(diffApp));

@@ -16,7 +16,7 @@ export function addExportCommand(grove: Command, run: Run): void {
         'the values at this version, or at the hash of a set-aside one (default: now)',
       ).argParser(versionName),
     )
-    .addHelpText('after', example('seedling-ctl export > params.yaml'))
+    .addHelpText('after', example('seedling-ctl export > settings.yaml'))
     .action(run(exportFile));
 }
 

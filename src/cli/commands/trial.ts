@@ -45,7 +45,9 @@ interface StepOptions extends ChangeOptions, WaitOptions {
 export function addTrialCommands(grove: Command, run: Run): void {
   const trial = grove
     .command('trial')
-    .description('the state of the running trial, or how the last one ended; --try-on begins one')
+    .description(
+      'the state of the running trial (canary rollout), or how the last one ended; --try-on begins one',
+    )
     .addHelpText(
       'after',
       example(

@@ -17,7 +17,7 @@ import { answerWarnings, finishPublish } from './rollout.ts';
 export function addUndoCommand(parent: Command, run: Run): void {
   const undo = parent
     .command('undo')
-    .description('take back what one version changed, and nothing else (leader only)')
+    .description('undo (roll back) what one version changed, and nothing else (leader only)')
     .argument(
       '[version]',
       'the version, as `history` shows it (default: the newest that a person made)',
@@ -45,7 +45,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
   addUndoCommand(grove, run);
   const revert = grove
     .command('revert')
-    .description('publish the values of an earlier version again (leader only)')
+    .description('roll back to the values of an earlier version (leader only)')
     .argument(
       '<version>',
       'the version, or the hash of a set-aside one, as `history` shows them',
