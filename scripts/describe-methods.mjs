@@ -34,6 +34,13 @@ const sharedGroups = [
   { name: 'change', method: '/grove/undo', first: 'expect_seq', last: 'message' },
 ];
 
+/** Types whose declarations would mislead: answers have a definition in the form of its file, and the codes are computed from a table. */
+const describedElsewhere = new Map([
+  ['AppDefinition', 'apps.md#what-an-app-is'],
+  ['ProblemCode', '../operating/problems.md'],
+  ['AdviceCode', '../operating/problems.md#advice'],
+]);
+
 /** @param {ReadonlyMap<string, Entry>} entries */
 export function describeMethods(entries) {
   const source = sourceOf(join(root, 'src/operator/contract/methods.ts'));
@@ -173,6 +180,7 @@ class Types {
    * @param {string} name
    */
   #link(source, name) {
+    if (describedElsewhere.has(name)) return [`[${name}](${describedElsewhere.get(name)})`];
     const declared = findType(source, name);
     if (declared === null) return [];
     // Two modules may declare different types under one name.

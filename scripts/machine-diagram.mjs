@@ -38,7 +38,8 @@ export function diagramOf(machine, defaults) {
 export function statesOf(machine, defaults) {
   const rows = nodesBelow(machine.root, true).flatMap((node) => {
     const stays = transitionsOf(node, machine, defaults).filter(({ target }) => target === null);
-    const hears = [...new Set(stays.map(({ event }) => `\`${event}\``))].join(', ');
+    // A transition without an event is named by its guard, as on an arrow.
+    const hears = [...new Set(stays.map(({ event, guard }) => `\`${event || guard}\``))].join(', ');
     const runs = node.invoke.map(({ src }) => `\`${typeof src === 'string' ? src : 'an actor'}\``).join(', ');
     if (hears === '' && runs === '') return [];
     const name = node.path.length === 0 ? 'any' : node.path.join('.');

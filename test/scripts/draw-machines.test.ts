@@ -69,6 +69,13 @@ describe('the diagram of a machine', () => {
     ]);
   });
 
+  it('names a transition that has neither an event nor a target by its guard', () => {
+    const tidying = setup({ guards: { isUntidy: () => false } }).createMachine({
+      always: { guard: 'isUntidy' },
+    });
+    expect(statesOf(tidying, {})).toContain('| any |  | `[isUntidy]` |');
+  });
+
   it('leaves to a table what changes no state', () => {
     expect(statesOf(machine, defaults)).toBe(
       [
