@@ -73,8 +73,10 @@ const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'repo
 
 cleanUpAtTheEnd();
 buildProgram();
-if (names.some((name) => !['field', 'reports', 'scale'].includes(name))) installBenchDependencies();
+if (names.some((name) => !['field', 'reports', 'scale', 'start'].includes(name))) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
+// Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
+delete process.env.NODE_EXTRA_CA_CERTS;
 const machine = describeMachine();
 const sections = [];
 for (const name of names) sections.push(await benches[name](settings, log));

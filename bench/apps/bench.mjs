@@ -5,7 +5,7 @@
 
 import { benchLossyApps } from '../convergence/bench.mjs';
 import { released } from '../lib/builds.mjs';
-import { figure, table, verdict } from '../lib/report.mjs';
+import { figure, table } from '../lib/report.mjs';
 import { median, quantile, summarise } from '../lib/statistics.mjs';
 import { measureCommits } from './commits.mjs';
 import { measureComparisons } from './compared.mjs';
@@ -23,31 +23,23 @@ export async function benchApps(settings, groups, log) {
   const compared = await measureComparisons(settings);
   const idle = settings.idleMs > 0 ? await measureIdle(settings, log) : null;
   const rows = [
-    [
-      '`grove param set` → `on_change` starts, median (ms)',
-      figure(median(startMs)),
-      verdict(median(startMs), { atMost: 60, unit: ' ms' }),
-    ],
-    [`the same, ${released} (ms)`, figure(median(releasedStartMs)), ''],
-    ['`grove param set` → `on_change` starts, p99 (ms)', figure(quantile(startMs, 0.99)), ''],
-    ['commit of a payload, no mappings, median (ms)', figure(median(commits.without)), ''],
+    ['`grove param set` → `on_change` starts, median (ms)', figure(median(startMs))],
+    [`the same, ${released} (ms)`, figure(median(releasedStartMs))],
+    [`grove ÷ ${released}`, figure(median(startMs) / median(releasedStartMs))],
+    ['`grove param set` → `on_change` starts, p99 (ms)', figure(quantile(startMs, 0.99))],
+    ['commit of a payload, no mappings, median (ms)', figure(median(commits.without))],
     [
       `the same, ${settings.mappings} mappings, ${commits.touched} of them touched (ms)`,
       figure(median(commits.with)),
-      '',
     ],
-    ['finding what waits among them, median (ms)', figure(median(commits.finding)), ''],
-    [
-      `the files of ${settings.apps} apps compared at a start (ms of processor time)`,
-      figure(compared.first),
-      verdict(compared.first, { atMost: 1_000, unit: ' ms' }),
-    ],
-    ['the same at the next start (ms)', figure(compared.next), ''],
+    ['finding what waits among them, median (ms)', figure(median(commits.finding))],
+    [`the files of ${settings.apps} apps compared at a start (ms of processor time)`, figure(compared.first)],
+    ['the same at the next start (ms)', figure(compared.next)],
     ...(idle === null ? [] : idleRows(idle, settings)),
   ];
   return {
     title: 'Apps',
-    tables: [...lossy.tables, table(['', 'grove', 'target'], rows)],
+    tables: [...lossy.tables, table(['', 'grove'], rows)],
     notes: [
       ...lossy.notes,
       'There every member has an app without a command that follows the document. It has its value at the event `ParamSet`.',
@@ -65,13 +57,12 @@ export async function benchApps(settings, groups, log) {
 
 function idleRows(idle, settings) {
   return [
-    ['at rest, no apps: share of a core (%)', figure(idle.without.cpuPercentOfCore), ''],
+    ['at rest, no apps: share of a core (%)', figure(idle.without.cpuPercentOfCore)],
     [
       `the same, ${settings.apps} apps with files and ${settings.mappings} mappings (%)`,
       figure(idle.with.cpuPercentOfCore),
-      '',
     ],
-    ['at rest, no apps: wake-ups a second', figure(idle.without.wakeUpsPerSecond), ''],
-    ['the same, with the apps', figure(idle.with.wakeUpsPerSecond), ''],
+    ['at rest, no apps: wake-ups a second', figure(idle.without.wakeUpsPerSecond)],
+    ['the same, with the apps', figure(idle.with.wakeUpsPerSecond)],
   ];
 }

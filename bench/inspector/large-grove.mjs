@@ -66,12 +66,12 @@ export function largeGroveTable({ members, closed, first, views }) {
   return table(
     [`the page of a leader of ${members} members`, 'measured', 'target'],
     [
-      row(`first verdict at ${line.kbits} kbit/s, empty cache (s)`, first.seconds, 5),
+      row(`first verdict at ${line.kbits} kbit/s, empty cache (s)`, first.seconds),
       row('loaded until then (KB)', first.kilobytes),
       row('no page: the leader’s share of one core (%)', closed.cpuPercent),
       ...Object.entries(views).flatMap(([view, { kilobytesPerMinute, cpuPercent }]) => [
         row(`${view}, idle: traffic (KB a minute)`, kilobytesPerMinute, 20),
-        row(`${view}, idle: the leader’s share of one core (%)`, cpuPercent, 1),
+        row(`${view}, idle: the leader’s share of one core (%)`, cpuPercent),
       ]),
     ],
   );

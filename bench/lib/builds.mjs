@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The commit of the release, which is also its name as a system. */
-export const released = '57524ec9';
+export const released = 'aa2637cd';
 export const builds = [released, 'grove'];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));

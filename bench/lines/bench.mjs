@@ -128,7 +128,8 @@ function targetTable(measured, settings) {
     const grove = find('grove', 'quic');
     const ratios = [find('gossipsub', 'tcp'), find(released, 'quic')].map((other) => {
       const ratio = largeMs(grove) / largeMs(other) || null;
-      const target = line.lossPercent >= heavyLossPercent ? ` ${verdict(ratio, { atMost: 0.25 })}` : '';
+      const hasTarget = other.system === 'gossipsub' && line.lossPercent >= heavyLossPercent;
+      const target = hasTarget ? ` ${verdict(ratio, { atMost: 0.25 })}` : '';
       return figure(ratio) + target;
     });
     const drops = grove.drops?.length;

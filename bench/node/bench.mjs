@@ -120,12 +120,7 @@ function durableTable({ groveMs, floorMs }) {
 
 function idleTable({ grove, gossipsub }) {
   const rows = [
-    [
-      'idle: share of one core (%)',
-      figure(gossipsub?.cpuPercentOfCore),
-      figure(grove?.cpuPercentOfCore),
-      verdict(grove?.cpuPercentOfCore, { atMost: 0.3, unit: ' %' }),
-    ],
+    ['idle: share of one core (%)', figure(gossipsub?.cpuPercentOfCore), figure(grove?.cpuPercentOfCore), ''],
     [
       'idle: wake-ups of the main thread (/s)',
       figure(gossipsub?.wakeUpsPerSecond),

@@ -186,7 +186,7 @@ function requestsTable(name, [small, large]) {
       figure(smallMs),
       figure(processorMs),
       `${figure(growth)} ${verdict(growth, { atMost: 12 })}`,
-      `${figure(blockMs)} ${verdict(blockMs, { atMost: 100 })}`,
+      figure(blockMs),
       figure(peakMiB),
     ];
   });

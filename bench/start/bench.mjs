@@ -37,7 +37,6 @@ export async function benchStart({ rounds }) {
     const ratio = median(ms) / median(floor.ms);
     return build === 'grove' ? `${figure(ratio)} ${verdict(ratio, { atMost: ratioMax })}` : figure(ratio);
   };
-  const certificates = process.env.NODE_EXTRA_CA_CERTS === undefined ? 'not set' : 'set';
   return {
     title: 'The start of a command',
     tables: [
@@ -47,7 +46,7 @@ export async function benchStart({ rounds }) {
       ),
     ],
     notes: [
-      `Medians of ${rounds} runs in turn. \`node -e 0\` took ${figure(median(floor.ms))} ms. \`NODE_EXTRA_CA_CERTS\` was ${certificates}: it adds the same time to every start of Node, and so lowers the ratios.`,
+      `Medians of ${rounds} runs in turn. \`node -e 0\` took ${figure(median(floor.ms))} ms. The bench unsets \`NODE_EXTRA_CA_CERTS\`, which would add the same time to every start of Node, and so lower the ratios.`,
     ],
     data: { floorMs: floor.ms, runs: runs.flat().map(({ argv: _, ...run }) => run) },
   };
