@@ -14,14 +14,28 @@ export function showChanges(output: Output, changes: readonly ChangeAnswer[], in
 
 /** Whom a change or a retry concerns. */
 export function showConcerned(
-  { line }: Output,
+  { line, style }: Output,
   { concerns = [], retry }: Pick<PublishedAnswer, 'concerns' | 'retry'>,
 ): void {
-  for (const { text } of concerns) line(safe(text, sentenceCharactersMax));
+  const texts = style.terminal === undefined ? concerns.map(({ text }) => text) : groupedConcerns(concerns);
+  for (const text of texts) line(safe(text, sentenceCharactersMax));
   if (retry === undefined) return;
   const { failing, held, unable } = retry;
   if (failing.length > 0) line(`asked to try again: ${labelList(failing.map(({ label }) => label))}`);
   else if (held.length + unable.length === 0) line('no member has reported such a failure');
+}
+
+/** One sentence for all params with the same counts. */
+function groupedConcerns(concerns: NonNullable<PublishedAnswer['concerns']>): readonly string[] {
+  const counts = concerns.map(({ following, not_following, unknown }) =>
+    [following, not_following, unknown].join(),
+  );
+  return concerns.flatMap((concern, index) => {
+    const [first, ...others] = concerns.filter((_, other) => counts[other] === counts[index]);
+    if (first !== concern) return [];
+    const names = others.map(({ name }) => name).join(', ');
+    return others.length === 0 ? concern.text : `${concern.text}; the same for ${names}`;
+  });
 }
 
 /** `the group north`, `the member clinic-7` or `the grove`. */

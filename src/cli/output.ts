@@ -29,6 +29,8 @@ export interface Output {
   line(text?: string): void;
   /** A remark on stderr for a person. Not with --json. */
   note(text: string): void;
+  /** Shows one line of progress, which the next output replaces. Present only on a terminal that can erase a line. */
+  readonly progress?: (text: string) => void;
   error(error: CtlError): void;
   readonly style: Style;
 }
@@ -58,11 +60,24 @@ export function createOutput(options: {
   readonly json: boolean;
   readonly noColor: boolean;
   readonly columns?: number | undefined;
+  readonly canErase?: boolean;
 }): Output {
   const { stdout, stderr, json, columns = Number.POSITIVE_INFINITY } = options;
   const style = createStyle(stdout.isTTY === true && !options.noColor);
   const errorStyle = createStyle(stderr.isTTY === true && !options.noColor);
-  const print = (sink: TextSink, text: string) => !json && sink.write(`${text}\n`);
+  const isLive = options.canErase === true && stdout.isTTY === true && stderr.isTTY === true && !json;
+  let shownProgress = '';
+  const progress = (text: string) => {
+    // A line that wraps could not be erased.
+    const [line = ''] = fitColumns(text, columns).split('\n');
+    if (line !== shownProgress) stderr.write(`\r\u001b[K${line}`);
+    shownProgress = line;
+  };
+  const write = (sink: TextSink, text: string) => {
+    if (shownProgress !== '') progress('');
+    sink.write(`${text}\n`);
+  };
+  const print = (sink: TextSink, text: string) => !json && write(sink, text);
   // i[impl ctl.columns]
   const fitted = ({ isTTY }: TextSink, text: string) => (isTTY === true ? fitColumns(text, columns) : text);
   return {
@@ -76,8 +91,9 @@ export function createOutput(options: {
       const text = json
         ? jsonText({ error })
         : fitted(stderr, `${errorStyle.bad('error:')} ${lines(message)}`);
-      stderr.write(`${text}\n`);
+      write(stderr, text);
     },
+    ...(isLive && { progress }),
   };
 }
 
@@ -138,6 +154,14 @@ export function terminalText(value: string): string {
     .split('\n')
     .map((line) => words(line).join('\t'))
     .join('\n');
+}
+
+// i[impl ctl.result-last]
+/** The line that says what a command has done. A pipe gets it now. A terminal gets it after the remarks, when the returned function is called. */
+export function outcomeLine({ line, style }: Output, text: string): () => void {
+  if (style.terminal !== undefined) return () => line(text);
+  line(text);
+  return () => undefined;
 }
 
 /** Prints warnings to stderr about values that may have been meant differently. */

@@ -170,7 +170,14 @@ function createProgram(io: CtlIo): Command {
 
 function outputFor(io: CtlIo, json: boolean): Output {
   const noColor = (io.env.NO_COLOR ?? '') !== '' || io.env.TERM === 'dumb';
-  return createOutput({ stdout: io.stdout, stderr: io.stderr, json, noColor, columns: io.columns });
+  return createOutput({
+    stdout: io.stdout,
+    stderr: io.stderr,
+    json,
+    noColor,
+    columns: io.columns,
+    canErase: io.env.TERM !== 'dumb',
+  });
 }
 
 // i[impl ctl.exit-codes]

@@ -8,6 +8,7 @@ import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import {
   duration,
+  labelList,
   memberTable,
   type Output,
   safe,
@@ -23,6 +24,7 @@ const reconnectMs = 45_000;
 const answerMsMin = 2_000;
 /** A log without a terminal gets a line this often, since CI services end silent jobs. */
 const repeatEveryMs = 60_000;
+const progressLabelsMax = 3;
 
 export interface EndedTrial {
   /** As the node sent it last. */
@@ -39,7 +41,7 @@ export async function awaitTrial(
   id: number,
   timeoutSeconds: number | undefined,
 ): Promise<EndedTrial> {
-  const progress = new Progress(context);
+  const progress = new Progress(context.output);
   const began = performance.now();
   let seen: Omit<EndedTrial, 'failure'> | null = null;
   const unfinished = (why: string): EndedTrial => {
@@ -74,7 +76,7 @@ export async function awaitTrial(
       await pause();
     }
   } finally {
-    progress.clear();
+    context.output.progress?.('');
   }
 }
 
@@ -135,39 +137,47 @@ function failureOf({ id, state, reason, text, members }: TrialAnswer): CtlError 
     : new CtlError(exitCodes.unfollowed, 'trial_paused', message, { details });
 }
 
-/** One line for each step. On a terminal the bake time also counts down in place. */
+/** A log gets one line for each step. A terminal has one line that changes in place, and keeps only the setbacks. */
 class Progress {
-  readonly #context: CommandContext;
+  readonly #output: Output;
   #shown = { step: '', text: '', at: 0 };
-  #countdown = '';
+  #setbacksShown = 0;
 
-  constructor(context: CommandContext) {
-    this.#context = context;
+  constructor(output: Output) {
+    this.#output = output;
   }
 
-  show({ state, members, text, bake_left_secs: left }: TrialAnswer): void {
-    const { output, io } = this.#context;
-    const isLive = io.stderr.isTTY === true && io.env.TERM !== 'dumb' && !output.json;
+  show(trial: TrialAnswer): void {
+    const { note, progress } = this.#output;
+    const { state, members, text, setbacks = [] } = trial;
+    if (progress !== undefined) {
+      for (const setback of setbacks.slice(this.#setbacksShown))
+        note(`the bake time began again because ${safe(setback, sentenceCharactersMax)}`);
+      this.#setbacksShown = setbacks.length;
+      progress(progressText(trial));
+      return;
+    }
     const step = [state, ...members.map((member) => member.state)].join();
     // The sentence names the time left, so it changes more often than the trial does.
     const isNew = step !== this.#shown.step && text !== this.#shown.text;
-    if (isNew || (!isLive && performance.now() - this.#shown.at >= repeatEveryMs)) {
-      this.clear();
-      output.note(safe(text, sentenceCharactersMax));
+    if (isNew || performance.now() - this.#shown.at >= repeatEveryMs) {
+      note(safe(text, sentenceCharactersMax));
       this.#shown = { step, text, at: performance.now() };
     }
-    const countdown = isLive && left !== null ? `baking: ${duration(Math.ceil(left))} left` : '';
-    if (countdown !== this.#countdown) this.#replaceCountdown(countdown);
   }
+}
 
-  clear(): void {
-    if (this.#countdown !== '') this.#replaceCountdown('');
-  }
-
-  #replaceCountdown(text: string): void {
-    this.#context.io.stderr.write(`\r\u001b[K${text}`);
-    this.#countdown = text;
-  }
+function progressText({ id, members, waves = [], bake_left_secs: left }: TrialAnswer): string {
+  const wave = waves.findIndex(({ state }) => state === 'current') + 1;
+  const awaited = members.flatMap(({ label, state }) =>
+    ['waiting', 'silent'].includes(state) ? [label] : [],
+  );
+  return [
+    `trial ${id}`,
+    ...(wave === 0 ? [] : [`wave ${wave} of ${waves.length}`]),
+    ...(left === null ? [] : [`baking: ${duration(Math.ceil(left))} left`]),
+    ...(awaited.length === 0 ? [] : [`waiting for ${labelList(awaited, progressLabelsMax)}`]),
+  ].join(', ');
 }
 
 /** The node's sentence about the trial, its members, and the operator's next step. */

@@ -59,6 +59,58 @@ it('status begins with a sentence per member and the operator’s next step', as
   expect(JSON.parse((await run('--json status')).stdout)).toMatchObject({ rollout: { is_through: false } });
 });
 
+/** Runs a command on a terminal while the grove's time passes. `screen`: the lines that are left at its end. */
+async function watch(words: string, env = {}) {
+  let written = '';
+  const stream = () => {
+    let length = 0;
+    return (text: string) => {
+      written += text.slice(length);
+      length = text.length;
+    };
+  };
+  const passing = setInterval(() => written !== '' && node.grove.advance(500), 50);
+  const options = { terminal: true, env: { NO_COLOR: '1', ...env }, onStdout: stream(), onStderr: stream() };
+  const { exitCode } = await run(words, options).finally(() => clearInterval(passing));
+  const lines = written.trimEnd().split('\n');
+  return { exitCode, written, screen: lines.map((line) => line.split('\r\u001b[K').at(-1)) };
+}
+
+// i[verify ctl.result-last]
+it('on a terminal, status and set end with their result', async () => {
+  await follow(westport);
+  const { screen, written } = await watch('status');
+  expect(screen.at(-1)).toMatch(/^2 of 3 members are up to date/);
+  expect(written.match(/[0-9a-f]{64}/g)).toHaveLength(1);
+  expect((await watch('set greeting hi')).screen.at(-1)).toMatch(/^set greeting, version/);
+  expect((await run('set greeting ho')).stdout).toMatch(/^set greeting, version.*\n1 member follows/);
+});
+
+// i[verify ctl.result-last]
+it('on a terminal, a promoted trial leaves no progress and no table behind', async () => {
+  await follow(westport);
+  const { screen, written } = await watch('set greeting hi --try-on Westport --bake 5s --promote --wait');
+  expect(written).toMatch(/trial \d+, /);
+  expect(screen).toEqual(
+    [
+      /^1 member follows greeting/,
+      /^bake time: 5 seconds/,
+      /^set greeting, version/,
+      /^The trial of greeting on Westport was promoted/,
+      /^warning: the promotion has not reached Mobile van/,
+      /^Version \d+ is confirmed/,
+    ].map((line) => expect.stringMatching(line)),
+  );
+});
+
+// i[verify ctl.result-last]
+it('a failed trial keeps its table, and a dumb terminal gets no escape codes', async () => {
+  await follow(westport);
+  const { exitCode, written } = await watch('set greeting bad --try-on Westport --wait', { TERM: 'dumb' });
+  expect([exitCode, written]).toEqual([4, expect.stringMatching(/^Westport +failed/m)]);
+  expect(written).not.toContain('\u001b');
+});
+
 // i[verify ctl.rollout-order]
 it('the table is sorted by label, with removed members last, and JSON keeps the order of the payload', async () => {
   for (const [index, label] of ['annex', 'clinic-10', 'Clinic-2', 'clinic-1'].entries())

@@ -38,6 +38,7 @@ import { example, type Run } from '../help.ts';
 import {
   count,
   labelList,
+  outcomeLine,
   safe,
   sentenceCharactersMax,
   showNotes,
@@ -148,8 +149,11 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
   const isStart = ({ change }: ChangeAnswer) => change === 'trial-started';
   const settingsChanges = shown.filter((change) => !isStart(change));
   showApplied(output, settingsChanges, allValues(payload));
+  // The end of the wait names the members of the trial.
+  const isNamedLater =
+    output.style.terminal !== undefined && options.wait === true && options.dryRun !== true;
   for (const { members = [] } of changes.filter(isStart))
-    if (members.length > 0)
+    if (members.length > 0 && !isNamedLater)
       output.line(
         `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
       );
@@ -163,7 +167,8 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
   };
   if (options.dryRun !== true) {
-    output.line(
+    const showOutcome = outcomeLine(
+      output,
       changes.length === 0
         ? `nothing ${answer.left_out === undefined ? 'differs' : 'can be tried'}: nothing published`
         : `published ${amount} as version ${seq}`,
@@ -172,7 +177,7 @@ async function applyFile(context: CommandContext, path: string, options: ApplyOp
     if (payload.trial !== undefined && answer.trial === payload.trial.id)
       await promoteWhenPassed(context, answer.trial, optionsNow);
     const values = await awaitedValues(context, plan.request.set, answer, options);
-    await finishPublish(context, result as Json, seq, { ...optionsNow(), values }, warnings);
+    await finishPublish(context, result as Json, seq, { ...optionsNow(), values, showOutcome }, warnings);
     if (regrouped !== null && options.wait === true) await awaitGroups(context, regrouped, optionsNow());
     return failIfLeftOut(answer);
   }
@@ -234,6 +239,7 @@ async function sendFile(
 /** Judged last, because a group's apps may need the tried values. Where those replaced a value, the trial has judged its members. */
 async function awaitGroups(context: CommandContext, seq: number, options: ApplyOptions): Promise<void> {
   const ended = await awaitRollout(context, seq, options, null, { seq });
+  context.output.progress?.('');
   if ((ended.overtaken ?? []).length === 0) failUnlessThrough(ended);
 }
 

@@ -8,9 +8,10 @@ export function groveSummary(status: ShownStatus, style: Pick<Style, 'terminal'>
   if (!status.is_member) {
     return [['grove', status.state === 'outside' ? 'none' : status.state]];
   }
+  const repeatsRole = style.terminal !== undefined && status.state === 'leading';
   return [
     ['grove', status.grove_id],
-    ['state', shownWord(style, status.state)],
+    ...(repeatsRole ? [] : [['state', shownWord(style, status.state)] as const]),
     ['role', shownWord(style, status.role)],
     ['leader', status.leader_fp],
     ['version', `${status.current_seq}, published ${status.created_at}`],

@@ -26,6 +26,7 @@ import {
   count,
   labelList,
   named,
+  outcomeLine,
   safe,
   showNotes,
   showWarnings,
@@ -375,7 +376,7 @@ async function setParam(
   ];
   if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq, overridden = 0 } = answer;
-  output.line(`set ${safe(name)}${onLevel(on)}, version ${seq}`);
+  const showOutcome = outcomeLine(output, `set ${safe(name)}${onLevel(on)}, version ${seq}`);
   if (overridden > 0)
     output.line(
       `${count(overridden, 'member')} will not get it, because of a value of a group or their own: see seedling-ctl params --all`,
@@ -383,7 +384,7 @@ async function setParam(
   const readers = readersText(answer);
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   showWarnings(output, warnings);
-  await finishPublish(context, answer, seq, { ...options, values: [{ name, on }] }, warnings);
+  await finishPublish(context, answer, seq, { ...options, values: [{ name, on }], showOutcome }, warnings);
 }
 
 // i[impl ctl.secret-warning]
@@ -459,9 +460,9 @@ async function unsetParam(context: CommandContext, name: string, options: UnsetO
   const all = [...warnings, ...answerWarnings(answer)];
   if (dryRun === true) return showPreview(context, answer, all);
   const { seq } = answer;
-  output.line(`unset ${safe(name)}${onLevel(on)}, version ${seq}`);
+  const showOutcome = outcomeLine(output, `unset ${safe(name)}${onLevel(on)}, version ${seq}`);
   showWarnings(output, answerWarnings(answer));
-  await finishPublish(context, answer, seq, options, all);
+  await finishPublish(context, answer, seq, { ...options, showOutcome }, all);
 }
 
 // i[impl ctl.followers]

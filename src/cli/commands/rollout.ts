@@ -98,9 +98,11 @@ async function showRollout(context: CommandContext, options: WaitOptions): Promi
 export function showSentences(
   output: Output,
   { sentences, members = [] }: Pick<ShownRollout, 'sentences'> & Partial<Pick<ShownRollout, 'members'>>,
+  headline: 'first' | 'last' = 'first',
 ): void {
   const shown = output.style.terminal === undefined ? sentences : groupedSentences(sentences, members);
-  for (const { text, next = null, mood } of shown) {
+  const ordered = headline === 'first' ? shown : [...shown.slice(1), ...shown.slice(0, 1)];
+  for (const { text, next = null, mood } of ordered) {
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
     output.line(paint(safe(text, 2_000)));
@@ -187,6 +189,7 @@ export async function awaitRollout(
   change: AwaitedChange | null = promoted === null ? null : { seq },
 ): Promise<EndedRollout> {
   const began = performance.now();
+  const { output } = context;
   const isInterrupted = () => context.io.signal?.aborted === true;
   let ended: EndedRollout | null = null;
   let wanted = seq;
@@ -224,13 +227,14 @@ export async function awaitRollout(
     if (ended.isThrough || progress?.state === 'overtaken' || isOver || isHopeless || isInterrupted())
       return ended;
     const headline = answer.sentences[0]?.text ?? '';
-    if (headline !== shown) context.output.note(safe(headline, 2_000));
+    if (headline !== shown && output.progress === undefined) output.note(safe(headline, 2_000));
     shown = headline;
     showFailures(
-      context.output,
+      output,
       awaited.filter((member) => !hasOlderFailure(member, wanted, progress)),
       shownFailures,
     );
+    output.progress?.(safe(headline, 2_000));
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
 }
@@ -351,7 +355,7 @@ export async function finishPublish(
   context: CommandContext,
   answer: Json,
   seq: number,
-  options: WaitOptions,
+  options: WaitOptions & { readonly showOutcome?: () => void },
   warnings: readonly string[] = [],
   trial: number | null = (answer as PublishedAnswer).trial ?? null,
 ): Promise<void> {
@@ -359,6 +363,7 @@ export async function finishPublish(
   showConcerned(output, answer as PublishedAnswer);
   showBakeTime(context);
   showNotes(output, (answer as PublishedAnswer).notes ?? []);
+  options.showOutcome?.();
   const optionsNow = countingDown(options);
   const change = changeOf(answer as PublishedAnswer, options);
   const awaitsVersion = options.wait === true && (trial === null || isBesideTrial(answer as PublishedAnswer));
@@ -378,9 +383,26 @@ export async function finishPublish(
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`);
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
-  if (ended !== null && !output.json) showSentences(output, ended.answer);
-  showWarnings(output, ofWait);
+  if (ended !== null && !output.json) showEnd(output, ended, ofWait);
   failUnlessThrough(ended);
+}
+
+// i[impl ctl.result-last]
+/** A change for a few members is confirmed before the others have reported, so the state of the grove is not always its result. */
+function showEnd(
+  output: Output,
+  { answer, isThrough, seq }: EndedRollout,
+  warnings: readonly string[],
+): void {
+  if (output.style.terminal === undefined || !isThrough) {
+    showSentences(output, answer);
+    showWarnings(output, warnings);
+    return;
+  }
+  showWarnings(output, warnings);
+  if (answer.members.every(({ state }) => state === 'up-to-date')) showSentences(output, answer, 'last');
+  else
+    output.line(output.style.good(`Version ${seq} is confirmed by the reachable members that it concerns.`));
 }
 
 /** The version has changes, and is no step of a trial. */
@@ -428,7 +450,8 @@ export async function finishTrial(
   const { output } = context;
   const optionsNow = countingDown(options);
   const { status, trial, failure } = await awaitTrial(context, id, options.timeout);
-  showTrial(output, trial);
+  const isBrief = output.style.terminal !== undefined && failure === null;
+  showTrial(output, isBrief ? { ...trial, waves: [], members: [] } : trial);
   const ended =
     trial.state === 'promoted' ? await awaitRollout(context, trial.ended_seq ?? 0, optionsNow(), id) : null;
   const warnings = waitWarnings(ended, 'the promotion');
@@ -438,8 +461,7 @@ export async function finishTrial(
     const message = `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl trial promote\``;
     throw new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details: { trial: id } });
   }
-  if (ended !== null) showSentences(output, ended.answer);
-  showWarnings(output, warnings);
+  if (ended !== null) showEnd(output, ended, warnings);
   failUnlessThrough(ended);
 }
 

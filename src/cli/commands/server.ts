@@ -46,15 +46,16 @@ async function ping({ request, output }: CommandContext): Promise<void> {
   output.line('the node answers');
 }
 
-// i[impl ctl.status-first]
-/** How the grove is comes first, in sentences; then what the node is. */
+// i[impl ctl.status-first] i[impl ctl.result-last]
+/** The sentences about the grove come first in a pipe, and last on a terminal, next to the prompt. */
 async function status(context: CommandContext): Promise<void> {
   const { request, output } = context;
   const rollout = await askRolloutIfKnown(context);
   const node = await request('/server/status');
   output.result(rollout === null ? node : { ...(node as object), rollout });
   if (output.json) return;
-  if (rollout !== null) {
+  const isPiped = output.style.terminal === undefined;
+  if (rollout !== null && isPiped) {
     showSentences(output, rollout);
     output.line();
   }
@@ -64,10 +65,16 @@ async function status(context: CommandContext): Promise<void> {
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],
-      ...groveSummary(node.grove, output.style),
+      ...groveSummary(node.grove, output.style).filter(
+        ([, value]) => isPiped || value !== node.spki_fingerprint,
+      ),
     ]),
   );
   showProblems(output, node.grove);
+  if (rollout !== null && !isPiped) {
+    output.line();
+    showSentences(output, rollout, 'last');
+  }
 }
 
 // i[impl ctl.reload]
