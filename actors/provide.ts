@@ -44,6 +44,7 @@ import {
   storePayload,
 } from './payloads/store-actor.ts';
 import { readKeptGroveActor, reopenStoreActor } from './payloads/stored-grove.ts';
+import type { UndoActors } from './payloads/undo-unconfirmed.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { actorOfEachNode, answeringAction, lastAnsweringAction, oncePerNode } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
@@ -84,34 +85,18 @@ function provideSupervisor() {
     },
   });
   const publisher = publisherMachine.provide({ actions: { publishChange: answeringAction(publishChange) } });
-  const worker = workerMachine.provide({
-    actors: {
-      recordStart: actorOfEachNode(recordStartActor),
-      stopLeftovers: actorOfEachNode(stopLeftoversActor),
-      changeApp: actorOfEachNode(changeAppActor),
-      prepareOperation: actorOfEachNode(prepareOperationActor),
-      runOperation: actorOfEachNode(runOperationActor),
-      recordOperation: actorOfEachNode(recordOperationActor),
-      recordVerdict: actorOfEachNode(recordVerdictActor),
-      removeApp: actorOfEachNode(removeAppActor),
-    },
-  });
-  const health = healthMachine.provide({ actors: { checker: actorOfEachNode(checkerActor) } });
   const paramActuator = actuatorMachine.provide({
     actors: {
       registry: actorOfEachNode(registryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
-      app: phaseMachine.provide({
-        actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
-        actors: { worker, health, awaitRetry: actorOfEachNode(awaitLinkActor) },
-      }),
+      app: provideApp(),
     },
   });
   return supervisorMachine.provide({
     actions: { postLife: ({ system }, notice) => post(system, 'supervisor', notice) },
     actors: {
       endpoint: actorOfEachNode(listenerActor),
-      bookkeeper: actorOfEachNode(bookkeeperActor),
+      bookkeeper: actorOfEachNode((resources) => bookkeeperActor(resources, provideApp)),
       replaced: actorOfEachNode(replacedActor),
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
@@ -128,5 +113,27 @@ function provideSupervisor() {
       trial: trialMachine.provide({ actors: { watchTrial: actorOfEachNode(watchTrialActor) } }),
       paramActuator,
     },
+  });
+}
+
+/** The three charts of an app. An app that is undone from the node's record brings some actors of its own. */
+function provideApp({ checker = actorOfEachNode(checkerActor), ...ofWorker }: Partial<UndoActors> = {}) {
+  const worker = workerMachine.provide({
+    actors: {
+      recordStart: actorOfEachNode(recordStartActor),
+      stopLeftovers: actorOfEachNode(stopLeftoversActor),
+      changeApp: actorOfEachNode(changeAppActor),
+      prepareOperation: actorOfEachNode(prepareOperationActor),
+      runOperation: actorOfEachNode(runOperationActor),
+      recordOperation: actorOfEachNode(recordOperationActor),
+      recordVerdict: actorOfEachNode(recordVerdictActor),
+      removeApp: actorOfEachNode(removeAppActor),
+      ...ofWorker,
+    },
+  });
+  const health = healthMachine.provide({ actors: { checker } });
+  return phaseMachine.provide({
+    actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
+    actors: { worker, health, awaitRetry: actorOfEachNode(awaitLinkActor) },
   });
 }

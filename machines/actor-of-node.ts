@@ -56,6 +56,14 @@ export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef
   );
 }
 
+/** Stops an actor whose parent is no statechart, or its orphans if it has failed. */
+export function stopWithOrphans(actor: AnyActorRef): void {
+  const { status, children = {} } = actor.getSnapshot();
+  if (status === 'active') actor.send({ type: 'xstate.stop' });
+  else if (status === 'error')
+    for (const child of Object.values<AnyActorRef>(children)) stopWithOrphans(child);
+}
+
 /**
  * XState knows the sender of an event only when a statechart sends it with `sendTo`. It calls inspectors first thing in
  * `send`, so only the last sender has to be remembered.

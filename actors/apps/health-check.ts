@@ -1,6 +1,7 @@
 /** One health check of an app: the state that it is about, and where its result is listed. */
 import {
   type AppConfirm,
+  type AppFacts,
   type AppFailure,
   durationText,
   effectiveValues,
@@ -25,7 +26,7 @@ export interface CheckNeeds {
 export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
 
 /** The `confirm` times of the definition that is being put in force, or else of the running definition. */
-export function checkedConfirm(row: AppRow): AppConfirm | null {
+export function checkedConfirm(row: AppFacts): AppConfirm | null {
   const isJudged = row.phase.is === 'probation' || isGoingBack(row.phase);
   return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;
 }
@@ -57,7 +58,7 @@ export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): Che
 }
 
 /** Why a probation has failed in which no probe did. */
-export function lateFailure(row: AppRow): AppFailure {
+export function lateFailure(row: AppFacts): AppFailure {
   const within = durationText(checkedConfirm(row)?.within_ms ?? 0);
   return {
     step: 'confirm',

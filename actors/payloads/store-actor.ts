@@ -18,7 +18,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
 import { endWayBack, floorOfWayBack } from './healing-notes.ts';
-import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
+import { type ProvideApp, type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
 import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
@@ -137,7 +137,7 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
  * Saves rows of the address book, peers' reports that this node was removed, and the end of a healing. A failed write is not retried,
  * because peers or the next start repeat it. It also passes on what the store finds out about its disk, and runs `undoUnconfirmed`.
  */
-export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer'>) {
+export function bookkeeperActor({ ports, log }: UndoNeeds, provideApp?: ProvideApp) {
   const { store } = ports;
   const mendValues = () => {
     for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
@@ -145,10 +145,12 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
   return callbackActor<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system, inbox }) => {
       const stopUndoing = whenStoreFails<(() => void) | undefined>(
-        () => undoUnconfirmed({ ports, log }, inbox),
+        () => provideApp && undoUnconfirmed({ ports, log }, self, provideApp),
         (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
-      receive((event) =>
+      receive((event) => {
+        // An undo has failed. The bookkeeper's replacement starts it again.
+        if ('error' in event) throw event.error;
         whenStoreFails(
           () => {
             if (event.type === 'way-back.ended') endWayBack(store, formatTimestamp(ports.clock.now()));
@@ -156,8 +158,8 @@ export function bookkeeperActor({ ports, log }: UndoNeeds & Needs<never, 'signer
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
           (detail) => log.warn(`${bookkeeping[event.type]} could not be saved`, { detail }),
-        ),
-      );
+        );
+      });
       const checked = inbox.callback('store.checked', () =>
         whenStoreFails(mendValues, (detail) => log.warn('followed values could not be checked', { detail })),
       );

@@ -1,18 +1,27 @@
 /**
- * Undoes an unconfirmed change of a healed member from its record, in the two cases where the app's machine cannot do it.
+ * Undoes an unconfirmed change of a healed member from its record, in the two cases where the param actuator cannot do it.
  *
  * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. And a
  * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and
  * is then undone. An app that does come back runs and judges the change again.
  *
- * The app may have no row, so its facts are kept in memory. The rules of every undo say what runs next and what follows from it: the
- * steps, the last good `prepare`, the steps again, and the probation.
+ * The undo is that of every app: the same charts and the same rules, with the last good `prepare` and a probation. Only their actors
+ * differ, because the app may have no row. They read the record, and keep the app's facts in memory.
  *
  * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when it is undone, when the
  * app's machine takes over, and when the node leaves its grove.
  */
 
-import { retryDelay } from '../../machines/index.ts';
+import { type AnyActorLogic, type AnyActorRef, createActor } from 'xstate';
+import type {
+  ChangeDone,
+  RecordDone,
+  RunDone,
+  VerdictDone,
+  VerdictInput,
+} from '../../machines/apps/app-context.ts';
+import type { AppSeed, CheckerToHealth, ToChecker } from '../../machines/apps/app-events.ts';
+import { stopWithOrphans } from '../../machines/index.ts';
 import {
   type AppFacts,
   type AppRunKind,
@@ -29,31 +38,57 @@ import {
   settledPhase,
   undoing,
 } from '../../src/apps/rules/index.ts';
-import type { ChangeOutcome, CompleteStore, RunningTask } from '../../src/ports/index.ts';
+import type { ChangeHandler, ChangeOutcome, CompleteStore, RunningTask } from '../../src/ports/index.ts';
 import type { RecordedApp, UnconfirmedChange } from '../../src/ports/store-care.ts';
-import { beginProbation, noteProbe } from '../apps/change-pace.ts';
+import { ChangePace, noteProbe } from '../apps/change-pace.ts';
 import { filesOfOthers } from '../apps/file-owners.ts';
+import { lateFailure } from '../apps/health-check.ts';
 import { storeApp } from '../apps/phase-writer.ts';
-import type { Inbox } from '../inbox.ts';
+import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
-export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'changes' | 'secrets'>;
+export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'signer' | 'changes' | 'secrets'>;
+export type UndoActors = {
+  readonly [Name in
+    | 'changeApp'
+    | 'runOperation'
+    | 'recordOperation'
+    | 'recordVerdict'
+    | 'checker']: AnyActorLogic;
+};
+/** Gives the charts of an app these actors. */
+export type ProvideApp = (actors: UndoActors) => AnyActorLogic;
 
-/** Nobody can hold or mend a withdrawn app, so its undo is given up after so many failures. */
+/** Nobody can hold or fix a withdrawn app, so its undo is given up after so many failures. */
 const withdrawnFailuresMax = 3;
+const freshSeed = {
+  installed: true,
+  attempts: 0,
+  work: true,
+  installAgain: false,
+  failed: false,
+  leftovers: [],
+};
+const noRoutineChecks = { waitMs: null, lapseMs: null, isInDoubt: false };
 
-/** Returns the function that stops it. */
-export function undoUnconfirmed(needs: UndoNeeds, inbox: Inbox): () => void {
-  const apps = needs.ports.store.notes().unconfirmedApps ?? [];
-  const stops = apps.map((app) => app.unconfirmed && undoLater(needs, inbox, app, app.unconfirmed));
+/** Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops them. */
+export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef, provideApp: ProvideApp): () => void {
+  const undos = (needs.ports.store.notes().unconfirmedApps ?? []).flatMap((app) => {
+    if (!app.unconfirmed) return [];
+    const input: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
+    const logic = provideApp(actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo)));
+    const undo: AnyActorRef = createActor(logic, { id: `undo.${app.name}`, parent, input });
+    return [undo];
+  });
+  for (const undo of undos) undo.start();
   return () => {
-    for (const stop of stops) stop?.();
+    for (const undo of undos) stopWithOrphans(undo);
   };
 }
 
 // g[impl healing.cut-off] g[impl healing.withdrawn]
-function standingOf(store: CompleteStore, name: string, { link }: UnconfirmedChange) {
+function situationOf(store: CompleteStore, name: string, { link }: UnconfirmedChange) {
   const { wayBack = null, unconfirmedApps } = store.notes();
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
   if (wayBack !== null) return link === null ? 'waits' : 'may-cut-off';
@@ -67,54 +102,62 @@ function standingOf(store: CompleteStore, name: string, { link }: UnconfirmedCha
   return canUndo && apps.assignments.of(name) === null ? 'withdrawn' : 'waits';
 }
 
-function undoLater(needs: UndoNeeds, inbox: Inbox, app: RecordedApp, change: UnconfirmedChange): () => void {
+function actorsOnRecord(
+  needs: UndoNeeds,
+  app: RecordedApp,
+  change: UnconfirmedChange,
+  end: () => void,
+): UndoActors {
   const { ports, log } = needs;
   const { store, clock, changes } = ports;
   const { withinMs, definition, isEarlierDefinition } = change;
   const { name, hasWorked } = app;
   const task = { id: 'unconfirmed', definition, isEarlierDefinition };
-  const timer = inbox.timer(clock, 'undo.due');
+  const pace = new ChangePace(ports);
   let facts = factsOf(store, app, change);
-  let running: RunningTask | null = null;
+  let decided: { readonly run: AppRunKind; readonly start: (handler: ChangeHandler) => RunningTask };
+  let outcome: ChangeOutcome;
+  /** The version gets the time of a probation to arrive, before the first try and after each failure. */
+  let isWaitDue = true;
+  let isWithdrawn = false;
   let withdrawnFailures = 0;
   /** The note ends before the probation, or an undo that reboots the machine would be repeated at every start. */
   let isPutBack = false;
 
-  function standing(): ReturnType<typeof standingOf> {
-    return isPutBack && store.notes().wayBack ? 'may-cut-off' : standingOf(store, name, change);
+  function situationNow(): ReturnType<typeof situationOf> {
+    return isPutBack && store.notes().wayBack ? 'may-cut-off' : situationOf(store, name, change);
   }
 
-  /** Only this step is repeated when the store fails, so that a full disk does not repeat the undo. */
-  function attempt(step: () => void): void {
-    whenStoreFails(step, (detail) => tryAgain(step, detail));
-  }
-
-  function later(step: () => void, delayMs = withinMs): void {
-    timer.set(delayMs, () => attempt(step));
-  }
-
-  function tryAgain(step: () => void, detail: string, delayMs = withinMs): void {
-    log.warn('an unconfirmed change could not be undone, and is tried again', { app: name, detail });
-    later(step, delayMs);
-  }
-
-  function look(): void {
-    const [now, { phase }] = [standing(), facts];
-    if (now === 'over') return;
-    if (!isGoingBack(phase)) forget();
-    else if (now === 'waits') later(look);
-    else {
-      const run = nextRunBack(facts, phase);
-      if (run === null) probe(phase.failures + 1);
-      else
-        begin(
-          run,
-          now === 'withdrawn' ? 'the grove has withdrawn its app' : 'it may keep this node from its grove',
-        );
+  /** Null: nothing is left to do. */
+  function decide(): ChangeDone | null {
+    const situation = situationNow();
+    const { phase } = facts;
+    if (situation === 'over') return null;
+    isWithdrawn = situation === 'withdrawn';
+    if (!isGoingBack(phase) || withdrawnFailures >= withdrawnFailuresMax) {
+      forget();
+      return null;
     }
+    if (isWaitDue || situation === 'waits') {
+      isWaitDue = false;
+      return { type: 'change.postponed', waitMs: withinMs, events: [] };
+    }
+    const made = { type: 'change.made', attempts: phase.failures + 1, value: {}, events: [] } as const;
+    const run = nextRunBack(facts, phase);
+    if (run === null) {
+      if (!isWithdrawn) forget();
+      isPutBack = true;
+      return { ...made, operation: null, timedPhase: pace.timedPhaseOf(facts) };
+    }
+    decided = { run, start: beforeRun(run) };
+    return {
+      ...made,
+      operation: { id: 0, kind: 'on_change', isUndo: run === 'undo', isPrepare: run === 'prepare' },
+    };
   }
 
-  function begin(run: AppRunKind, why: string): void {
+  /** Stores what the run takes away from an app that comes back. Returns the function that starts the run. */
+  function beforeRun(run: AppRunKind): (handler: ChangeHandler) => RunningTask {
     const row = store.apps.app(name);
     // A probation that went on would take the last good files for those of the change.
     if (row !== null)
@@ -122,65 +165,37 @@ function undoLater(needs: UndoNeeds, inbox: Inbox, app: RecordedApp, change: Unc
         row,
         next: { phase: afterRestore(row).phase, ...(run === 'prepare' && { prepared: null }) },
       });
-    const done = inbox.callback('undo.ended', (outcome: ChangeOutcome) =>
-      take(afterRun(facts, { ...outcome, run, attempt: 1, failure: failureOf(outcome), isCancelled: false })),
-    );
     if (run === 'prepare') {
-      // An app that comes back no longer finds what its own `prepare` had installed.
       const unprepared = (lost: RecordedApp) => (lost.name === name ? { ...lost, isPrepared: false } : lost);
       store.keepNotes({ lostApps: store.notes().lostApps?.map(unprepared) ?? null });
-      running = changes.prepare(task, { done });
-      return;
+      return (handler) => changes.prepare(task, handler);
     }
+    const why = isWithdrawn ? 'the grove has withdrawn its app' : 'it may keep this node from its grove';
     log.warn(`an unconfirmed change is undone, because ${why}`, { app: name });
     const news = { reason: 'undo', groveSeq: null, changes: [], stamp: null, hasWorked } as const;
-    running = changes.undo(
-      { ...task, ...news, ...filesOfOthers(store.apps, definition), values: goodValues(needs, app, change) },
-      { done },
-    );
+    const request = { ...task, ...news, ...filesOfOthers(store.apps, definition) };
+    return (handler) => changes.undo({ ...request, values: goodValues(needs, app, change) }, handler);
   }
 
-  function probe(tries: number): void {
-    if (standing() === 'may-cut-off') forget();
-    isPutBack = true;
-    const probation = beginProbation(definition, tries, clock.monotonicMs());
-    const values = goodValues(needs, app, change) ?? effectiveValues(definition, {});
-    const done = inbox.callback('probe.ended', (outcome: ChangeOutcome) => {
-      const pauseMs = noteProbe(
-        probation,
-        definition.confirm ?? null,
-        failureOf(outcome),
-        clock.monotonicMs(),
-      );
-      if (pauseMs === null) take(afterPassing(facts));
-      else if (probation.failure === null || clock.monotonicMs() < probation.endsMs) later(next, pauseMs);
-      else take(afterFailing(facts, probation.failure));
-    });
-    const next = (): void => {
-      if (standing() !== 'over') running = changes.confirm({ ...task, values, step: 'probe' }, { done });
-    };
-    next();
-  }
-
-  function take({ phase, prepared = facts.prepared, failure }: PhaseChange): void {
-    const failures = isGoingBack(phase) ? phase.failures : 0;
-    const hasFailed = isGoingBack(facts.phase) && failures > facts.phase.failures;
-    facts = { ...facts, phase, prepared };
-    attempt(hasFailed ? () => fail(failure?.message ?? '', failures) : look);
-  }
-
-  function fail(detail: string, failures: number): void {
-    if (standing() === 'withdrawn') withdrawnFailures += 1;
-    if (withdrawnFailures < withdrawnFailuresMax)
-      tryAgain(look, detail, Math.max(withinMs, retryDelay(failures)));
-    else {
-      log.warn('the change of a withdrawn app could not be undone, and stays', { app: name, detail });
-      attempt(forget);
+  function record({ phase, prepared = facts.prepared, failure }: PhaseChange) {
+    if (isGoingBack(phase) && isGoingBack(facts.phase) && phase.failures > facts.phase.failures) {
+      isWaitDue = true;
+      if (isWithdrawn) withdrawnFailures += 1;
+      warn(failure?.message ?? '');
     }
+    facts = { ...facts, phase, prepared };
+    return { timedPhase: pace.timedPhaseOf(facts), events: [] };
+  }
+
+  function warn(detail: string): void {
+    const message =
+      withdrawnFailures < withdrawnFailuresMax
+        ? 'an unconfirmed change could not be undone, and is tried again'
+        : 'the change of a withdrawn app could not be undone, and stays';
+    log.warn(message, { app: name, detail });
   }
 
   function forget(): void {
-    const isWithdrawn = standingOf(store, name, change) === 'withdrawn';
     const { unconfirmedApps, lostApps } = store.notes();
     const isOther = (other: RecordedApp) => other.name !== name;
     store.keepNotes({
@@ -197,8 +212,64 @@ function undoLater(needs: UndoNeeds, inbox: Inbox, app: RecordedApp, change: Unc
     );
   }
 
-  later(look);
-  return () => running?.cancel();
+  return {
+    changeApp: callbackActor(({ sendBack }) => {
+      const done = whenStoreFails(decide, (detail): ChangeDone => {
+        warn(detail);
+        return { type: 'change.postponed', waitMs: withinMs, events: [] };
+      });
+      if (done === null) end();
+      else sendBack(done);
+    }),
+    runOperation: callbackActor(({ sendBack, inbox }) => {
+      const done = inbox.callback('task.ended', (ended: ChangeOutcome) => {
+        outcome = ended;
+        sendBack({ type: 'operation.ended', succeeded: ended.failure === null } satisfies RunDone);
+      });
+      return decided.start({ done }).cancel;
+    }),
+    recordOperation: callbackActor(({ sendBack }) => {
+      const failure = failureOf(outcome);
+      const next = afterRun(facts, { ...outcome, run: decided.run, attempt: 1, failure, isCancelled: false });
+      sendBack({
+        type: 'operation.recorded',
+        succeeded: failure === null,
+        ...record(next),
+      } satisfies RecordDone);
+    }),
+    recordVerdict: callbackActor<{ type: string }, VerdictInput>(({ input, sendBack }) => {
+      const isGood = input.verdict === 'good';
+      const next = isGood
+        ? afterPassing(facts)
+        : afterFailing(facts, pace.of(name).probation?.failure ?? lateFailure(facts));
+      sendBack({ type: 'verdict.recorded', isGood, ...record(next) } satisfies VerdictDone);
+    }),
+    checker: callbackActor<ToChecker>(({ receive, sendBack, inbox }) => {
+      const tell: (event: CheckerToHealth) => void = sendBack;
+      let probe: RunningTask | undefined;
+      const done = inbox.callback('command.ended', (ended: ChangeOutcome) => {
+        const { probation } = pace.of(name);
+        if (probation === undefined) return;
+        const pauseMs = noteProbe(
+          probation,
+          definition.confirm ?? null,
+          failureOf(ended),
+          clock.monotonicMs(),
+        );
+        tell(pauseMs === null ? { type: 'probes.passed' } : { type: 'probe.ended', pauseMs });
+      });
+      receive(({ type }) => {
+        if (type === 'check.plan') tell({ type: 'check.planned', plan: noRoutineChecks, isOutdated: false });
+        else if (type === 'check.cancel') probe?.cancel();
+        else if (type === 'probe.start') {
+          if (whenStoreFails(situationNow, () => 'waits') === 'over') return end();
+          const values = goodValues(needs, app, change) ?? effectiveValues(definition, {});
+          probe = changes.confirm({ ...task, values, step: 'probe' }, { done });
+        }
+      });
+      return () => probe?.cancel();
+    }),
+  };
 }
 
 /** The app as the rules see it: its last good definition is its only one. */
