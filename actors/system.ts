@@ -6,9 +6,12 @@
 import { type ActorRefFrom, createActor, type InspectionEvent } from 'xstate';
 import type { AppRequest, ToHealth } from '../machines/apps/app-events.ts';
 import type { OperatorToSupervisor, Standing } from '../machines/events.ts';
+import type { GroveEvent } from '../machines/grove-events.ts';
 import {
+  appDelays,
   bookkeeperName,
   healthOfApp,
+  isAnyAppOperating,
   replacedName,
   reportsName,
   sendFrom,
@@ -66,6 +69,7 @@ import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { providedSupervisor } from './provide.ts';
 import { completePorts } from './released.ts';
+import { delay } from './timers.ts';
 import { failedValuesIn, failuresKnown, noteLeftOut } from './trial/trial-memory.ts';
 import { triedApps } from './trial/tried-apps.ts';
 
@@ -155,6 +159,8 @@ export interface GroveSystem {
   /** Sends a request about an app. Commands that it starts may still run after the answer. */
   askApp(asked: AppAsked, answer: (verdict: SettledRequest) => void): void;
   requestApp(asked: AppAsked): Promise<SettledRequest>;
+  /** Before a stop: gives the commands of apps a moment to exit. A run that fails from now on counts as interrupted. */
+  awaitCommands?(): Promise<void>;
   /** Closes the links in an orderly way, stops every actor, and then calls `done`. Idempotent. */
   shutDown(done: () => void): void;
   /** Stops the node and resolves when it has stopped. Never rejects. */
@@ -222,6 +228,10 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   supervisor.on('*', (event) => {
     if (event.type === 'request.settled') return desk.settle(event);
     if (event.type === 'node.failed') return options.failed?.(event.detail);
+    // XState would hand a listener's throw to the process.
+    inbox.readNow(() => passOn(event));
+  });
+  const passOn = (event: GroveEvent) => {
     if (event.type === 'grove.payload-applied') {
       reporter.follow(notices().supervisor.standing, event.params_changed);
       apps.health.wake();
@@ -234,7 +244,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
           sendFrom(supervisor, healthOfApp(supervisor.system, app), {
             type: 'retry.asked',
           } satisfies ToHealth);
-  });
+  };
   supervisor.subscribe({
     error: (error) => options.failed?.(`the supervisor failed: ${String(error)}`),
   });
@@ -317,6 +327,11 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     },
     askApp,
     requestApp: (asked) => new Promise((resolve) => askApp(asked, resolve)),
+    // g[impl actuation.exited]
+    awaitCommands: async () => {
+      apps.pace.isNodeStopping = true;
+      if (isAnyAppOperating(supervisor.system)) await delay(ports.clock, appDelays.stopGrace);
+    },
     shutDown: end,
     stop: () => new Promise((resolve) => end(resolve)),
   };

@@ -44,7 +44,12 @@ export function raiseLater(clock: Clock, self: AnyActorRef, event: EventObject, 
 
 /** Yields to the event loop, within a request that has not reached an actor yet. */
 export function nextTurn(clock: Clock): Promise<void> {
-  return new Promise((resolve) => clock.setTimeout(() => resolve(), 0));
+  return delay(clock, 0);
+}
+
+/** For a caller outside the actors. */
+export function delay(clock: Clock, delayMs: number): Promise<void> {
+  return new Promise((resolve) => clock.setTimeout(() => resolve(), delayMs));
 }
 
 /** Hands the error of an embedding program back to it, as an uncaught one. */

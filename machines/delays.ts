@@ -63,6 +63,8 @@ export const supervisorDelays = {
 export const appDelays = {
   /** Delay before the result of an operation is written again after a failed write. */
   storeRetry: 10_000,
+  /** A stop waits this long for running commands: one that has asked for a reboot exits a moment after the node's SIGTERM. */
+  stopGrace: 500,
   /** Delay before an app's failed machine is restarted. */
   appRestart: 5_000,
   /** Delay before an app's failed health actor is replaced. A probation goes on meanwhile. */

@@ -4,11 +4,10 @@
  */
 import {
   type AppSigns,
-  causeIn,
   type FailureCode,
   failureCode,
-  isTemporary,
   missingValues,
+  triesLater,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
@@ -141,9 +140,7 @@ function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
   if (row === null) return {};
   const { phase, hasGoodValues } = row;
   const isTriedAgain =
-    phase.is === 'undone'
-      ? phase.retry !== 'never' && (!hasGoodValues || isTemporary(phase.cause))
-      : isTemporary(causeIn(phase));
+    triesLater(phase) || (phase.is === 'undone' && phase.retry !== 'never' && !hasGoodValues);
   return isTriedAgain ? { count: Math.ceil(row.attempts / 2) } : {};
 }
 

@@ -45,6 +45,8 @@ export interface AppNotes {
 }
 
 export class ChangePace {
+  /** The node has been told to stop, and waits a moment for the commands that run. */
+  isNodeStopping = false;
   readonly #ports: Pick<NodePorts, 'clock' | 'store' | 'signer'>;
   readonly #notes = new Map<string, AppNotes>();
   readonly #turn = new Slots(1);
@@ -156,7 +158,7 @@ export class ChangePace {
   }
 }
 
-export function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
+function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
   const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
   return {
     endsMs: nowMs + withinMs + patienceMs(withinMs, tries),

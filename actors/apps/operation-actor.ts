@@ -294,7 +294,7 @@ function beginOperation(
   const task = askPort(needs, row, operation.id, {
     begins: (next) => {
       step = next;
-      hasExitedWell = false;
+      if (next === 'command') hasExitedWell = false;
       stepBegunMs = clock.monotonicMs();
       return next === 'restart' ? inbox.readNow(noteRestart) : null;
     },
@@ -302,12 +302,15 @@ function beginOperation(
       hasExitedWell = true;
     }),
     done: inbox.callback('task.ended', (outcome) => {
+      // The shutdown is the likely cause, so the run counts as interrupted.
+      if (outcome.failure !== null && needs.pace.isNodeStopping && !isCancelled) return;
+      if (outcome.failure?.step === 'restart') step = null;
       // g[impl actuation.held]
       // A shutdown ends the node and its commands at once, and the node may see the command end first.
       const isTerminated = outcome.signal === 'SIGTERM' || outcome.exitCode === terminatedExitCode;
-      // The shutdown may also have ended the flush, or the helper.
+      // The shutdown may also have ended the flush, the helper or the process to signal, and systemd then refuses a restart.
       const mayBeShutdown = hasExitedWell
-        ? outcome.failure !== null && outcome.failure.step !== 'signal'
+        ? outcome.failure !== null
         : isTerminated && (isRestartingNode() || isEndedEarly());
       if (mayBeShutdown && !isCancelled)
         inbox.timer(clock, 'own-stop.due').set(ownStopWithinMs, () => finish(outcome));
@@ -326,14 +329,15 @@ function beginOperation(
     // g[impl actuation.own-restart] g[impl actuation.exited]
     // The node stops during a command that asked for its restart, or after one that has succeeded, so the command counts as done.
     cancel: () => {
-      const detail = hasExitedWell ? noteExit() : isRestartingNode() ? noteRestart() : null;
+      const detail =
+        hasExitedWell && step !== 'restart' ? noteExit() : isRestartingNode() ? noteRestart() : null;
       if (detail !== null) needs.log.warn('a restart by an app could not be noted', { detail });
       task.cancel();
     },
   };
 }
 
-/** No signal and no restart follows the operation's command. */
+/** Nothing of the operation is left to do after its command. */
 function endsWithCommand(
   needs: RunNeeds,
   row: AppRow,
@@ -341,8 +345,9 @@ function endsWithCommand(
 ): boolean {
   if (isPrepare || kind === 'install' || (isUndo && !row.hasGoodValues && row.definition.on_first_undo))
     return true;
-  const { signal, restart } = ((isUndo && undoTargetOf(needs, row)) || row).definition;
-  return signal === null && restart === null;
+  const { signal, restart, user, confirm } = ((isUndo && undoTargetOf(needs, row)) || row).definition;
+  // Without a probation, the helper notes the last good definition only at the end of a change.
+  return signal === null && restart === null && (user === undefined || confirm !== undefined);
 }
 
 function commandOf(needs: RunNeeds, row: AppRow, { kind, isUndo, isPrepare }: RunInput['operation']) {

@@ -4,7 +4,7 @@ import type { RecordDone, RunInput } from '../../machines/apps/app-context.ts';
 import type { WorldChanged } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { sendFrom, supervisorName } from '../../machines/index.ts';
-import { afterRun, isGoingBack } from '../../src/apps/rules/index.ts';
+import { afterRun } from '../../src/apps/rules/index.ts';
 import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
@@ -93,8 +93,8 @@ function endOf(needs: RecordNeeds, { app, operation }: RunInput, outcome: Operat
     files.noteLeft(app, outcome.leftFiles);
     if (outcome.leftFiles !== undefined) files.lookAtLeftAfter(app);
     if (outcome.isTouched) pace.ran(before.definition, operation.isUndo === true);
-    const isTried = before.triedParams.length > 0 && !isGoingBack(before.phase);
-    if (isTried && failure !== null && outcome.isSuperseded !== true) needs.health?.noteFailure(app, failure);
+    if (before.triedParams.length > 0 && failure !== null && outcome.isSuperseded !== true)
+      needs.health?.noteFailure(app, failure, before.phase);
     pace.of(app).probation = undefined;
     if (run === 'undo' || run === 'prepare') files.look(app);
 

@@ -3,8 +3,8 @@
  * the records of health stood when it arrived. It counts the trial's setbacks, and runs no check itself.
  */
 
-import { type AppFailure, definitionParam } from '../../src/apps/rules/index.ts';
-import { completed, setbacksMax } from '../../src/protocol/index.ts';
+import { type AppFailure, type AppPhase, definitionParam, isGoingBack } from '../../src/apps/rules/index.ts';
+import { completed, setbackSpanMs, setbacksMax } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { type Inbox, unsupervisedInbox } from '../inbox.ts';
@@ -33,6 +33,8 @@ interface HealthListener {
 
 interface RetriedFailure extends Pick<AppFailure, 'step'> {
   readonly app: string;
+  /** By the monotonic clock. */
+  readonly atMs: number;
 }
 
 type CompleteListener = Required<Omit<HealthListener, 'report'>>;
@@ -90,10 +92,13 @@ export class HealthWatch {
   }
 
   // g[impl trial.retried]
-  /** A run with tried values or a tried definition has failed. */
-  noteFailure(app: string, failure: AppFailure): void {
+  /** A run of an app with tried values or a tried definition has failed in this phase. */
+  noteFailure(app: string, failure: AppFailure, phase: AppPhase): void {
+    if (!isSetback(isGoingBack(phase) ? { ...failure, step: 'undo' } : failure, phase)) return;
+    const atMs = this.#parts.ports.clock.monotonicMs();
     const earlier = this.#retried.filter((one) => one.app === app);
-    if (isSetback(failure) && earlier.length < setbacksMax) this.#retried.push({ app, step: failure.step });
+    const isCounted = earlier.some((one) => atMs - one.atMs < setbackSpanMs(this.#known?.bakeMs ?? 0));
+    if (!isCounted && earlier.length < setbacksMax) this.#retried.push({ app, step: failure.step, atMs });
   }
 
   retriedIn(trial: number): readonly RetriedFailure[] {

@@ -1,5 +1,5 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
-import { isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
+import { type AppPhase, causeIn, isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../src/ports/index.ts';
 import { allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -15,6 +15,7 @@ export interface OwnTrial {
   readonly names: ReadonlySet<string>;
   /** Signed apps that the trial adds, changes or removes for this member. Absent: none. */
   readonly apps?: readonly string[];
+  readonly bakeMs?: number;
 }
 
 /** Null without a trial, and for a member outside it. */
@@ -33,6 +34,7 @@ export function ownTrialIn(payload: Payload, fingerprint: string): OwnTrial | nu
     asked: trial.asked ?? null,
     seq,
     names: new Set(names),
+    bakeMs: trial.bake_secs * 1_000,
     ...(apps.length > 0 && { apps }),
   };
 }
@@ -50,8 +52,14 @@ export function triedMappings(
 }
 
 /** The app tries again by itself after this failure, whose cause is often a mirror or a lock and not the tried change. */
-export function isSetback(failure: { readonly step?: string; readonly exitCode: number | null }): boolean {
-  return failure.step === 'prepare' || isTemporary(failure);
+export function isSetback(
+  failure: { readonly step?: string; readonly exitCode: number | null },
+  phase: AppPhase | undefined,
+): boolean {
+  if (failure.step !== 'undo') return failure.step === 'prepare' || isTemporary(failure);
+  // A command that downloads at every run asks its undo to try later too.
+  const cause = phase === undefined ? null : causeIn(phase);
+  return isTemporary(cause) && failure.exitCode === cause?.exitCode;
 }
 
 /** The app has run well with its present values, and nothing is left to run. */

@@ -28,7 +28,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
     const signs =
       (trial.apps?.includes(app) ? definitionSigns(apps, seen) : null) ?? valueSigns(needs, trial, seen);
     const setbacks = retried.filter((one) => one.app === app).length;
-    return signs === null ? [] : [triedStatusOf(app, withSetback(signs, setbacks))];
+    return signs === null ? [] : [triedStatusOf(app, withSetback(apps, app, signs, setbacks))];
   });
   // g[impl trial.bystanders]
   const bystanders = (tried.length === 0 ? [] : (needs.bystanders.of(trial) ?? []))
@@ -55,10 +55,10 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
 
 // g[impl trial.retried]
 /** The last setback is reported as the failure that it is, so that the abort names its cause, also under an older leader. */
-function withSetback(signs: AppSigns, setbacks: number): AppSigns {
+function withSetback(apps: CompleteAppStore, app: string, signs: AppSigns, setbacks: number): AppSigns {
   const { failure } = signs;
   if (failure === undefined || failure.code === 'app-held' || setbacks >= setbacksMax) return signs;
-  return isSetback({ ...failure, exitCode: failure.exit ?? null })
+  return isSetback({ ...failure, exitCode: failure.exit ?? null }, apps.app(app)?.phase)
     ? { ...signs, failure: undefined, setback: failure }
     : signs;
 }

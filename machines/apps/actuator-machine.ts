@@ -245,6 +245,13 @@ export function healthOfApp(system: AnyActorRef['system'], app: string): AnyActo
   return actorOfApp(system, app)?.getSnapshot().children.health;
 }
 
+export function isAnyAppOperating(system: AnyActorRef['system']): boolean {
+  const apps: readonly string[] = system.get(actuatorName)?.getSnapshot().context?.apps ?? [];
+  return apps.some((app) =>
+    actorOfApp(system, app)?.getSnapshot().children?.worker?.getSnapshot().matches('operating'),
+  );
+}
+
 export function appActorId(app: string): string {
   return `app.${app}`;
 }

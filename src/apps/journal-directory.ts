@@ -74,6 +74,7 @@ function entrySchema() {
     tried: values.nullable(),
     placed: fileSet,
     good: fileSet,
+    earlierInvocation: z.string().optional(),
   });
 }
 

@@ -478,11 +478,12 @@ async function closeEnds({
   transport,
   endpoint,
 }: {
-  readonly system: GroveSystem;
+  readonly system: NodeSystem;
   readonly apps: AppPorts;
   readonly transport: ReturnType<typeof createGroveLinks>;
   readonly endpoint: Endpoint;
 }): Promise<void> {
+  await system.awaitCommands();
   await system.stop();
   const appsClosed = apps.close();
   transport.unregister();

@@ -181,7 +181,9 @@ export class Helper {
   /** A node that was restored on another machine takes the app for installed. */
   #installAndChange(request: ChangeRequest, hear: Hear): RunningTask {
     let second: RunningTask | null = null;
-    const first = this.#change({ ...request, operation: 'install' }, (answer) => {
+    const first = this.#change({ ...request, operation: 'install', isCommandDone: false }, (answer) => {
+      // The node would take this for the success of `on_change`.
+      if (answer.type === 'begins' && answer.step === 'flush') return null;
       if (answer.type !== 'ended' || answer.outcome.failure !== null) return hear(answer);
       try {
         second = this.#change({ ...request, isAfterFailure: true }, hear);
@@ -203,6 +205,7 @@ export class Helper {
     const isInstalled = record?.isInstalled ?? false;
     if (record?.user !== user) this.#writeRecord(app, { user, isInstalled });
     let isCancelled = false;
+    let hasExitedWell = false;
     const ended = (answer: Answer): Answer => {
       if (installs) this.#installing.delete(app);
       if (answer.type !== 'ended' || answer.outcome.failure !== null) return answer;
@@ -216,6 +219,7 @@ export class Helper {
     if (installs) this.#installing.add(app);
     const definition = isInstalled ? { ...request.definition, install: null } : request.definition;
     const task = this.#users.perform({ method: 'change', request: { ...request, definition } }, (answer) => {
+      hasExitedWell = answer.type === 'begins' && answer.step === 'flush';
       const reply = answer.type === 'begins' ? answer : ended(answer);
       return isCancelled ? null : hear(reply);
     });
@@ -223,6 +227,9 @@ export class Helper {
       stop: () => task.stop(),
       cancel: () => {
         isCancelled = true;
+        // g[impl actuation.exited]
+        const problem = installs && hasExitedWell ? this.#noteInstalled(app, user) : null;
+        if (problem !== null) this.#options.warn(problem);
         // A cancelled task does not say when its command has ended, and no other installation may begin before that.
         if (installs) task.stop();
         else task.cancel();

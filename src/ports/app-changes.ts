@@ -175,6 +175,8 @@ export interface JournalEntry {
   readonly placed?: FileSet | undefined;
   /** The files of the last accepted change. Their templates may be gone, and what is on the disk may be somebody's edit. */
   readonly good?: FileSet | undefined;
+  /** After an exit with 75: the start of the app's unit that was running before the files were replaced. */
+  readonly earlierInvocation?: string | undefined;
 }
 
 /** One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole or absent. */

@@ -133,7 +133,7 @@ export * from './secrets/secrets.ts';
 export * from './signers/reported-signers.ts';
 export * from './signers/signer-list.ts';
 export * from './trials/after-trial.ts';
-export { type Bake, bakeLeftMs, setbacksMax } from './trials/bake.ts';
+export { type Bake, bakeLeftMs, setbackSpanMs, setbacksMax } from './trials/bake.ts';
 export { changedPlaces, describeApps, triedPlaces } from './trials/changed-places.ts';
 export * from './trials/choose-members.ts';
 export * from './trials/judge-trial.ts';

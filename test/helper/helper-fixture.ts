@@ -28,13 +28,13 @@ export function helperPlace() {
       writeFileSync(join(apps, `${definition.app}.json`), JSON.stringify(definition), { mode: 0o644 });
     },
     /** Returns the socket. All helpers of a place have one directory. */
-    start(): string {
+    start(environment: { readonly PATH?: string } = {}): string {
       const helper = new Helper({
         appsDirectory: apps,
         directory: join(place, 'state'),
         program: 'no worker is started',
         clock: systemClock,
-        environment: { SEEDLING_APP_SIGNERS: signers },
+        environment: { ...environment, SEEDLING_APP_SIGNERS: signers },
         warn: () => {},
       });
       const sockets: Socket[] = [];

@@ -191,6 +191,33 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('began\n');
   });
 
+  // g[verify actuation.exited]
+  it('gets no second install after it has gone away during the flush', async () => {
+    install({ install: shell('echo installed >> ran') });
+    writeFileSync(path('sync'), `#!/bin/sh\ntest -e ${path('fast')} || exec sleep 60\n`, { mode: 0o755 });
+    socket = place.start({ PATH: `${place.work}:/usr/bin:/bin` });
+    const stream = connect(socket);
+    stream.write(`${JSON.stringify({ type: 'call', task: 1, call: { ...change, operation: 'install' } })}\n`);
+    for await (const line of createInterface({ input: stream })) if (line.includes('"flush"')) break;
+    await once(stream.resume().end(), 'close');
+    writeFileSync(path('fast'), '');
+    await expect.poll(() => ask(change)).toMatchObject(succeeded);
+    expect(readFileSync(path('ran'), 'utf8')).toBe('installed\n>\n');
+  });
+
+  // g[verify actuation.exited]
+  it('hears of no success of its command when only the install before it has succeeded', async () => {
+    install({ install: shell('true'), on_change: shell('false') });
+    const stream = connect(socket);
+    stream.write(`${JSON.stringify({ type: 'call', task: 1, call: change })}\n`);
+    const steps: string[] = [];
+    for await (const line of createInterface({ input: stream })) {
+      if (!line.includes('"begins"')) break;
+      steps.push(JSON.parse(line).answer.step);
+    }
+    expect(steps).toEqual(['command', 'command']);
+  });
+
   // i[verify helper.forget]
   it('cannot drop the last good files while the definition is installed or has a mistake', async () => {
     await ask(change);

@@ -387,15 +387,27 @@ describe('a signed app', () => {
       { state: 'baking', setbacks: [expect.stringMatching(/^prepare failed on/)] },
     ],
     [
+      'three times in a few seconds goes on',
+      'echo >> tried; test $(wc -l < tried) -gt 3',
+      { state: 'baking' },
+    ],
+    [
       'always is aborted',
       'exit 100',
-      { state: 'aborted', reason: expect.stringMatching(/3 times.*prepare exited with 100/) },
+      { state: 'aborted', reason: expect.stringMatching(/\d times.*prepare exited with 100/) },
     ],
   ])('on trial whose prepare fails %s', async (_, script, trial) => {
     const { assign, followed, run, node } = await start();
     await assign(signed('one'), { size: '1' });
     await followed();
-    await assign(signed('two', { prepare: shell(script) }), {}, '--try-on', node.fingerprint);
+    await assign(
+      signed('two', { prepare: shell(script) }),
+      {},
+      '--try-on',
+      node.fingerprint,
+      '--bake',
+      '50s',
+    );
     await soon(async () => JSON.parse(await run('trial', '--json'))).toMatchObject({ trial });
   });
 

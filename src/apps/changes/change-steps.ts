@@ -26,6 +26,7 @@ import {
   healthCheckName,
   isStepDue,
   isStoppableUnitFile,
+  isTemporary,
   operationSteps,
   paramVariable,
   runningUnit,
@@ -104,6 +105,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     earlier: earlierFiles(run, drafts, removable, open),
     tried: open?.tried ?? null,
   };
+  const mayTryLater = isJudged && entry.tried === null && definition.on_change !== null;
+  const earlierInvocation = mayTryLater ? yield* run.invocation() : null;
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
   const check = () => checkInPlace(run, checks.inPlace, news);
@@ -120,7 +123,9 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       : null);
   if (failure === null) {
     run.isTouched ||= progress.anyChanged;
-    return (yield* run.tell(news, progress)) ?? (yield* nameLeft(run));
+    const failed = yield* run.tell(news, progress);
+    if (failed !== null && earlierInvocation !== null) noteTryLater(run, failed, earlierInvocation);
+    return failed ?? (yield* nameLeft(run));
   }
   if (!isJournalled) return failure;
   const stuck = yield* putBack(run, entry);
@@ -130,6 +135,14 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     ...failure,
     message: `${failure.message}; and the earlier files are not back: ${stuck.message}`,
   };
+}
+
+// g[impl change.try-later]
+/** A server may be away for days, and the undo of each try must not restart a service that has never read the new files. */
+function noteTryLater(run: TaskRun, failure: ChangeFailure, earlierInvocation: string): void {
+  const open = isTemporary({ ...failure, exitCode: run.exitCode }) ? readEntry(run) : null;
+  const unwritten = open && writeJournal(run, { ...open, earlierInvocation });
+  if (unwritten !== null) run.remarks.push(unwritten.message);
 }
 
 // i[impl app.undo]
@@ -171,6 +184,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   run.isTouched ||= restored.anyChanged;
   run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
   if (restored.failure !== null) return restored.failure;
+  run.goodInvocation = open?.earlierInvocation ?? null;
   const progress = {
     reason,
     anyRendered: entry.earlier.length > 0,

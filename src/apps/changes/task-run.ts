@@ -92,6 +92,8 @@ export class TaskRun {
   hasNewFiles = false;
   /** An earlier process of the node has run the command, so only the steps after it are left. */
   isCommandDone = false;
+  /** The start of the app's unit that already runs the state of this task. */
+  goodInvocation: string | null = null;
   commandSucceeded: () => void = () => {};
   /** The secret values that the task has received; null before it received any values, as in a recovery. */
   secrets: readonly string[] | null;
@@ -119,6 +121,11 @@ export class TaskRun {
 
   get app(): string {
     return this.definition.name;
+  }
+
+  /** Of the last command or check. */
+  get exitCode(): number | null {
+    return this.#exit.exitCode;
   }
 
   get runIds(): readonly string[] {
@@ -172,8 +179,10 @@ export class TaskRun {
     for (const step of operationSteps(this.definition, operation)) {
       if (step.kind === 'render') continue;
       const name = step.kind === 'command' ? operation : step.kind;
+      const isNeedless = step.kind === 'restart' && (yield* this.#runsUnchanged(step.restart));
       const isDue =
-        isStepDue(step, progress) || (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
+        (isStepDue(step, progress) && !isNeedless) ||
+        (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
       if (!isDue) continue;
       // Before `begins`, from which on the end of the node counts as a restart that succeeded.
       const stale = step.kind === 'restart' ? yield* this.#reloadUnits(step.restart.unit) : null;
@@ -321,12 +330,24 @@ export class TaskRun {
 
   /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
   *noteInvocation(): Steps<void> {
-    const { restart, confirm } = this.definition;
-    if (restart === null || (confirm?.for_ms ?? 0) === 0) return;
+    const invocation = (this.definition.confirm?.for_ms ?? 0) === 0 ? null : yield* this.invocation();
+    if (invocation !== null) this.#probed = { invocation };
+  }
+
+  /** Names the present start of the app's unit; null when that is unknown. */
+  *invocation(): Steps<string | null> {
+    const { restart } = this.definition;
+    if (restart === null) return null;
     const outcome = yield* this.#program<ActionOutcome<string | null>>((resume) =>
       this.parts.actions.unitInvocation({ id: `${this.#id}-unit`, unit: restart.unit }, resume),
     );
-    if (outcome?.ok === true && outcome.result !== null) this.#probed = { invocation: outcome.result };
+    return outcome?.ok === true ? outcome.result : null;
+  }
+
+  /** A unit that reloads is always told: that interrupts nothing, and somebody else's reload leaves no trace. */
+  *#runsUnchanged({ action }: AppRestart): Steps<boolean> {
+    const isKnown = this.goodInvocation !== null && !action.startsWith('reload');
+    return isKnown && (yield* this.invocation()) === this.goodInvocation;
   }
 
   known(target: string): AppFileRow | null {

@@ -191,6 +191,12 @@ export function isTemporary(
   return failure?.exitCode === tryLaterExitCode && (failure.step === 'on_change' || failure.step === 'check');
 }
 
+/** The change is undone only until its next try. A release up to 0.4.0 has undone it for good. */
+export function triesLater(phase: AppPhase): boolean {
+  const cause = causeIn(phase);
+  return isTemporary(cause) && cause?.isFinal !== true && undoneIn(phase)?.retry !== 'never';
+}
+
 export type ProbeDirection = 'outbound' | 'inbound';
 
 /** The member that a new connection reached just before the change. */

@@ -1,4 +1,5 @@
 /** The texts for operators about the state of a member, with advice. */
+import { isTemporary } from '../../apps/rules/index.ts';
 import type { MemberStanding } from '../../operator/index.ts';
 import {
   type AppTrouble,
@@ -342,6 +343,10 @@ export function causeField(causes: ReadonlyMap<string, LikelyCause>, app: string
 // g[impl report.advice]
 /** Advice that begins on the leader. Null where only somebody on site can help, as with a hold, which no version ends. */
 function adviceOnLeader(trouble: AppTrouble, member: Described, machine: Machine): Wording | null {
+  const { app, code, count, exit = null } = trouble;
+  // Only an undone change that is tried again has a count. An older member takes 75 for a failure like any other.
+  if (code === 'app-rolled-back' && count !== undefined && isTemporary({ ...trouble, exitCode: exit }))
+    return say`wait: ${app} tries again by itself, or ${run(ctlStep('retry', app, '--on', member))} to try now`;
   const byRetry = member.canRetry === true ? adviceWithRetry(trouble, member, machine) : null;
   return byRetry ?? (member.isHere === true ? null : adviceWithoutRetry(trouble, member, machine));
 }

@@ -1,7 +1,7 @@
 /** Lists the current problems of a node with advice, for `grove status` and the page. */
 
 import { noticesOf } from '../../../actors/index.ts';
-import { failureCode } from '../../apps/rules/index.ts';
+import { failureCode, triesLater } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
 import {
@@ -91,6 +91,8 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const failing = failed.map(({ app, installed, held, attempts, lastError, step }): Problem => {
     const failure = { app, error: lastError ?? '' };
     const code = failureCode({ isStopped: held, isUndone: undone.has(app), installed, step });
+    const row = code === 'app-rolled-back' ? apps.app(app) : null;
+    if (row !== null) return problemOf('app-rolled-back', { ...failure, triesLater: triesLater(row.phase) });
     return code === 'app-failing' ? problemOf(code, failure, attempts) : problemOf(code, failure);
   });
   const misfits = apps

@@ -284,8 +284,8 @@ export const problemTable = {
   'app-rolled-back': {
     gravity: 'warning',
     title: 'An app undid a change',
-    words: ({ app, error }: AppFailure) =>
-      say`${app} undid a change: ${error}. It has its last good values: set another value, or ${run(step('apps retry', app))}`,
+    words: ({ app, error, triesLater }: AppFailure & { readonly triesLater?: boolean }) =>
+      say`${app} undid a change: ${error}. It has its last good values${triesLater ? ', and tries again by itself: wait' : ': set another value'}, or ${run(step('apps retry', app))}`,
     memberIs: 'failing',
     ofApp: ({ app, names, failure }, member) => ({
       reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':', failure)}`,

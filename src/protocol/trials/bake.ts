@@ -59,6 +59,15 @@ export interface Bake {
 /** One setback may be a busy machine or a power cut. So many fail the trial. */
 export const setbacksMax = 3;
 
+const setbackSpanMsMin = 5_000;
+const setbackSpanMsMax = 60_000;
+
+// g[impl trial.retried]
+/** The retries of a run that fail within this time are one setback. The back-off begins at a second, and no mirror is back that soon. */
+export function setbackSpanMs(bakeMs: number): number {
+  return Math.min(setbackSpanMsMax, Math.max(setbackSpanMsMin, bakeMs / 10));
+}
+
 // g[impl trial.bake] g[impl trial.silence]
 export function advanceBake(
   earlier: Bake | null,

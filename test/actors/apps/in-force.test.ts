@@ -15,6 +15,7 @@ const minuteMs = 60_000;
 const target = '/etc/web.conf';
 const commandOf = (...command: string[]) => ({ command, timeout_ms: 60 * minuteMs, working_directory: null });
 const confirm = { command: commandOf('health'), link: false, for_ms: 0, within_ms: 5_000 };
+const restart = { unit: 'web', action: 'restart', timeout_ms: 1_000 } as const;
 const web = (change: Partial<AppDefinition> = {}) =>
   appOf('web', {
     params: [paramOf('release')],
@@ -432,6 +433,28 @@ describe('a command that exits with 75', () => {
     expect([machine.runs, stateOfMember()]).toEqual(['one new', 'up-to-date']);
   });
 
+  it('restarts the unit for its undo only when that has started with the new files', async () => {
+    let starts = 0;
+    member.hooks.invocation = () => `${starts}`;
+    await begin({ restart });
+    failDownload();
+    await publish('new', 2 * minuteMs);
+    expect([tries(), member.hooks.restarted.length]).toEqual([5, 1]);
+    member.hooks.invocation = () => `${starts++}`;
+    grove.advance(minuteMs);
+    expect([tries(), member.hooks.restarted.length]).toEqual([6, 2]);
+  });
+
+  it('is no reason to publish another value', async () => {
+    await begin();
+    failDownload();
+    await publish('new', 100_000);
+    for (const words of [problemsOf(member), rollout(leader)].map((answer) => JSON.stringify(answer))) {
+      expect(words).toContain('tries again by itself');
+      expect(words).not.toContain('another value');
+    }
+  });
+
   it('is not tried again once the grove has gone back', async () => {
     await begin();
     failDownload();
@@ -507,8 +530,45 @@ describe('a stop during the flush after a command', () => {
     expect([machine.ran, stateOfMember()]).toEqual([['apt two', 'two good'], 'up-to-date']);
   });
 
+  it.each([
+    [1_000, ['one new'], 'up-to-date'],
+    [6_000, ['one new', 'one good'], 'failing'],
+  ])(
+    'makes up for a restart that was refused %i ms before, if that is within five seconds',
+    async (ms, ran, state) => {
+      await begin({ user, restart });
+      vi.spyOn(member.hooks, 'restartUnit').mockImplementationOnce((_request, done) => {
+        done({ ok: false, failure: { kind: 'exit', message: 'the transaction is destructive' } });
+        return () => {};
+      });
+      await publish('new', ms);
+      const { restarted } = member.hooks;
+      await start();
+      const restarts = restarted.length + member.hooks.restarted.length;
+      expect([machine.ran, restarts, stateOfMember()]).toEqual([ran, 2, state]);
+    },
+  );
+
+  it.each([
+    [0, ['one new']],
+    [1, ['one new', 'one new']],
+  ])('waits for a command that exits a moment later with %i, and undoes nothing', async (exitCode, ran) => {
+    await begin();
+    machine.manners.restart = { exitCode, ms: 1_200 };
+    await publish('new');
+    let hasWaited = false;
+    void member.system.awaitCommands().then(() => {
+      hasWaited = true;
+    });
+    for (let steps = 0; steps < 10 && !(await Promise.resolve().then(() => hasWaited)); steps += 1)
+      grove.advance(100);
+    machine.manners = {};
+    await start();
+    expect([machine.ran, stateOfMember()]).toEqual([ran, 'up-to-date']);
+  });
+
   it('still restarts the unit, and runs the command for the next value', async () => {
-    await begin({ user, restart: { unit: 'web', action: 'restart', timeout_ms: 1_000 } });
+    await begin({ user, restart });
     slowDisk();
     await publish('new');
     await reboot();

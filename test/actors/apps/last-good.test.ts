@@ -499,6 +499,15 @@ describe('the phase of an app', () => {
     expect([state()[0], phase()]).toEqual([text, after]);
   });
 
+  it('is that of a trial also without a probation, so that an abort brings the last good value back', async () => {
+    await ask({ what: 'remove' });
+    await apply({ confirm: undefined });
+    const end = await tryRelease('new');
+    expect([phase(), state()[0]]).toEqual(['baking', 'new']);
+    await end('abort');
+    expect(state()).toEqual(['good', 'idle']);
+  });
+
   it('stays while the disk refuses the next one', async () => {
     await publish('health');
     const full = fillDisk();

@@ -1150,8 +1150,22 @@ describe('two apps that follow one param', () => {
 
 // g[verify trial.retried]
 it.each([
+  [10_000, 'promoted'],
+  [bakeMs, 'aborted'],
+])('a trial in which the change and its undo exit with 75 for %i ms is %s', async (outageMs, state) => {
+  await install();
+  one.hooks.manner = ({ environment: { OPERATION } }) => ({ exitCode: OPERATION === 'on_change' ? 75 : 0 });
+  await tryRelease('1.6');
+  grove.advance(outageMs);
+  one.hooks.manner = () => ({});
+  grove.advance(3 * bakeMs);
+  expect((await status()).state).toBe(state);
+});
+
+// g[verify trial.retried]
+it.each([
   [2, 'promoted'],
-  [3, 'aborted'],
+  [4, 'aborted'],
 ])('a trial in which a command exits %i times with 75 is %s', async (times, state) => {
   await install();
   let tries = 0;
