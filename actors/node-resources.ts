@@ -2,7 +2,7 @@
 
 import type { KnownReport, PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
-import type { AppResources } from './apps/app-resources.ts';
+import type { AppResources, CreateUndo } from './apps/app-resources.ts';
 import type { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, NodePorts } from './grove-ports.ts';
 import type { WiredEnrolmentLines } from './links/enrolment-lines.ts';
@@ -39,6 +39,7 @@ export interface NodeResources extends AppResources {
 
   /** The node is on a metered line. */
   readonly metered: boolean;
+  readonly createUndo?: CreateUndo;
   readonly counters: GroveCounters;
   readonly log: GroveLog;
 }

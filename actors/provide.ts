@@ -16,6 +16,7 @@ import {
   trialMachine,
   workerMachine,
 } from '../machines/index.ts';
+import type { UndoActors } from './apps/app-resources.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
 import { checkerActor } from './apps/checker-actor.ts';
 import { offerDefinitionsActor } from './apps/offers-actor.ts';
@@ -44,7 +45,6 @@ import {
   storePayload,
 } from './payloads/store-actor.ts';
 import { readKeptGroveActor, reopenStoreActor } from './payloads/stored-grove.ts';
-import type { UndoActors } from './payloads/undo-unconfirmed.ts';
 import { verifyCandidate } from './payloads/verify-candidate.ts';
 import { actorOfEachNode, answeringAction, lastAnsweringAction, oncePerNode } from './per-node.ts';
 import { replacedActor } from './replaced/replaced-actor.ts';
@@ -96,7 +96,7 @@ function provideSupervisor() {
     actions: { postLife: ({ system }, notice) => post(system, 'supervisor', notice) },
     actors: {
       endpoint: actorOfEachNode(listenerActor),
-      bookkeeper: actorOfEachNode((resources) => bookkeeperActor(resources, provideApp)),
+      bookkeeper: actorOfEachNode(bookkeeperActor),
       replaced: actorOfEachNode(replacedActor),
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
@@ -117,7 +117,10 @@ function provideSupervisor() {
 }
 
 /** The three charts of an app. An app that is undone from the node's record brings some actors of its own. */
-function provideApp({ checker = actorOfEachNode(checkerActor), ...ofWorker }: Partial<UndoActors> = {}) {
+export function provideApp({
+  checker = actorOfEachNode(checkerActor),
+  ...ofWorker
+}: Partial<UndoActors> = {}) {
   const worker = workerMachine.provide({
     actors: {
       recordStart: actorOfEachNode(recordStartActor),

@@ -67,7 +67,7 @@ import { previewChange } from './payloads/preview-change.ts';
 import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
-import { providedSupervisor } from './provide.ts';
+import { provideApp, providedSupervisor } from './provide.ts';
 import { completePorts } from './released.ts';
 import { delay } from './timers.ts';
 import { failedValuesIn, failuresKnown, noteLeftOut } from './trial/trial-memory.ts';
@@ -211,6 +211,8 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     reporter,
     lost,
     reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
+    createUndo: (parent, actors, seed) =>
+      createActor(provideApp(actors), { id: `undo.${seed.app}`, parent, input: seed }),
     reportOf: (fingerprint) => notices().reports?.known.get(fingerprint),
     counters,
     log,

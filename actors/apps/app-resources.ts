@@ -1,5 +1,7 @@
 /** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
 
+import type { AnyActorLogic, AnyActorRef } from 'xstate';
+import type { AppSeed } from '../../machines/apps/app-events.ts';
 import type { AppAsk, AppFailure } from '../../src/apps/rules/index.ts';
 import type { ChangeOutcome } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
@@ -40,6 +42,18 @@ export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNew
 
 /** The outcomes of operations by operation id, until they are stored. */
 export type OperationOutcomes = Map<number, OperationOutcome>;
+
+/** The actors in which an app differs that is undone from the node's record. */
+export type UndoActors = {
+  readonly [Name in
+    | 'changeApp'
+    | 'runOperation'
+    | 'recordOperation'
+    | 'recordVerdict'
+    | 'checker']: AnyActorLogic;
+};
+/** Makes a child of `parent` from the charts of an app and these actors. */
+export type CreateUndo = (parent: AnyActorRef, actors: UndoActors, seed: AppSeed) => AnyActorRef;
 
 export interface AppResources {
   readonly asks: AppAsks;

@@ -18,7 +18,7 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
 import { endWayBack, floorOfWayBack } from './healing-notes.ts';
-import { type ProvideApp, type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
+import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
 import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
@@ -137,7 +137,7 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
  * Saves rows of the address book, peers' reports that this node was removed, and the end of a healing. A failed write is not retried,
  * because peers or the next start repeat it. It also passes on what the store finds out about its disk, and runs `undoUnconfirmed`.
  */
-export function bookkeeperActor({ ports, log }: UndoNeeds, provideApp?: ProvideApp) {
+export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'createUndo', never>) {
   const { store } = ports;
   const mendValues = () => {
     for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
@@ -145,7 +145,7 @@ export function bookkeeperActor({ ports, log }: UndoNeeds, provideApp?: ProvideA
   return callbackActor<BookSave | VoicesSave | WayBackEnded, Nothing>(
     ({ receive, sendBack, self, system, inbox }) => {
       const stopUndoing = whenStoreFails<(() => void) | undefined>(
-        () => provideApp && undoUnconfirmed({ ports, log }, self, provideApp),
+        () => createUndo && undoUnconfirmed({ ports, log }, self, createUndo),
         (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
       receive((event) => {

@@ -12,7 +12,7 @@
  * app's machine takes over, and when the node leaves its grove.
  */
 
-import { type AnyActorLogic, type AnyActorRef, createActor } from 'xstate';
+import type { AnyActorRef } from 'xstate';
 import type {
   ChangeDone,
   RecordDone,
@@ -40,6 +40,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { ChangeHandler, ChangeOutcome, CompleteStore, RunningTask } from '../../src/ports/index.ts';
 import type { RecordedApp, UnconfirmedChange } from '../../src/ports/store-care.ts';
+import type { CreateUndo, UndoActors } from '../apps/app-resources.ts';
 import { ChangePace, noteProbe } from '../apps/change-pace.ts';
 import { filesOfOthers } from '../apps/file-owners.ts';
 import { lateFailure } from '../apps/health-check.ts';
@@ -49,16 +50,6 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'signer' | 'changes' | 'secrets'>;
-export type UndoActors = {
-  readonly [Name in
-    | 'changeApp'
-    | 'runOperation'
-    | 'recordOperation'
-    | 'recordVerdict'
-    | 'checker']: AnyActorLogic;
-};
-/** Gives the charts of an app these actors. */
-export type ProvideApp = (actors: UndoActors) => AnyActorLogic;
 
 /** Nobody can hold or fix a withdrawn app, so its undo is given up after so many failures. */
 const withdrawnFailuresMax = 3;
@@ -73,12 +64,12 @@ const freshSeed = {
 const noRoutineChecks = { waitMs: null, lapseMs: null, isInDoubt: false };
 
 /** Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops them. */
-export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef, provideApp: ProvideApp): () => void {
+export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef, createUndo: CreateUndo): () => void {
   const undos = (needs.ports.store.notes().unconfirmedApps ?? []).flatMap((app) => {
     if (!app.unconfirmed) return [];
-    const input: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
-    const logic = provideApp(actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo)));
-    const undo: AnyActorRef = createActor(logic, { id: `undo.${app.name}`, parent, input });
+    const seed: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
+    const actors = actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo));
+    const undo = createUndo(parent, actors, seed);
     return [undo];
   });
   for (const undo of undos) undo.start();

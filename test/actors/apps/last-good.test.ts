@@ -501,7 +501,8 @@ describe('the phase of an app', () => {
 
   it('is that of a trial also without a probation, so that an abort brings the last good value back', async () => {
     await ask({ what: 'remove' });
-    await apply({ confirm: undefined });
+    const { confirm: _confirm, ...definition } = web();
+    await ask({ what: 'apply', definition });
     const end = await tryRelease('new');
     expect([phase(), state()[0]]).toEqual(['baking', 'new']);
     await end('abort');
