@@ -2,6 +2,7 @@
 
 import type { KnownReport, PreparedKeys } from '../src/protocol/index.ts';
 import type { Version } from '../src/protocol/types.ts';
+import type { DiagnosisOutcome } from '../src/protocol/wire/diagnosis.ts';
 import type { AppResources, CreateUndo } from './apps/app-resources.ts';
 import type { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, NodePorts } from './grove-ports.ts';
@@ -33,6 +34,8 @@ export interface NodeResources extends AppResources {
 
   /** By request id. */
   readonly secretInputs: Map<string, SecretInput>;
+  /** By id: the callbacks of operators who wait for a diagnosis. */
+  readonly diagnoses: Map<string, (outcome: DiagnosisOutcome) => void>;
   /** The public key in the newest report of a member; null without a report. */
   readonly reportedKey: (fingerprint: string) => string | null;
   readonly reportOf: (fingerprint: string) => KnownReport | undefined;

@@ -19,6 +19,7 @@ import {
 import type { UndoActors } from './apps/app-resources.ts';
 import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
 import { checkerActor } from './apps/checker-actor.ts';
+import { diagnosesActor } from './apps/diagnoses-actor.ts';
 import { offerDefinitionsActor } from './apps/offers-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
 import { phaseActions } from './apps/phase-writer.ts';
@@ -100,6 +101,7 @@ function provideSupervisor() {
       replaced: actorOfEachNode(replacedActor),
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
+      diagnoses: actorOfEachNode(diagnosesActor),
       departGrove: actorOfEachNode(departGroveActor),
       reopenStore: actorOfEachNode(reopenStoreActor),
       readKeptGrove: actorOfEachNode(readKeptGroveActor),

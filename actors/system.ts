@@ -10,6 +10,7 @@ import type { GroveEvent } from '../machines/grove-events.ts';
 import {
   appDelays,
   bookkeeperName,
+  diagnosesName,
   healthOfApp,
   isAnyAppOperating,
   replacedName,
@@ -18,6 +19,7 @@ import {
   supervisorName,
   withSender,
 } from '../machines/index.ts';
+import type { DiagnosisAsked } from '../machines/peer/peer-events.ts';
 import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 import type { AppAsk } from '../src/apps/rules/app-types.ts';
@@ -42,6 +44,7 @@ import type {
   Verdict,
   Version,
 } from '../src/protocol/types.ts';
+import type { DiagnosisOutcome } from '../src/protocol/wire/diagnosis.ts';
 import { createAppResources } from './apps/app-resources.ts';
 import { type AppSurvey, createAppSurvey } from './apps/app-survey.ts';
 import { secretText, unreadableSecrets } from './apps/grove-value.ts';
@@ -161,6 +164,8 @@ export interface GroveSystem {
   requestApp(asked: AppAsked): Promise<SettledRequest>;
   /** Before a stop: gives the commands of apps a moment to exit. A run that fails from now on counts as interrupted. */
   awaitCommands?(): Promise<void>;
+  /** On the leader. `route`: fingerprints from this node to the member, each linked with the next. Never rejects. */
+  diagnose?(app: string, route: readonly string[]): Promise<DiagnosisOutcome>;
   /** Closes the links in an orderly way, stops every actor, and then calls `done`. Idempotent. */
   shutDown(done: () => void): void;
   /** Stops the node and resolves when it has stopped. Never rejects. */
@@ -210,6 +215,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     shelf,
     reporter,
     lost,
+    diagnoses: new Map(),
     reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
     createUndo: (parent, actors, seed) =>
       createActor(provideApp(actors), { id: `undo.${seed.app}`, parent, input: seed }),
@@ -334,6 +340,13 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       apps.pace.isNodeStopping = true;
       if (isAnyAppOperating(supervisor.system)) await delay(ports.clock, appDelays.stopGrace);
     },
+    diagnose: (app, route) =>
+      new Promise((resolve) => {
+        const [id, actor] = [ports.random.uuid(), supervisor.system.get(diagnosesName)];
+        if (actor?.getSnapshot().status !== 'active') return resolve({ ok: false, reason: 'busy' });
+        resources.diagnoses.set(id, resolve);
+        sendFrom<DiagnosisAsked>(supervisor, actor, { type: 'diagnosis.asked', id, app, route });
+      }),
     shutDown: end,
     stop: () => new Promise((resolve) => end(resolve)),
   };

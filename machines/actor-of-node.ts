@@ -14,6 +14,7 @@ export const reportsName = 'reports';
 export const replacedName = 'replaced';
 export const enrolmentsName = 'enrolments';
 export const probesName = 'probes';
+export const diagnosesName = 'diagnoses';
 export const actuatorName = 'paramActuator';
 export const trialName = 'trial';
 

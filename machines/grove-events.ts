@@ -25,6 +25,8 @@ interface GroveEventShapes {
   'grove.identity-conflict': { fp: string };
   /** The leader asked this node to retry its failed apps. */
   'grove.retry-asked': { seq: number; app: string | null; param: string | null };
+  /** The leader asked this node to restart an app. */
+  'grove.restart-asked': { seq: number; app: string };
   /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
   /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
@@ -138,6 +140,7 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.fork-detected',
   'grove.identity-conflict',
   'grove.retry-asked',
+  'grove.restart-asked',
   'grove.leader-state-recovered',
   'grove.leader-replaced',
   'grove.joined',

@@ -49,7 +49,12 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   for (const { app, installed } of followers) if (!installed) mark(app, { lacksInstall: true });
   // Values that fail in a trial were delivered, and the store says so until the steps of their undo have ended.
   const behind = [...apps.pending(), ...safety.filter(({ isUndoing }) => isUndoing)];
-  const undelivered = new Set([...behind.map(({ app }) => app), ...apps.untoldApps(), ...awaited]);
+  const undelivered = new Set([
+    ...behind.map(({ app }) => app),
+    ...apps.untoldApps(),
+    ...apps.dueRestarts(),
+    ...awaited,
+  ]);
   const mayLackValue = apps.listing.needingOwnValues([...undelivered]);
   for (const app of undelivered)
     mark(app, {

@@ -15,6 +15,7 @@ import {
   applyBrake,
   beforeEnd,
   beforeReturn,
+  canRestart,
   type Decision,
   decide,
   effectiveValues,
@@ -28,6 +29,7 @@ import {
   type PhaseEvent,
   planChange,
   untoldChanges,
+  withRestart,
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, NewOperation } from '../../src/ports/index.ts';
@@ -163,6 +165,8 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   readonly assignment: Assignment | null;
   /** An operator wants every step to run, whether a value has changed or not. */
   readonly isRunAsked: boolean;
+  /** That operator is the leader's. */
+  readonly isRestart: boolean;
   readonly leavesInstall: boolean;
 }
 
@@ -175,19 +179,21 @@ function consider(
 ): Verdict<Decided | 'ends', Refusal> {
   const { store, clock } = parts.ports;
   const app = row.definition.name;
-  const ask = request?.ask ?? null;
+  // A restart is `apps run` with the state in force: the grove's newer values and definition keep their own pace.
+  const isRestart = request === undefined && row.isRestartDue === true && canRestart(row);
+  const ask: AppAsk | null = isRestart ? { what: 'run' } : (request?.ask ?? null);
   const brake = applyBrake(row, ask, clock.now());
   if (!brake.ok) return brake;
   const braked = { ...row, ...brake.value };
   const asked = ask === null ? null : changeOf(parts, ask, braked);
   if (asked !== null && !asked.ok) return asked;
   const assignment = ask?.what === 'apply' ? null : assignmentOf(store.apps, row);
-  const assigned = dueDefinition(assignment, braked, ask);
+  const assigned = isRestart ? null : dueDefinition(assignment, braked, ask);
   const isEnding = assignment?.is === 'withdrawn' && ask === null && braked.hold === null;
   const undo = isEnding ? beforeEnd(braked) : assigned && beforeReturn(braked, assigned);
   if (isEnding && undo === null) return { ok: true, value: 'ends' };
   const next = ask?.what === 'apply' ? ask.definition : assigned;
-  const isWithheld = assigned === null && keepsValuesWaiting(assignment);
+  const isWithheld = isRestart || (assigned === null && keepsValuesWaiting(assignment));
   const begun =
     next === null
       ? ({ ok: true, value: asItIs(parts, braked, isWithheld) } as const)
@@ -204,7 +210,7 @@ function consider(
   const isGood =
     (hasSpread || awaitsSecret || isGoingBack(row.phase)) &&
     isLastGood(parts, row, withValues(held, values, generation));
-  const decision =
+  const plain =
     undo ??
     decide(
       { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
@@ -228,6 +234,7 @@ function consider(
             : takesDefinitionBack(parts, assigned)),
       },
     );
+  const decision = withRestart(braked, plain, isRestart);
   const plan = decision.plan ?? {
     map: null,
     values: [],
@@ -248,6 +255,7 @@ function consider(
       : causeOf(parts, app, plan, installAgain, assignedSeq));
   const marks = {
     events: [...(brake.value.events ?? []), ...(decision.events ?? [])],
+    isRestart,
     isRunAsked: asked?.value?.kind === 'run',
     leavesInstall:
       decision.run === 'prepare' && isInstallDue(braked, { ask: ask?.what ?? null, installAgain }),
@@ -415,7 +423,7 @@ function changeMade(
   const { row, plan, actor, request, redefinition, decision, hold } = decided;
   const app = row.definition.name;
   const ofHold = holdEvents(row, { hold }, request);
-  if (decision.plan !== null) parts.pace.taken(app);
+  if (decision.plan !== null && !decided.isRestart) parts.pace.taken(app);
   if (ofHold.length > 0) parts.files.look(app);
   if (redefinition !== null) parts.files.changed(app);
   const started = operation === null || id === null ? [] : [operationStarted(app, id, operation)];
@@ -424,7 +432,7 @@ function changeMade(
     operation: operation === null || id === null ? null : { id, kind: operation.kind, ...marksOf(decided) },
     attempts: plan.told ? 0 : row.attempts + (operation === null ? 0 : 1),
     value: answerOf(decided, operation),
-    ...(request !== undefined && leavesWork(decided) && { leavesWork: true }),
+    ...((decided.isRestart || (request !== undefined && leavesWork(decided))) && { leavesWork: true }),
     ...(decided.leavesInstall && { leavesInstall: true }),
     events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
   };
@@ -433,6 +441,7 @@ function changeMade(
 function leavesWork({ row, decision, assignment, redefinition }: Decided): boolean {
   return (
     (row.isRetryDue === true && decision.isRetryDue !== false) ||
+    (row.isRestartDue === true && decision.isRestartDue !== false) ||
     (isAwaited(assignment) && redefinition === null)
   );
 }

@@ -129,6 +129,7 @@ export function registryActor(parts: RegistryNeeds) {
         case 'pending.find':
           findAssigned();
           for (const app of parts.ports.store.apps.dueRetries()) unwoken.set(app, []);
+          for (const app of parts.ports.store.apps.dueRestarts()) unwoken.set(app, []);
           for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
           wake();
           break;

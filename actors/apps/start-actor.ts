@@ -98,6 +98,7 @@ export function workAtStart(
 export function needsDecision(row: AppRow): boolean {
   return (
     row.isRetryDue === true ||
+    row.isRestartDue === true ||
     row.phase.is !== 'settled' ||
     row.hold !== null ||
     row.triedParams.length > 0 ||

@@ -6,6 +6,7 @@
 import type { AnyActorRef } from 'xstate';
 import type { ReportsHeard } from '../../machines/gossip-events.ts';
 import {
+  diagnosesName,
   endpointName,
   enrolmentsName,
   probesName,
@@ -14,6 +15,7 @@ import {
   sendFrom,
 } from '../../machines/index.ts';
 import type {
+  DiagnosisHeard,
   EnrolmentHeard,
   PeerToWire,
   ProbeHeard,
@@ -27,6 +29,7 @@ import {
   type ChunkMessage,
   closeCodes,
   countedValues,
+  type DiagnosisMessage,
   type EnrolmentMessage,
   encodeProbe,
   formatTimestamp,
@@ -65,6 +68,7 @@ type SideMessage =
   | ProbeMessage
   | ReplacedMessage
   | SetAsideMessage
+  | DiagnosisMessage
   | EnrolmentMessage
   | RosterMessage;
 
@@ -159,6 +163,12 @@ export function wireActor(needs: WireNeeds) {
               linkId: link.id,
               message: event,
             });
+          else if (event.type === 'diagnosis')
+            sendFrom<DiagnosisHeard>(self, system.get(diagnosesName), {
+              type: 'diagnosis.heard',
+              linkId: link.id,
+              message: event,
+            });
           else if (event.type === 'enrolment')
             sendFrom<EnrolmentHeard>(self, system.get(enrolmentsName), {
               type: 'enrolment.heard',
@@ -203,7 +213,7 @@ export function wireActor(needs: WireNeeds) {
           link.close(event.code, event.reason);
         } else if (event.type === 'version' && 'hash' in event) {
           sendOrHold(event);
-        } else if (event.type === 'enrolment') {
+        } else if (event.type === 'enrolment' || event.type === 'diagnosis') {
           link.send(utf8Bytes(JSON.stringify(event)));
         } else if (event.type === 'probe') {
           link.send(encodeProbe(event));

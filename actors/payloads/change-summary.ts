@@ -36,7 +36,7 @@ export function summaryOf(change: PublishRequest['change']): string {
     case 'capacity':
       return `set the capacity to ${change.bytes} bytes`;
     case 'retry':
-      return `retry ${describeRetry(change.scope, { members: [] })}`;
+      return `${change.scope.restart ? 'restart' : 'retry'} ${describeRetry(change.scope, { members: [] })}`;
     case 'params':
       return editSummary({ set: change.set, unset: change.unset.map((name) => ({ name })) });
     case 'settings': {

@@ -139,8 +139,9 @@ function prepare(
   const asked = ownRetries(needs.ports, before?.payload ?? null, payload);
   if (asked !== null) {
     commit.retriedApps = asked.apps;
+    commit.restartedApps = asked.restartedApps;
     commit.notes = { ...commit.notes, ...asked.notes };
-    committed.retries = asked.retries;
+    if (asked.retries.length > 0) committed.retries = asked.retries;
   }
   if (shared !== undefined && before !== null) {
     commit.sharedUpTo = shared;

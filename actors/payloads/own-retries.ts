@@ -1,7 +1,7 @@
-/** Finds the leader's requests to retry that are new to this node. The commit of their payload stores their effect too. */
-import { hasSomethingToRetry } from '../../src/apps/rules/index.ts';
+/** Finds the leader's requests to retry or restart that are new to this node. The commit of their payload stores their effect too. */
+import { canRestart, hasSomethingToRetry } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
-import { askedBy, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
+import { askedBy, groupDigest, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 
@@ -9,6 +9,7 @@ export interface OwnRetries {
   readonly retries: readonly Retry[];
   /** The apps that have to be tried again. */
   readonly apps: readonly string[];
+  readonly restartedApps: readonly string[];
   readonly notes: GroveNotes;
 }
 
@@ -21,25 +22,52 @@ export function ownRetries(
   previous: Payload | null,
   next: Payload,
 ): OwnRetries | null {
-  if (next.retries === undefined || previous === null || next.retries === previous.retries) return null;
-  const held = new Set(previous.retries?.map(retryId));
+  if (next.retries === undefined) return null;
+  const held = new Set(previous?.retries?.map(retryId));
   const arrived = next.retries.filter((retry) => !held.has(retryId(retry)));
   if (arrived.length === 0 || !next.members.some(({ fp }) => fp === fingerprint)) return null;
   // A restored leader, or a standby that was behind, brings back requests that a later one had replaced.
-  const taken = store.notes().retriesTaken ?? [];
-  const retries = arrived.filter(
-    (retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint),
+  const notes = store.notes();
+  const taken = notes.retriesTaken ?? [];
+  const own = arrived.filter((retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint));
+  if (own.length === 0) return null;
+  const retries = own.filter((request) =>
+    request.restart ? isNewRestart(request, notes, { previous, next, fingerprint }) : previous !== null,
   );
-  if (retries.length === 0) return null;
-  const apps = store.apps
-    .apps()
-    .filter((row) => hasSomethingToRetry(row) && retries.some((retry) => names(retry, row, store.apps)))
-    .map(({ definition }) => definition.name);
+  const named = (isConcerned: (row: AppRow) => boolean, restart?: true) =>
+    store.apps
+      .apps()
+      .filter(
+        (row) =>
+          isConcerned(row) && retries.some((one) => one.restart === restart && names(one, row, store.apps)),
+      )
+      .map(({ definition }) => definition.name);
   return {
     retries,
-    apps,
-    notes: { retriesTaken: [...taken, ...retries.map(retryId)].slice(-rememberedMax) },
+    apps: named(hasSomethingToRetry),
+    restartedApps: named(canRestart, true),
+    // A restore with a clock that is years ahead must not swallow every later restart.
+    notes: { retriesTaken: [...taken, ...own.map(retryId)].slice(-rememberedMax), restoredAt: null },
   };
+}
+
+// g[impl restart.once]
+/** A needless retry runs nothing, but a needless restart interrupts a service. So it has to be ruled out also where the note of taken requests is lost. */
+function isNewRestart(
+  request: Retry,
+  { wayBack, restoredAt }: GroveNotes,
+  { previous, next, fingerprint }: { previous: Payload | null; next: Payload; fingerprint: string },
+): boolean {
+  // A restore runs every app once.
+  if (restoredAt != null && request.at < restoredAt) return false;
+  // The record of a healed node has the newest version that it held before any run.
+  const healedFrom = wayBack?.groveId === next.grove_id ? wayBack.confirmed : null;
+  if (healedFrom === null ? previous === null : request.seq <= healedFrom.seq) return false;
+  // A member that was off may have entered the group after the request.
+  return (
+    request.group === groupDigest(next, request.on) ||
+    (previous !== null && askedBy(request, previous)(fingerprint))
+  );
 }
 
 // g[impl retry.scope]

@@ -13,6 +13,7 @@ import type {
   Version,
   VersionMessage,
 } from '../../src/protocol/types.ts';
+import type { DiagnosisMessage, DiagnosisSubject } from '../../src/protocol/wire/diagnosis.ts';
 import type { ProbeMessage } from '../../src/protocol/wire/probe-message.ts';
 
 export type CandidateOutcome =
@@ -82,6 +83,7 @@ export type PeerToWire =
   | ReplacedMessage
   | SetAsideMessage
   | ProbeMessage
+  | DiagnosisMessage
   | EnrolmentMessage
   | PeersMessage
   | AbortMessage
@@ -93,6 +95,18 @@ export type EnrolmentHeard = {
   readonly type: 'enrolment.heard';
   readonly linkId: string;
   readonly message: EnrolmentMessage;
+};
+
+// Operator → diagnoses.
+/** An operator's request. Its callback is in the resource `diagnoses`. */
+export type DiagnosisAsked = { readonly type: 'diagnosis.asked' } & DiagnosisSubject;
+
+// Wire → diagnoses.
+/** A step of a diagnosis, for this node or for the next one on its route. */
+export type DiagnosisHeard = {
+  readonly type: 'diagnosis.heard';
+  readonly linkId: string;
+  readonly message: DiagnosisMessage;
 };
 
 // Wire → probes.

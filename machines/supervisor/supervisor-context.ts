@@ -140,6 +140,7 @@ export type ServiceName =
   | 'reports'
   | 'replaced'
   | 'probes'
+  | 'diagnoses'
   | 'enrolments'
   | 'dialLoop'
   | 'bookkeeper'

@@ -195,7 +195,8 @@ export function reportApplied(
   return retries === undefined ? effects : [...effects, ...retries.map(retryAsked)];
 }
 
-function retryAsked({ seq, app, param }: Retry): SupervisorEffect {
+function retryAsked({ seq, app, param, restart }: Retry): SupervisorEffect {
+  if (restart && app !== undefined) return { do: 'emit', event: { type: 'grove.restart-asked', seq, app } };
   return { do: 'emit', event: { type: 'grove.retry-asked', seq, app: app ?? null, param: param ?? null } };
 }
 

@@ -25,6 +25,7 @@ const services: readonly ServiceName[] = [
   'reports',
   'replaced',
   'probes',
+  'diagnoses',
   'enrolments',
   'dialLoop',
   'paramActuator',

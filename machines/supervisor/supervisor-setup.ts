@@ -13,7 +13,14 @@ import { interpreter } from '../interpreter.ts';
 import type { NodeChanged } from '../links/links-events.ts';
 import { linksMachine } from '../links/links-machine.ts';
 import type { LifeNotice } from '../notices.ts';
-import type { EnrolmentHeard, LinkEnded, LinkReady, ProbeHeard } from '../peer/peer-events.ts';
+import type {
+  DiagnosisAsked,
+  DiagnosisHeard,
+  EnrolmentHeard,
+  LinkEnded,
+  LinkReady,
+  ProbeHeard,
+} from '../peer/peer-events.ts';
 import { publisherMachine } from '../publisher-machine.ts';
 import { concernsReplaced, type ToReplaced } from '../replaced-events.ts';
 import { trialMachine } from '../trial/trial-machine.ts';
@@ -45,6 +52,7 @@ const actors = {
   replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
   enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard | LinkReady | LinkEnded>('enrolments'),
   probes: unprovidedActor<Record<never, never>, ProbeHeard>('probes'),
+  diagnoses: unprovidedActor<Record<never, never>, DiagnosisAsked | DiagnosisHeard>('diagnoses'),
   departGrove: unprovidedActor<{ readonly keepsRows?: true }>('departGrove'),
   readKeptGrove: unprovidedActor<{ readonly actor: RequestActor }>('readKeptGrove'),
   applier: applierMachine,

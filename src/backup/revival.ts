@@ -31,6 +31,7 @@ export function revive(
     store.appendAudit({ at, actor, method: 'restore', summary: 'restored from a backup' });
     const tokensEnded = store.enrolments.withdrawRestored(at);
     beginRollCall(store);
+    store.keepNotes({ restoredAt: at });
     const listed = [...parseKeysFile(bytesOf(keysFileName)).keys, ...store.operatorKeys.list()];
     const labels = new Map(listed.map(({ fingerprint, label }) => [fingerprint, label]));
     store.operatorKeys.setUnconfirmed([...labels.keys()]);

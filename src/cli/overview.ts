@@ -29,6 +29,8 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
       ['history', 'list the versions and what each changed'],
       ['undo', 'undo (roll back) what one version changed'],
       ['retry', 'make members retry their failed or undone changes'],
+      ['restart', 'restart an app on a member or a group'],
+      ['diagnose', "print the output of an app's diagnose command on a member"],
       ['status', 'show the state of the grove and of this node'],
       ['page', 'serve the page for a browser on this machine'],
     ],

@@ -13,6 +13,7 @@ import type {
   CompareRequest,
   Comparison,
   ConfirmRequest,
+  DiagnoseRequest,
   OfferRefusal,
   RunningTask,
   UndoRequest,
@@ -24,6 +25,7 @@ export type Call =
   | { readonly method: 'change'; readonly request: ChangeRequest }
   | { readonly method: 'undo'; readonly request: UndoRequest }
   | { readonly method: 'confirm'; readonly request: ConfirmRequest }
+  | { readonly method: 'diagnose'; readonly request: DiagnoseRequest }
   | { readonly method: 'compare'; readonly request: CompareRequest }
   | { readonly method: 'prepare' | 'recover' | 'forget'; readonly request: AppTask };
 
@@ -71,6 +73,8 @@ export function performOn(changes: Required<AppChanges>): Perform {
         return changes.undo(call.request, handler);
       case 'confirm':
         return changes.confirm(call.request, handler);
+      case 'diagnose':
+        return changes.diagnose(call.request, handler);
       case 'compare':
         return changes.compare(call.request, (comparison) => void hear({ type: 'compared', comparison }));
       default:
@@ -93,6 +97,7 @@ export function portOf(perform: Perform): Required<AppChanges> {
     change: (request, handler) => task({ method: 'change', request }, handler, 'render'),
     undo: (request, handler) => task({ method: 'undo', request }, handler, 'render'),
     confirm: (request, handler) => task({ method: 'confirm', request }, handler, 'confirm'),
+    diagnose: (request, handler) => task({ method: 'diagnose', request }, handler, 'check'),
     recover: (request, handler) => task({ method: 'recover', request }, handler, 'render'),
     forget: (request, handler) => task({ method: 'forget', request }, handler, 'render'),
     compare: (request, done) =>

@@ -102,6 +102,7 @@ export function nodeRequestSchema() {
       digest,
     }),
     z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
+    z.strictObject({ method: z.literal('diagnose'), ...task, values }),
     z.strictObject({ method: z.literal('prepare'), ...task, digest }),
     z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
   ]);
@@ -170,6 +171,8 @@ export function requestOf(call: Call): AppRequest {
         values: call.request.values,
         remembers: call.request.remembers,
       };
+    case 'diagnose':
+      return { method: 'diagnose', ...task, values: call.request.values };
     case 'prepare':
       return { method: 'prepare', ...task, ...earlier };
     default:
@@ -204,6 +207,7 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   )
     return callOf({ ...request, values: null, hasWorked: true }, definition);
   if (problem !== null) return problem;
+  if (request.method === 'diagnose') return { method: 'diagnose', request: { ...task, values } };
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };
   if (request.method === 'compare')

@@ -21,12 +21,23 @@ export interface RetriedMembers {
   readonly unable: Named;
 }
 
+/** The members that a restart is for, by their last reports. Members without the app are in no list. */
+export interface RestartedMembers {
+  readonly asked: Named;
+  /** Their app fails, has undone a change, or is held. */
+  readonly skipped: Named;
+  /** Their program is too old. */
+  readonly unable: Named;
+}
+
 export interface ChangeControl {
   /**
    * For a param: only members that have undone its value, and had that value in `before` already. That may wait five seconds for
    * members that are just applying it.
    */
   retried(scope: RetryScope, before?: Payload): Promise<RetriedMembers>;
+  /** Refused on a node that does not lead. */
+  restarted?(scope: RetryScope): Promise<Verdict<RestartedMembers, Refusal>>;
   /** Whom these changes concern. Empty on a member, and while no app follows anything. */
   concerns(before: Payload, after: Payload, changes: readonly HistoryChange[]): readonly Concern[];
   /** How the change of this version stands. With `places`: the last change of one of these values up to that version. */

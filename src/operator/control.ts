@@ -24,6 +24,7 @@ import type {
   SealedValue,
   Verdict,
 } from '../protocol/types.ts';
+import type { Diagnosis } from '../protocol/wire/diagnosis.ts';
 import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
 import type { FleetControl } from './fleet-control.ts';
@@ -283,6 +284,8 @@ export interface HistoryEntry {
   readonly capacity_bytes?: number;
   /** What this version asks members to try again, such as `shop on clinic-7`. */
   readonly retry?: string;
+  /** What this version asks members to restart. */
+  readonly restart?: string;
   /** The version before is not stored here, so `changes` is empty. */
   readonly is_first_stored?: true;
 }
@@ -354,6 +357,8 @@ export interface NodeControl extends TrialControl, SignersControl {
   /** Absent from controls that were written for an earlier release. */
   readonly changes?: ChangeControl;
   readonly fleet?: FleetControl;
+  /** On the leader: has a member run the `diagnose` command of an app. */
+  diagnose?(fingerprint: string, app: string): Promise<Verdict<Diagnosis, Refusal>>;
   /** Absent from controls that were written for an earlier release. */
   readonly recoveryKey?: RecoveryKeyControl;
   /** The problem `may-go-back` while an upgrade can still put earlier data back; else null. */
@@ -392,7 +397,9 @@ export interface NodeControl extends TrialControl, SignersControl {
    * linked member. With `app-kind`: those whose program knows no signed apps. With `records`: those whose
    * program reads definitions as 0.3.0 does.
    */
-  olderMembers(feature?: 'levels' | 'app-kind' | 'records' | 'capacity'): Promise<readonly NamedMember[]>;
+  olderMembers(
+    feature?: 'levels' | 'app-kind' | 'records' | 'capacity' | 'site',
+  ): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

@@ -4,7 +4,7 @@
  * a change is decided by the app's machine.
  *
  * Promises of every implementation: no method throws. `done` is called exactly once, possibly inside the call, and
- * never after `cancel`. Calls for one app take effect in their order, one at a time; only `compare` does not wait.
+ * never after `cancel`. Calls for one app take effect in their order, one at a time; only `compare` and `diagnose` do not wait.
  * After a crash or a power cut at any moment, `recover` leaves the files of one change or those from before it.
  */
 import type {
@@ -66,6 +66,10 @@ export interface ConfirmRequest extends AppTask {
   readonly values: AppValues;
   /** `probe` runs the command of `confirm` once. `accept` makes the files in place the last good ones. */
   readonly step: 'probe' | 'accept';
+}
+
+export interface DiagnoseRequest extends AppTask {
+  readonly values: AppValues;
 }
 
 export interface CompareRequest extends AppTask, Pick<ChangeNews, 'stamp'> {
@@ -140,6 +144,8 @@ export interface AppChanges {
   /** Writes no file of the app. */
   compare(request: CompareRequest, done: (comparison: Comparison) => void): RunningTask;
   confirm(request: ConfirmRequest, handler: ChangeHandler): RunningTask;
+  /** Runs the app's `diagnose`, also beside a change that hangs. A port that was written for 0.4.0 lacks it. */
+  diagnose?(request: DiagnoseRequest, handler: ChangeHandler): RunningTask;
   /** Brings the last good files back, from the journal or else from the values, and runs the app's commands. */
   undo(request: UndoRequest, handler: ChangeHandler): RunningTask;
   /** After a crash during the task `id`: kills what is left of its commands, and puts unchecked files back. */

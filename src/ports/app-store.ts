@@ -285,6 +285,8 @@ export interface AppStore {
   untoldApps(): readonly string[];
   /** Names of the apps with `isRetryDue`, ascending. */
   dueRetries?(): readonly string[];
+  /** The same for `isRestartDue`. */
+  dueRestarts?(): readonly string[];
 
   /** Apps with a file that differs from its declaration, and without a planned repair. */
   differingCount(): number;

@@ -20,8 +20,10 @@ export interface GroveNotes extends HealingNotes {
   /** The members that were removed last, oldest first. Finding their labels in the history would take a whole payload for each. */
   readonly lastRemoved?: readonly Member[];
   readonly rollCall?: RollCall | null;
-  /** The ids of the leader's last requests to retry that this node has taken. */
+  /** The ids of the leader's last requests to retry or restart that this node has taken. */
   readonly retriesTaken?: readonly string[];
+  /** When the node was restored from a backup, until the first such request reaches it. RFC 3339 UTC. */
+  readonly restoredAt?: string | null;
   readonly trials?: TrialNotes;
   /** On a member of a trial: the apps that were healthy when that trial reached it. */
   readonly healthyBeforeTrial?: { readonly trial: number; readonly apps: readonly string[] };

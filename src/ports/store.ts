@@ -87,6 +87,8 @@ export interface PayloadCommit extends FollowedRows {
   readonly formerLabels?: readonly string[];
   /** The apps that this payload asks to try again. */
   readonly retriedApps?: readonly string[];
+  /** The same for `isRestartDue`. */
+  readonly restartedApps?: readonly string[];
   /** The notes that change with this payload. */
   readonly notes?: GroveNotes;
   /** RFC 3339 UTC. */

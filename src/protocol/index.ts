@@ -143,6 +143,7 @@ export type * from './types.ts';
 export * from './wire/abort-reasons.ts';
 export * from './wire/arrival.ts';
 export * from './wire/close-codes.ts';
+export * from './wire/diagnosis.ts';
 export * from './wire/framing.ts';
 export * from './wire/judge-boot.ts';
 export * from './wire/judge-duplicate-links.ts';

@@ -184,10 +184,17 @@ export type RetryScope = {
   readonly on?: string;
   /** Only apps that could not take the value which this param has on the level `on`. */
   readonly param?: string;
+  /** The request is for a working `app`, which runs its steps again. */
+  readonly restart?: true;
 };
 
-/** A request to retry, with the number and the date of the payload that published it. */
-export type Retry = RetryScope & { readonly seq: number; readonly at: string };
+/** A request to retry or to restart, with the number and the date of the payload that published it. */
+export type Retry = RetryScope & {
+  readonly seq: number;
+  readonly at: string;
+  /** Of a restart on a group: the digest of its members at that time. */
+  readonly group?: string;
+};
 
 /** A change of a payload's canonical bytes: at byte `at`, `text` replaces `removed` bytes. */
 export type Splice = readonly [at: number, removed: number, text: string];

@@ -21,6 +21,7 @@ export function completeControl(control: NodeControl): CompleteControl {
       member: async () => null,
     },
     recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
+    diagnose: async () => refusalOf('no-reports'),
     signers: () => refusalOf('no-reports'),
     objections: () => [],
     wayBack: () => null,
@@ -43,7 +44,10 @@ export function completeControl(control: NodeControl): CompleteControl {
   };
   return completed(control, standIns, {
     apps: completed(control.apps, { doubts: () => [] }),
-    changes: completed(control.changes ?? withoutReports, { emptyRequired: () => [] }),
+    changes: completed(control.changes ?? withoutReports, {
+      emptyRequired: () => [],
+      restarted: async () => refusalOf('no-reports'),
+    }),
   });
 }
 

@@ -6,7 +6,7 @@
  */
 
 import type { GrovePorts, NodePorts } from '../../actors/grove-ports.ts';
-import type { AppDefinition } from '../apps/rules/index.ts';
+import type { AppDefinition, AppStepName } from '../apps/rules/index.ts';
 import type {
   AppChanges,
   AppListing,
@@ -37,18 +37,23 @@ export function completePorts(ports: GrovePorts): NodePorts {
     signers: () => null,
     watchSigners: () => nothing,
   };
-  const prepare: Required<AppChanges>['prepare'] = (_task, handler) => {
-    const failure = { step: 'prepare', message: 'this node cannot run prepare' } as const;
-    const outcome = { failure, isTouched: false, remarks: [], output: '', exitCode: null, signal: null };
-    return { stop: nothing, cancel: soon(() => handler.done(outcome)) };
-  };
+  const cannotRun =
+    (field: string, step: AppStepName): Required<AppChanges>['prepare'] =>
+    (_task, handler) => {
+      const failure = { step, message: `this node cannot run ${field}` };
+      const outcome = { failure, isTouched: false, remarks: [], output: '', exitCode: null, signal: null };
+      return { stop: nothing, cancel: soon(() => handler.done(outcome)) };
+    };
   return completed(
     ports,
     {},
     {
       store: completeStore(store),
       host: completed(host, { name: (): string | null => null, addresses: (): readonly string[] => [] }),
-      changes: completed(changes, { prepare }),
+      changes: completed(changes, {
+        prepare: cannotRun('prepare', 'prepare'),
+        diagnose: cannotRun('diagnose', 'check'),
+      }),
       transport: completed<typeof transport, Omit<NodePorts['transport'], RequiredOfTransport>>(transport, {
         probe: (_target, done) => void soon(() => done(false)),
         askIntroduction: (_address, done) => soon(() => done({ fingerprint: null, line: null, bytes: 0 })),
@@ -111,6 +116,7 @@ function completeApps(store: GroveStore): CompleteAppStore {
     noteExit: nothing,
     rewriteValue: nothing,
     dueRetries: () => [],
+    dueRestarts: () => [],
     checkedParams: () => followedBy(({ confirm }) => Boolean(confirm?.command)),
     requiredParams: () =>
       followedBy(({ params }, appParam) =>

@@ -124,7 +124,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     endings: set('endings_json'),
   };
   const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
-  const setRetryDue = set('is_retry_due');
+  const [setRetryDue, setRestartDue] = [set('is_retry_due'), set('is_restart_due')];
   const fail = connection.prepare(
     'UPDATE apps SET last_error = ?, failed_step = ?, failed_exit_code = ? WHERE name = ?',
   );
@@ -143,6 +143,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
       if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
     }
     if (change.isRetryDue === false) setRetryDue.run(0, app);
+    if (change.isRestartDue === false) setRestartDue.run(0, app);
     if (prepared !== undefined) setPrepared.run(prepared, app);
     if (attempts !== undefined) setAttempts.run(attempts, app);
     if (failure !== undefined)
@@ -160,11 +161,15 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   };
 }
 
-/** Part of the transaction of the payload that asks for the retry. */
-export function retriesWriter(connection: Writer): (apps: readonly string[]) => void {
-  const mark = connection.prepare('UPDATE apps SET is_retry_due = 1 WHERE name = ?');
-  return (apps) => {
-    for (const app of apps) mark.run(app);
+/** Part of the transaction of the payload that asks for the retry or the restart. */
+export function retriesWriter(
+  connection: Writer,
+): (retried: readonly string[], restarted?: readonly string[]) => void {
+  const markRetry = connection.prepare('UPDATE apps SET is_retry_due = 1 WHERE name = ?');
+  const markRestart = connection.prepare('UPDATE apps SET is_restart_due = 1 WHERE name = ?');
+  return (retried, restarted = []) => {
+    for (const app of retried) markRetry.run(app);
+    for (const app of restarted) markRestart.run(app);
   };
 }
 

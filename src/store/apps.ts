@@ -45,6 +45,7 @@ interface AppColumns {
   readonly failed_step: AppStepName | null;
   readonly has_good_values: number;
   readonly is_retry_due: number;
+  readonly is_restart_due: number;
   readonly phase_json: string;
   readonly hold_json: string | null;
   readonly last_good_json: string | null;
@@ -62,6 +63,7 @@ type AppReads =
   | 'failingApps'
   | 'untoldApps'
   | 'dueRetries'
+  | 'dueRestarts'
   | 'differingCount'
   | 'differingApps'
   | 'followingCount'
@@ -153,7 +155,7 @@ export function appsTable(
 
 function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
-    revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, inherited,
+    revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, is_restart_due, inherited,
     phase_json, hold_json, last_good_json, tried_params_json, prepared, endings_json`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
@@ -168,6 +170,9 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
 
   const due = connection.prepare<{ readonly name: string }>(
     'SELECT name FROM apps WHERE is_retry_due ORDER BY name',
+  );
+  const restarts = connection.prepare<{ readonly name: string }>(
+    'SELECT name FROM apps WHERE is_restart_due ORDER BY name',
   );
   const differing = connection.prepare<{ readonly name: string }>(
     `SELECT name FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL ORDER BY name`,
@@ -208,6 +213,7 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
     values: (app) => values.all(app),
     untoldApps: () => undelivered.all().map(({ name }) => name),
     dueRetries: () => due.all().map(({ name }) => name),
+    dueRestarts: () => restarts.all().map(({ name }) => name),
     differingCount: () => differing.all().length,
     differingApps: () => differing.all().map(({ name }) => name),
     followingCount: () => following.all().length,
@@ -362,6 +368,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     failedStep: columns.last_error === null ? null : columns.failed_step,
     hasGoodValues: columns.has_good_values === 1,
     ...(columns.is_retry_due === 1 && { isRetryDue: true }),
+    ...(columns.is_restart_due === 1 && { isRestartDue: true }),
     phase,
     hold,
     lastGood: columns.last_good_json === null ? null : parseJson<LastGoodCopy>(columns.last_good_json, path),

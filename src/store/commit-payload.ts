@@ -44,7 +44,7 @@ export interface GroveTables {
   readonly replaced: ReplacedTable;
   readonly floors: FloorsTable;
   readonly audit: AuditTable;
-  readonly markRetries: (apps: readonly string[]) => void;
+  readonly markRetries: (retried: readonly string[], restarted?: readonly string[]) => void;
   /** The members the tables follow since the last commit of this process; null when not known. */
   readonly listed: { members: readonly Member[] | null };
 }
@@ -77,7 +77,7 @@ export function writePayload(
     followParams(tables, commit, commit.version.seq);
     if (current === null) tables.mappings.markJoined(commit.version.seq);
     followMembers(tables, commit);
-    if (commit.retriedApps !== undefined) tables.markRetries(commit.retriedApps);
+    if (commit.retriedApps !== undefined) tables.markRetries(commit.retriedApps, commit.restartedApps);
     if (commit.notes !== undefined) tables.notes?.put(commit.notes);
     if (commit.formerLabels !== undefined) tables.notes?.putLabels(commit.formerLabels);
     tables.parked.forgetOvertaken(commit.version);

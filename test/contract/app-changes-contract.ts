@@ -261,6 +261,16 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
     });
 
     // i[verify app.first-undo]
+    it('runs diagnose with the values and without the known secrets in its output', async () => {
+      define({ diagnose: shell('echo "$OPERATION $PARAM_SIZE takahe"; exit 3') });
+      const request = { ...task(), values: { size: '1' }, knownSecrets: ['takahe'] };
+      expect(await ended((handler) => harness.changes.diagnose?.(request, handler))).toMatchObject({
+        output: 'diagnose 1 [secret]\n',
+        exitCode: 3,
+        isTouched: false,
+      });
+    });
+
     it('runs on_first_undo in place of the command, unless there are last good values', async () => {
       define({ confirm: true, on_first_undo: shell('test -e a.conf || echo "$OPERATION" >> ran') });
       await change('1');

@@ -101,6 +101,7 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
     case 'chunk':
     case 'roster':
     case 'probe':
+    case 'diagnosis':
     case 'enrolment':
       return message.type;
   }

@@ -26,6 +26,7 @@ describe('a source that was not provided', () => {
       'applier/readParked',
       'bookkeeper',
       'departGrove',
+      'diagnoses',
       'dialLoop/dialAttempt/dialAddress',
       'dialLoop/introduction',
       'dialLoop/probeAddress',

@@ -173,6 +173,7 @@ function controlOf(
     execute: timed(control.execute),
     isHeardSoon: timed(control.isHeardSoon),
     ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
+    ...(control.diagnose && { diagnose: timed(control.diagnose) }),
     olderMembers: timed(control.olderMembers),
     apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },
     subscribe: (since, deliver) => {

@@ -1,6 +1,6 @@
 /** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
-import { change, compare, confirm, prepare, recover, undo, writeJournal } from './change-steps.ts';
+import { change, compare, confirm, diagnose, prepare, recover, undo, writeJournal } from './change-steps.ts';
 import { beginsOf, completeActions } from './released.ts';
 import { type AppChangesParts, drive, type Steps, TaskRun, wait } from './task-run.ts';
 
@@ -20,7 +20,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
   const parts = { ...given, actions: completeActions(given.actions) };
   const systemParts = { ...given, actions: completeActions(given.systemActions ?? given.actions) };
   const partsFor = ({ definition }: AppTask) => (definition.user === undefined ? parts : systemParts);
-  /** By app. The first task of a queue runs. */
+  /** By app, and for the diagnoses of each app. The first task of a queue runs. */
   const queues = new Map<string, Queued[]>();
   /** Comparisons that no task of their app has overtaken. */
   const comparing = new Set<TaskRun>();
@@ -30,10 +30,11 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     request: AppTask,
     handler: ChangeHandler,
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
+    queueName = request.definition.name,
   ): RunningTask {
     const run = new TaskRun(partsFor(request), request, beginsOf(handler));
     run.commandSucceeded = () => handler.commandSucceeded?.();
-    const queue = queues.get(run.app) ?? [];
+    const queue = queues.get(queueName) ?? [];
     let isCancelled = false;
     const task = {
       stop: () => run.stop(),
@@ -45,7 +46,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     const leave = () => {
       if (queue[0]?.task !== task) return;
       queue.shift();
-      if (queue.length === 0) queues.delete(run.app);
+      if (queue.length === 0) queues.delete(queueName);
       queue[0]?.begin();
       if (queues.size === 0) for (const done of closing.splice(0)) done();
     };
@@ -54,8 +55,8 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
       if (!isCancelled) handler.done(run.outcome(failure));
     };
     const begin = () => (isCancelled ? leave() : drive(steps(run), end, leave));
-    for (const comparison of comparing) if (comparison.app === run.app) comparing.delete(comparison);
-    queues.set(run.app, queue);
+    for (const comparison of comparing) if (comparison.app === queueName) comparing.delete(comparison);
+    queues.set(queueName, queue);
     if (queue.push({ task, begin }) === 1) begin();
     return task;
   }
@@ -65,6 +66,8 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     change: (request, handler) => enqueue(request, handler, (run) => change(run, request)),
     undo: (request, handler) => enqueue(request, handler, (run) => undo(run, request)),
     confirm: (request, handler) => enqueue(request, handler, (run) => confirm(run, request)),
+    diagnose: (request, handler) =>
+      enqueue(request, handler, (run) => diagnose(run, request), `${request.definition.name}/diagnose`),
     recover: (task, handler) => enqueue(task, handler, recover),
     forget: (task, handler) =>
       enqueue(task, handler, (run) => wait((resume) => resume(writeJournal(run, null)))),

@@ -7,6 +7,7 @@ import type {
   CompareRequest,
   Comparison,
   ConfirmRequest,
+  DiagnoseRequest,
   EarlierFile,
   FileContent,
   FileDraft,
@@ -20,6 +21,7 @@ import {
   type AppRender,
   type AppValues,
   candidateMark,
+  diagnoseTimeoutMsMax,
   effectiveValues,
   type HookNews,
   hasSameValues,
@@ -273,6 +275,24 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
   const failure = command === null ? null : yield* run.check(healthCheckName, 'confirm', command, news);
   if (failure === null) yield* run.noteInvocation();
   return failure;
+}
+
+// g[impl diagnose.command]
+export function* diagnose(
+  run: TaskRun,
+  { definition: { diagnose: command }, values }: DiagnoseRequest,
+): Ending {
+  if (command === undefined) return { step: 'check', message: 'the installed definition has no diagnose' };
+  const news = {
+    app: run.app,
+    operation: 'diagnose',
+    reason: 'operator',
+    groveSeq: null,
+    values,
+    changes: [],
+  } as const;
+  const timeout_ms = Math.min(command.timeout_ms, diagnoseTimeoutMsMax);
+  return yield* run.command('check', { ...command, timeout_ms }, news, 'diagnose');
 }
 
 // g[impl actuation.leftovers]

@@ -87,7 +87,7 @@ export interface Occasion {
 export interface Decision
   extends Pick<
     PhaseChange,
-    'phase' | 'events' | 'failure' | 'triedParams' | 'isRetryDue' | 'prepared' | 'endings'
+    'phase' | 'events' | 'failure' | 'triedParams' | 'isRetryDue' | 'isRestartDue' | 'prepared' | 'endings'
   > {
   /** What is stored of the occasion's plan. Null: the values go on waiting. */
   readonly plan: AppPlan | null;
@@ -129,6 +129,19 @@ function decideWithRetry(app: AppFacts, occasion: Occasion): Decision {
 /** Whether a retry concerns this app: it has failed, is being undone or is not prepared, and nobody on site holds it. */
 export function hasSomethingToRetry(app: AppFacts): boolean {
   return app.hold === null && (app.lastError !== null || app.phase.is === 'undoing' || needsPrepare(app));
+}
+
+// g[impl restart.apps]
+/** Whether a restart concerns this app: it works, though perhaps unhealthily, and nobody on site holds it. */
+export function canRestart(app: AppFacts): boolean {
+  return app.installed && app.hold === null && !hasSomethingToRetry(app) && app.phase.is !== 'stopped';
+}
+
+// g[impl restart.apps]
+/** Ends the leader's request for a restart: with the run for it, or when the app has failed or was held meanwhile. */
+export function withRestart(app: AppFacts, decision: Decision, isRestart: boolean): Decision {
+  if (isRestart) return { ...decision, isRestartDue: false, waitsFor: 'rest' };
+  return app.isRestartDue && !canRestart(app) ? { ...decision, isRestartDue: false } : decision;
 }
 
 // g[impl apps.prepare]
@@ -294,7 +307,8 @@ function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
   const { ask, isLastGood, isNewMachine, isTakenBack } = occasion;
   if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
   // While newer values wait, nothing else runs: no repair, no run after a restore, and no change that a crash cut short.
-  const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || app.owed === 'run';
+  const isRunDue = app.owed === 'run' && app.phase.is !== 'probation';
+  const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || isRunDue;
   const works = app.hasGoodValues && !isNewMachine && !needsRun && !occasion.isUnhealthy;
   const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack;
   return { waitsFor: isSpread ? 'spread' : 'rest' };

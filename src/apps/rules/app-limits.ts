@@ -34,6 +34,8 @@ export const confirmSlackMsDefault = 60_000;
 export const hookTimeoutMsDefault = 60_000;
 export const hookTimeoutMsMin = 100;
 export const hookTimeoutMsMax = 24 * 60 * 60_000;
+/** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
+export const diagnoseTimeoutMsMax = 60_000;
 /** Between SIGTERM and SIGKILL. */
 export const hookKillGraceMs = 2_000;
 /** How long output is waited for after the program ended, when another process still holds it open. */

@@ -107,6 +107,8 @@ export interface AppFacts {
   readonly hold: AppHold | null;
   /** The leader has asked for another try, which has not begun. */
   readonly isRetryDue?: true;
+  /** The same for a restart. */
+  readonly isRestartDue?: true;
   /** Why a command has to run although no value changed; null when none has to. */
   readonly owed: OwedReason | null;
   /** Why the last operation failed; null when it did not. */
@@ -148,6 +150,7 @@ export interface PhaseChange
   readonly isLastGood?: true;
   /** The leader's request for another try is used up. */
   readonly isRetryDue?: false;
+  readonly isRestartDue?: false;
   readonly endings?: NodeEndings | null;
 }
 

@@ -8,7 +8,14 @@ import type { AppValues, HookReason, ParamChange } from './app-types.ts';
 
 export interface HookNews {
   readonly app: string;
-  readonly operation: 'prepare' | 'install' | 'on_change' | 'on_first_undo' | 'check' | 'confirm';
+  readonly operation:
+    | 'prepare'
+    | 'install'
+    | 'on_change'
+    | 'on_first_undo'
+    | 'check'
+    | 'confirm'
+    | 'diagnose';
   readonly reason: HookReason;
   /** Of the payload that caused it; null when an operator did. */
   readonly groveSeq: number | null;

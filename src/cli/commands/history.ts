@@ -63,6 +63,7 @@ export function showVersion(output: Output, version: Version): void {
   const others = [
     ...describeSuccession(version),
     ...(version.retry === undefined ? [] : [`retry of ${safe(version.retry)}`]),
+    ...(version.restart === undefined ? [] : [`restart of ${safe(version.restart)}`]),
   ];
   for (const line of others) output.line(`  ${line}`);
   if (others.length + changes.length === 0) output.line('  no change');

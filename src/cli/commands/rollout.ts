@@ -410,10 +410,9 @@ function isBesideTrial({ changes = [] }: PublishedAnswer): boolean {
   return changes.length > 0 && !changes.some(({ change }) => change.startsWith('trial-'));
 }
 
-function changeOf(
-  { seq, changes = [], retry }: PublishedAnswer,
-  { values }: WaitOptions,
-): AwaitedChange | null {
+function changeOf(answer: PublishedAnswer, { values }: WaitOptions): AwaitedChange | null {
+  const { seq, changes = [], retry } = answer;
+  if ('restart' in answer) return { seq };
   if (retry === undefined ? changes.length > 0 : values === undefined) return { seq };
   return values === undefined ? null : { seq, values: values.map(({ name, on }) => ({ name, on })) };
 }

@@ -29,7 +29,7 @@ import { requiredOnMembers } from '../problems/empty-values.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { readHistory } from './read-history.ts';
-import { retriedMembers } from './retry-control.ts';
+import { restartedMembers, retriedMembers } from './retry-control.ts';
 import { effectReader } from './version-effects.ts';
 
 /** The number of versions that a node keeps, and how many of them are read at a time. */
@@ -47,6 +47,7 @@ export function changeControl(parts: ControlSources): Required<ChangeControl> {
   return {
     progress: (seq, places) => progressOf(sources, seq, places),
     retried: (scope, before) => retriedMembers(parts, scope, before),
+    restarted: (scope) => restartedMembers(parts, scope),
     concerns: (before, after, changes) => concerns(parts, before, after, changes),
     unfollowed: (names) => unfollowed(parts, names),
     emptyRequired: (payload, names) =>

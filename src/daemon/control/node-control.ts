@@ -44,6 +44,7 @@ import {
   completeSources,
   type GivenSources,
 } from './control-sources.ts';
+import { diagnoseMember } from './diagnose-control.ts';
 import { fleetControl } from './fleet-control.ts';
 import { groveSigners } from './grove-signers.ts';
 import {
@@ -119,6 +120,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     preview: (change, secretValues = []) => system.preview(change, secretValues),
     objections: (change, after) => system.objections(change, after),
     openSecret: (payload, secret) => system.openSecret(payload, secret),
+    diagnose: (fingerprint, app) => diagnoseMember(parts, fingerprint, app),
     olderMembers: (feature) => olderMembers(parts, feature),
     execute: (command, actor) =>
       command.type === 'withdraw'

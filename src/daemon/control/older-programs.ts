@@ -9,12 +9,24 @@ const firstReportWithinMs = 3_000;
 const lookEveryMs = 50;
 
 // i[impl settings.older-known]
-/** Empty on a node that does not lead. A script can name a member before the report that follows its join has arrived. */
+/** Empty on a node that does not lead. */
 export async function olderMembers(
   parts: ControlSources,
   feature = 'levels',
 ): Promise<readonly NamedMember[]> {
   if (parts.system.standing?.role !== 'leader') return [];
+  const unreported = await awaitFirstReports(parts);
+  const older = new Set(unreported.filter((member) => !sendsReports(member)).map(({ fp }) => fp));
+  for (const [fingerprint, { report }] of knownReports(parts).known) {
+    if (detailsOf(report).features?.includes(feature) !== true) older.add(fingerprint);
+  }
+  older.delete(parts.ownFingerprint);
+  const members = older.size === 0 ? [] : (currentPayload(parts)?.members ?? []);
+  return members.filter(({ fp }) => older.has(fp)).map(({ fp, label }) => ({ fingerprint: fp, label }));
+}
+
+/** A script can name a member before the report that follows its join has arrived. Returns the linked members that still have none. */
+export async function awaitFirstReports(parts: ControlSources): Promise<readonly JudgedMember[]> {
   let unreported = linkedWithoutReport(parts);
   for (
     let waitedMs = 0;
@@ -24,13 +36,7 @@ export async function olderMembers(
     await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
     unreported = linkedWithoutReport(parts);
   }
-  const older = new Set(unreported.filter((member) => !sendsReports(member)).map(({ fp }) => fp));
-  for (const [fingerprint, { report }] of knownReports(parts).known) {
-    if (detailsOf(report).features?.includes(feature) !== true) older.add(fingerprint);
-  }
-  older.delete(parts.ownFingerprint);
-  const members = older.size === 0 ? [] : (currentPayload(parts)?.members ?? []);
-  return members.filter(({ fp }) => older.has(fp)).map(({ fp, label }) => ({ fingerprint: fp, label }));
+  return unreported;
 }
 
 /** Judging all members takes time, and nearly always every linked member has reported. */

@@ -87,7 +87,7 @@ function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<Hist
     created_at: payload.created_at,
     received_at: stored.receivedAt,
     changes: known ? listChanges(diffPayloads(previous, payload)) : [],
-    ...(retry && { retry: describeRetry(retry, payload) }),
+    ...(retry && { [retry.restart ? 'restart' : 'retry']: describeRetry(retry, payload) }),
     ...(previous !== null &&
       capacityOf(previous) !== capacityOf(payload) && { capacity_bytes: capacityOf(payload) }),
     ...(known ? {} : { is_first_stored: true as const }),

@@ -1,6 +1,6 @@
-/** Finds the members that a request to retry is for, from their reports. */
+/** Finds the members that a request to retry or restart is for, from their reports. */
 import { verdictsOf } from '../../../actors/index.ts';
-import type { RetriedMembers } from '../../operator/change-control.ts';
+import type { RestartedMembers, RetriedMembers } from '../../operator/change-control.ts';
 import {
   askedBy,
   cannotRetry,
@@ -8,13 +8,17 @@ import {
   detailsOf,
   hasUndoneParam,
   type JudgedMember,
+  lacksSiteRequests,
   listsName,
+  mayHaveApp,
   narrowedTo,
+  refusalOf,
   troublesToRetry,
 } from '../../protocol/index.ts';
-import type { Payload, RetryScope } from '../../protocol/types.ts';
+import type { Payload, Refusal, RetryScope, Verdict } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
+import { awaitFirstReports } from './older-programs.ts';
 
 type Sources = Pick<ControlSources, 'system' | 'clock'>;
 
@@ -37,13 +41,44 @@ export async function retriedMembers(
     (param !== undefined && vanishedWhileTaking(member, param));
   const isHeld = (member: JudgedMember) =>
     codesOf(member).includes('on-hold') && (param === undefined || !(fails(member) || cannotRetry(member)));
-  const named = (members: readonly JudgedMember[]) =>
-    members.map(({ fp, label }) => ({ fingerprint: fp, label }));
   return {
     failing: named(asked.filter((member) => !cannotRetry(member) && fails(member))),
     held: named(asked.filter(isHeld)),
     unable: named(asked.filter(cannotRetry)),
   };
+}
+
+const notWorkingCodes: readonly string[] = [
+  'on-hold',
+  'app-held',
+  'app-rolled-back',
+  'app-failing',
+  'install-failed',
+  'not-installed',
+];
+
+export async function restartedMembers(
+  parts: ControlSources,
+  scope: RetryScope,
+): Promise<Verdict<RestartedMembers, Refusal>> {
+  const { standing } = parts.system;
+  if (standing?.role === 'follower') return refusalOf('not-leader', standing.leaderFingerprint);
+  await awaitFirstReports(parts);
+  const { app } = scope;
+  const members = membersOf(parts, scope, (member) => mayHaveApp(member, app));
+  const able = members.filter((member) => !lacksSiteRequests(member));
+  const isSkipped = ({ evidence: { heard } }: JudgedMember) =>
+    heard !== null && troublesToRetry(heard.report, app).some((code) => notWorkingCodes.includes(code));
+  const value = {
+    asked: named(able.filter((member) => !isSkipped(member))),
+    skipped: named(able.filter(isSkipped)),
+    unable: named(members.filter(lacksSiteRequests)),
+  };
+  return { ok: true, value };
+}
+
+function named(members: readonly JudgedMember[]) {
+  return members.map(({ fp, label }) => ({ fingerprint: fp, label }));
 }
 
 // i[impl settings.set-again]

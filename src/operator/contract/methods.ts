@@ -42,6 +42,7 @@ import type {
   NamedMember,
   ParamPublished,
   Published,
+  Restarted,
   Retried,
   Reverted,
   Undone,
@@ -84,6 +85,7 @@ import type {
   BaseVersion,
   Changed,
   DebugReport,
+  Diagnosed,
   Dismissed,
   Empty,
   FileApplied,
@@ -468,6 +470,18 @@ export const contract = {
     params: () =>
       z.strictObject({ app: paramNameSchema.optional(), on: nameSchema.optional(), ...changeOptions }),
     result: result<Retried>(),
+  },
+  /** Asks a member or a group to run the steps and the probation of a working app again. */
+  '/grove/restart': {
+    role: 'publish',
+    params: () => z.strictObject({ app: paramNameSchema, on: nameSchema, ...changeOptions }),
+    result: result<Restarted>(),
+  },
+  /** On the leader: the output of an app's `diagnose` command on one member. */
+  '/grove/diagnose': {
+    role: 'publish',
+    params: () => z.strictObject({ app: paramNameSchema, on: nameSchema }),
+    result: result<Diagnosed>(),
   },
   /** The groups with their members. */
   '/grove/groups': { role: 'read', paged: true, params: none, result: result<readonly GroupStatus[]>() },

@@ -1,6 +1,8 @@
 /** The results that only methods have. Those that an embedding program reads too are declared beside `NodeControl` and `GroveSettings`. */
+
 import type { KnownKey, LeftBehind, MemberCount, Membership, StartingPoint } from '../../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../../protocol/types.ts';
+import type { Diagnosis } from '../../protocol/wire/diagnosis.ts';
 import type { AppPreviewView, AppView } from '../app-control.ts';
 import type {
   GroveStatus,
@@ -303,4 +305,10 @@ export interface Mapped extends Scheduled {
   readonly applied: boolean;
   /** The version of that value; null while the node waits for the key of a secret. */
   readonly seq: number | null;
+}
+
+export interface Diagnosed extends Diagnosis {
+  readonly app: string;
+  readonly fingerprint: string;
+  readonly label: string;
 }

@@ -1,4 +1,4 @@
-/** `/grove/apps` and `/grove/members/show`: what the members run, and why it fails. */
+/** `/grove/apps`, `/grove/members/show` and `/grove/diagnose`: what the members run, and why it fails. */
 import { refusalOf } from '../../protocol/index.ts';
 import { namingTheLeader } from '../change.ts';
 import { findMember } from '../find-member.ts';
@@ -22,6 +22,17 @@ export const fleetMethods = [
   implement('/grove/signers', (call) => {
     const signers = call.control.signers();
     return signers.ok ? signers : { ok: false, reason: namingTheLeader(call, signers.reason) };
+  }),
+  // i[impl fleet.diagnose]
+  implement('/grove/diagnose', async (call, { app, on }) => {
+    const { control, actor } = call;
+    const found = findMember(control, on);
+    if (!found.ok) return found;
+    const { fingerprint, label } = found.value;
+    control.record({ method: 'diagnose', summary: `diagnose ${app} on ${label} (${fingerprint})`, actor });
+    const diagnosis = await control.diagnose(fingerprint, app);
+    if (!diagnosis.ok) return { ok: false, reason: namingTheLeader(call, diagnosis.reason) };
+    return { ok: true, value: { app, fingerprint, label, ...diagnosis.value } };
   }),
   // i[impl fleet.member]
   implement('/grove/members/show', async (call, { member }) => {

@@ -4,7 +4,7 @@ import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
 import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
 import { readGroups, readParams, readProgress, readValues } from '../settings/read.ts';
 import { renameGroup } from '../settings/rename-group.ts';
-import { retryApps } from '../settings/retry.ts';
+import { restartApp, retryApps } from '../settings/retry.ts';
 import { revertSettings } from '../settings/revert.ts';
 import { readTrial, takeStep } from '../settings/trial.ts';
 import { undoVersion } from '../settings/undo.ts';
@@ -21,6 +21,7 @@ export const settingsMethods = [
   implement('/grove/groups/move', moveBetweenGroups),
   implement('/grove/groups/rename', renameGroup),
   implement('/grove/retry', retryApps),
+  implement('/grove/restart', restartApp),
   implement('/grove/undo', undoVersion),
   implement('/grove/rollout/change', ({ control }, request) => readProgress(control, request)),
   implement('/grove/revert', revertSettings),

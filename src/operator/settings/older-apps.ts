@@ -40,26 +40,38 @@ export function refuseOlderApps(
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
+/** The fields of a definition that came with the feature `site`. */
+const newFields = ['diagnose'] as const;
+
+type Feature = 'records' | 'site';
+/** A member is listed once for each feature that its program lacks. */
+type Behind = NamedMember & { readonly lacks: Feature };
+
 /** The members whose program refuses some definitions of this release. Empty unless the change may assign such a definition. */
 export async function membersBehindDefinitions(
   control: NodeControl,
   change: Change,
-): Promise<readonly NamedMember[]> {
+): Promise<readonly Behind[]> {
   if (!mayAssignApps(control, change)) return [];
   const held = control.version();
   const values = [
     ...(held.ok ? appValues(held.value) : []),
     ...((change.kind === 'settings' && change.set) || []),
   ];
-  const hasNovelty = values.some(
-    ({ kind, value }) => kind === 'app' && noveltyOf(plainValue(kind, value)) !== undefined,
+  const needed = (['records', 'site'] as const).filter((feature) =>
+    values.some(
+      ({ kind, value }) => kind === 'app' && noveltyOf(plainValue(kind, value), feature) !== undefined,
+    ),
   );
-  return hasNovelty ? control.olderMembers('records') : [];
+  const lists = needed.map(async (lacks) =>
+    (await control.olderMembers(lacks)).map((member) => ({ ...member, lacks })),
+  );
+  return (await Promise.all(lists)).flat();
 }
 
 // i[impl signing.newer-definition]
 export function refuseNewerDefinitions(
-  behind: readonly NamedMember[],
+  behind: readonly Behind[],
   before: Payload,
   after: Payload,
 ): Refused | null {
@@ -67,20 +79,23 @@ export function refuseNewerDefinitions(
   const [earlier, later] = [asPromoted(before), asPromoted(after)];
   const refused = behind.flatMap((member) =>
     [...arrivingApps(earlier, later, member.fingerprint)].flatMap(([param, value]) => {
-      const novelty = noveltyOf(value);
+      const novelty = noveltyOf(value, member.lacks);
       return novelty === undefined ? [] : [{ member, cause: `${param}, which has ${novelty}` }];
     }),
   );
   if (refused.length === 0) return null;
-  const named = [...new Set(refused.map(({ member }) => member))];
+  const named = [...new Map(refused.map(({ member }) => [member.fingerprint, member])).values()];
   const causes = [...new Set(refused.map(({ cause }) => cause))].join(', and ');
   const facts = { labels: labelsOf(named), lacks: 'is older', harms: `it would refuse ${causes}` };
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
-function noveltyOf(value: string): string | undefined {
+function noveltyOf(value: string, feature: Feature): string | undefined {
   const file = assignedDefinition(value);
-  return file.ok ? file.novelty : undefined;
+  if (!file.ok) return undefined;
+  if (feature === 'records') return file.novelty;
+  const field = newFields.find((name) => file.definition[name] !== undefined);
+  return field && `the field ${field}`;
 }
 
 /** A trial is judged by where it leads, because no operator may be there when it is promoted. */

@@ -1,4 +1,4 @@
-/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. */
+/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` travels the same way. */
 import {
   allValues,
   describeRetry,
@@ -9,14 +9,15 @@ import {
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, RetryScope, Value, Verdict } from '../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../text/index.ts';
-import { type Caller, change, numbered } from '../change.ts';
+import { type Caller, change, namingTheLeader, numbered } from '../change.ts';
 import type { RetriedMembers } from '../change-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { someOf } from './change-effects.ts';
 import { Names } from './names.ts';
+import { labelsOf } from './older-members.ts';
 import { type PublishOptions, withNotes } from './publish.ts';
-import type { NamedMember, Published, Retried } from './types.ts';
+import type { NamedMember, Published, Restarted, Retried } from './types.ts';
 
 // i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
@@ -34,6 +35,50 @@ export async function retryApps(
   return publishRetry(call, held.value, scope, members, options, [
     unknown && guarded('unknown-app', unknown),
   ]);
+}
+
+// i[impl settings.restart]
+/** Publishes the request also for members whose app does not work by their last report: each member decides. */
+export async function restartApp(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/restart'>,
+): Promise<Verdict<Restarted, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const scope = { app, ...level.value, restart: true as const };
+  const members = await call.control.changes.restarted(scope);
+  if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
+  const { asked, skipped, unable } = members.value;
+  const isUnknown = asked.length + skipped.length + unable.length === 0;
+  const older = { labels: labelsOf(unable), lacks: 'is older', harms: `it would not restart ${app}` };
+  const published = await change(
+    call,
+    { kind: 'retry', scope },
+    options,
+    numbered,
+    [],
+    [
+      isUnknown
+        ? guarded('unknown-app', (await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' })
+        : null,
+      unable.length > 0
+        ? guarded('older-apps', older, { outdated: unable.map(({ fingerprint }) => fingerprint) })
+        : null,
+    ],
+  );
+  if (!published.ok) return published;
+  const notes = sentence(
+    skipped,
+    (labels) =>
+      `Not restarted, because the app does not work or is held: ${labels}. For a failed change, run \`seedling-ctl retry ${app}\`.`,
+  );
+  const restart = { text: describeRetry(scope, held.value), ...members.value };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], restart, ...(notes.length > 0 && { notes }) },
+  };
 }
 
 /** For a request that only reads, and so has no guard to accept. */

@@ -4,7 +4,7 @@ import type { Finding } from '../../apps/rules/index.ts';
 import type { Concern } from '../../protocol/gossip/concerned-members.ts';
 import type { ShownGuard } from '../../protocol/index.ts';
 import type { HistoryChange, Param } from '../../protocol/types.ts';
-import type { RetriedMembers, UnfollowedName } from '../change-control.ts';
+import type { RestartedMembers, RetriedMembers, UnfollowedName } from '../change-control.ts';
 
 export interface NamedMember {
   readonly fingerprint: string;
@@ -95,6 +95,11 @@ export interface ParamPublished extends Published, SecretReaders {
 export interface AskedRetry extends RetriedMembers {
   /** What is tried again, such as `shop on clinic-7`. */
   readonly text: string;
+}
+
+export interface Restarted extends Published {
+  /** `text`: such as `shop on clinic-7`. */
+  readonly restart: RestartedMembers & { readonly text: string };
 }
 
 export interface Retried extends Published {

@@ -17,6 +17,7 @@ export const signatureDomains = {
   roster: 'bes.grove/roster/v1\0',
   enrolRequest: 'bes.grove/enrol-request/v1\0',
   enrolAnswer: 'bes.grove/enrol-answer/v1\0',
+  diagnosis: 'bes.grove/diagnosis/v1\0',
 } as const;
 export type SignatureDomain = (typeof signatureDomains)[keyof typeof signatureDomains];
 

@@ -23,6 +23,7 @@ export const programFeatures: readonly string[] = [
   'records',
   'capacity',
   'chunks',
+  'site',
 ];
 
 /** Why one app does not run with the grove's values. */

@@ -11,14 +11,29 @@ import { cannotRunAny } from './app-readiness.ts';
 import type { ChangeProgress, GroveNow } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
-import { isInTrouble, listedAppsOf } from './report-apps.ts';
+import { isInTrouble, listedApp, listedAppsOf } from './report-apps.ts';
 import { type AppTrouble, detailsOf, failsApartFrom, troubleParamsMax } from './report-details.ts';
 
 /** The member is known to run a program that only forwards a request to retry. */
-export function cannotRetry({ evidence: { heard, link } }: JudgedMember): boolean {
+export function cannotRetry(member: JudgedMember): boolean {
+  return lacksFeature(member, 'retry');
+}
+
+/** The member is known to run a program without `restart` and `diagnose`. */
+export function lacksSiteRequests(member: JudgedMember): boolean {
+  return lacksFeature(member, 'site');
+}
+
+function lacksFeature({ evidence: { heard, link } }: JudgedMember, feature: string): boolean {
   return heard === null
     ? link?.sendsReports === false
-    : detailsOf(heard.report).features?.includes('retry') !== true;
+    : detailsOf(heard.report).features?.includes(feature) !== true;
+}
+
+/** False for a member that has not joined, or whose report lists all its apps without this one. */
+export function mayHaveApp({ verdict, evidence: { heard } }: JudgedMember, app: string | undefined): boolean {
+  if (heard === null) return verdict.state !== 'invited';
+  return listedAppsOf(heard.report)?.cutCount !== 0 || listedApp(heard.report, app) !== undefined;
 }
 
 /** The member's last report says that an app has undone its value of this param, or has no room to rule that out. */
@@ -61,8 +76,9 @@ const lastingCodes: readonly string[] = [
   'mapping-incompatible',
 ];
 
-function outcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: string): Outcome {
+function outcomeOf(member: JudgedMember, { app, on, seq, restart }: Retry, hash: string): Outcome {
   const { fp, verdict, evidence } = member;
+  if (restart && lacksSiteRequests(member) && mayHaveApp(member, app)) return 'failed';
   if (verdict.hasConfirmed || (verdict.state === 'invited' && on !== fp)) return 'well';
   const report = evidence.heard?.report;
   const codes = report === undefined ? [] : troublesToRetry(report, app);

@@ -1,5 +1,5 @@
 /**
- * The leader's requests that members try again what they undid or failed.
+ * The leader's requests that members try again what they undid or failed, or restart a working app.
  *
  * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The payload does all of
  * that, so a request is published as a version and stays in the later ones. It names an app, a level or a param, and so has no
@@ -7,11 +7,14 @@
  *
  * Versions 0.1.0 and 0.2.0 report `upgrade-needed` for a new field of the payload, and then cannot take over. They accept new
  * fields inside the object `after`, so the requests are written there. A payload that needs no `after` gets `noBase` in its place.
+ * Versions up to 0.4.0 refuse a new field in a request to retry, so restarts have a list of their own there.
  *
  * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
  * and its `after` names only a version.
  */
 
+import { sha256Hex } from '../crypto/hash.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
@@ -22,7 +25,7 @@ import { isName, labelProblem } from './names.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
-/** Requests in one payload. Beyond this number the oldest request is dropped. */
+/** Requests of each kind in one payload. Beyond this number the oldest request is dropped. */
 export const retriesMax = 64;
 
 /** Without a later issue, released programs use `after` only as an upper bound of a version's number. This one bounds nothing. */
@@ -31,22 +34,45 @@ const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
 // g[impl retry.field]
 /** The field `after` of a payload with requests. */
 export function afterWithRetries(retries: readonly Retry[], after: Version = noBase): Json {
-  return { ...after, retries };
+  const restarts = retries.flatMap(({ restart, ...request }) => (restart ? [request] : []));
+  return {
+    ...after,
+    retries: retries.filter(({ restart }) => !restart),
+    ...(restarts.length > 0 && { restarts }),
+  };
 }
 
 /** Removes the requests and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
   if (!('retries' in after)) return { after };
-  const { retries: _retries, ...base } = after;
+  const { retries: _retries, restarts: _restarts, ...base } = { restarts: null, ...after };
   return base.hash === noBase.hash ? {} : { after: base };
 }
 
 // g[impl retry.field]
 /** Undefined for a payload without requests. Null for a list that this program cannot read, which asks for nothing. */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
-  const list = isObject(after) ? after.retries : undefined;
-  if (list === undefined) return undefined;
-  return Array.isArray(list) && list.length <= retriesMax && list.every(isRetry) ? list : null;
+  if (!isObject(after) || after.retries === undefined) return undefined;
+  const { retries, restarts = [] } = after;
+  if (!isListOf(retries, isRetry) || !isListOf(restarts, isRestart)) return null;
+  return [...retries, ...restarts.map((request) => ({ ...request, restart: true as const }))];
+}
+
+function isListOf(list: Json, isRequest: (entry: Json) => boolean): list is readonly Retry[] {
+  return Array.isArray(list) && list.length <= retriesMax && list.every(isRequest);
+}
+
+// g[impl restart.field]
+function isRestart(entry: Json): boolean {
+  if (!isObject(entry)) return false;
+  const { group = '', ...request } = entry;
+  return (
+    typeof group === 'string' &&
+    'app' in request &&
+    'on' in request &&
+    !('param' in request) &&
+    isRetry(request)
+  );
 }
 
 function isRetry(entry: Json): entry is Retry {
@@ -66,10 +92,20 @@ function isRetry(entry: Json): entry is Retry {
 /** Adds a request, in place of the earlier ones that ask for a part of the same. */
 export function withRetry(payload: Payload, retry: Retry): Payload {
   const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
-  return { ...payload, retries: [...others, retry].slice(-retriesMax) };
+  const group = retry.restart && groupDigest(payload, retry.on);
+  const all = [...others, { ...retry, ...(group && { group }) }];
+  const newest = (restart?: true) => all.filter((one) => one.restart === restart).slice(-retriesMax);
+  return { ...payload, retries: [...newest(), ...newest(true)] };
 }
 
-function covers({ app, on, param }: RetryScope, earlier: RetryScope): boolean {
+/** Undefined when `on` is no group. */
+export function groupDigest({ groups }: Payload, on: string | undefined): string | undefined {
+  const members = groups?.find(({ name }) => name === on)?.members;
+  return members && sha256Hex(utf8Bytes(members.join())).slice(0, 8);
+}
+
+function covers({ app, on, param, restart }: RetryScope, earlier: RetryScope): boolean {
+  if (restart !== earlier.restart) return false;
   if (param !== undefined) return param === earlier.param && on === earlier.on;
   return (app === undefined || app === earlier.app) && (on === undefined || on === earlier.on);
 }

@@ -42,9 +42,10 @@ export const guardTable = {
     button: 'Promote anyway',
   },
   'unknown-app': {
-    words: ({ app, hint }: { app: string; hint: string }) => say`no member reports an app ${app}: ${hint}`,
+    words: ({ app, hint, on }: { app: string; hint: string; on?: string }) =>
+      say`${on === undefined ? 'no member reports an' : `${on} reports no`} app ${app}: ${hint}`,
     risk: 'a version is published that may concern no member',
-    button: 'Retry anyway',
+    button: 'Ask anyway',
     error: 'not_found',
   },
 
@@ -85,7 +86,7 @@ export const guardTable = {
     words: ({ labels, lacks, harms }: { labels: string; lacks: string; harms: string }) =>
       say`the program on ${labels} ${lacks}, so ${harms}: upgrade it first`,
     risk: 'that stays so until the upgrade',
-    button: 'Publish the app without them',
+    button: 'Go on without them',
   },
   'left-behind': {
     words: ({ labels, ability }: { labels: string; ability: string }) =>

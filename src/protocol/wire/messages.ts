@@ -54,6 +54,7 @@ import type {
   Writable,
 } from '../types.ts';
 import { parseAbortReason } from './abort-reasons.ts';
+import { type DiagnosisMessage, diagnosisLineBytesMax, readDiagnosis } from './diagnosis.ts';
 import { type ChunkMessage, readChunk } from './link-chunks.ts';
 import { peekCapacity } from './peek-type.ts';
 import { type ProbeMessage, readProbe } from './probe-message.ts';
@@ -75,6 +76,7 @@ export type MessageVerdict = Verdict<
   | PatchMessage
   | ProbeMessage
   | ChunkMessage
+  | DiagnosisMessage
   | EnrolmentMessage
   | RosterMessage
   | UnknownMessage,
@@ -92,6 +94,7 @@ const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
 export function lineBytesMaxOf(type: string, capacityBytes?: number): number {
   if (hasPayload(type)) return limitsOf(capacityBytes).lineBytesMax;
   if (type === 'roster') return versionLineBytesMax;
+  if (type === 'diagnosis') return diagnosisLineBytesMax;
   return type === 'peers' ? peersLineBytesMax : shortLineBytesMax;
 }
 
@@ -139,6 +142,11 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
       return probe === null
         ? refuse('field', 'the probe message is not as it must be')
         : { ok: true, value: probe };
+    }
+    case 'diagnosis': {
+      const message = readDiagnosis(value);
+      if (message === null) return badField('diagnosis', 'id, app, route, body, key or signature');
+      return { ok: true, value: message === 'unknown' ? { type: 'unknown', name: 'diagnosis' } : message };
     }
     case 'enrolment': {
       const message = readEnrolment(value);
@@ -439,7 +447,7 @@ function readAbort(value: JsonObject): Read<AbortMessage> {
 }
 
 function badField(
-  type: (GroveMessage | ChunkMessage | EnrolmentMessage | RosterMessage)['type'],
+  type: (GroveMessage | ChunkMessage | DiagnosisMessage | EnrolmentMessage | RosterMessage)['type'],
   field: string,
 ): { ok: false; reason: MalformedLine } {
   return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);

@@ -8,10 +8,10 @@ import type { VirtualTransport } from '../world/virtual-network.ts';
 import type { Check, World } from '../world/world.ts';
 
 /**
- * The supervisor, the links actor, the endpoint, the bookkeeper, the applier, the broadcast tree, the reports, the replaced payloads, the probes, the enrolments, the dial loop, the actuator
+ * The supervisor, the links actor, the endpoint, the bookkeeper, the applier, the broadcast tree, the reports, the replaced payloads, the probes, the diagnoses, the enrolments, the dial loop, the actuator
  * of params and its registry; a leader has a publisher, a trial and its watch too.
  */
-const services = 13;
+const services = 14;
 /** An app has its machine, its worker, its health actor with the checker, and what it runs or waits for. */
 const actorsPerApp = 5;
 /** Each link has a peer actor and its wire. */

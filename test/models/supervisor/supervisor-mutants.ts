@@ -13,7 +13,16 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
 const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
-const others = ['reports', 'replaced', 'probes', 'enrolments', 'endpoint', 'bookkeeper', 'departGrove'];
+const others = [
+  'reports',
+  'replaced',
+  'probes',
+  'diagnoses',
+  'enrolments',
+  'endpoint',
+  'bookkeeper',
+  'departGrove',
+];
 const actors = Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never;
 const supervisor = supervisorMachine.provide({ actors });
 const links = linksMachine.provide({ actors });

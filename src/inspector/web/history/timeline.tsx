@@ -91,6 +91,7 @@ function otherChanges({
   names_recovery_key,
   capacity_bytes,
   retry,
+  restart,
   is_first_stored,
 }: History): readonly string[] {
   const standbyLabels = standbys?.map(({ label }) => isolated(label)).join(', ');
@@ -102,6 +103,7 @@ function otherChanges({
     names_recovery_key === true && 'The grove has a recovery key',
     capacity_bytes !== undefined && `Capacity set to ${capacity_bytes.toLocaleString('en')} bytes`,
     retry !== undefined && `Retry of ${isolated(retry)}`,
+    restart !== undefined && `Restart of ${isolated(restart)}`,
     is_first_stored === true && 'The oldest version that this node keeps',
   ].filter((sentence) => sentence !== false);
   return sentences.length + changes.length === 0 ? ['No value or member changed'] : sentences;

@@ -1,0 +1,114 @@
+/** Runs the `diagnose` commands of this node's apps, at a bounded rate. The output goes to the caller alone, and is never stored. */
+import { type AppValues, appValueProblem, hideSecrets } from '../../src/apps/rules/index.ts';
+import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
+import {
+  boundedDiagnosis,
+  type DiagnosisRefusal,
+  type DiagnosisResult,
+  type DiagnosisSubject,
+} from '../../src/protocol/index.ts';
+import type { Inbox } from '../inbox.ts';
+import type { Needs } from '../node-resources.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { knownSecrets, lostSecret, readApp } from './app-values.ts';
+import { runningValues } from './last-good.ts';
+
+export type DiagnoseNeeds = Needs<'log', 'store' | 'secrets' | 'changes' | 'clock'>;
+type Done = (result: DiagnosisResult) => void;
+
+/** For each app. */
+export const diagnosesPerMinuteMax = 6;
+
+export class DiagnoseRunner {
+  readonly #needs: DiagnoseNeeds;
+  readonly #inbox: Inbox;
+  /** By app. */
+  readonly #running = new Map<string, RunningTask>();
+  /** The runs of the last minute. */
+  #recent: { readonly app: string; readonly beganMs: number }[] = [];
+
+  constructor(needs: DiagnoseNeeds, inbox: Inbox) {
+    this.#needs = needs;
+    this.#inbox = inbox;
+  }
+
+  run(subject: DiagnosisSubject, done: Done): void {
+    const reason = this.#overRate(subject.app) ?? this.#unlessUnreadable(() => this.#begin(subject, done));
+    if (reason !== null) done({ ok: false, reason });
+  }
+
+  cancel(): void {
+    for (const task of this.#running.values()) task.cancel();
+  }
+
+  // g[impl diagnose.rate]
+  #overRate(app: string): DiagnosisRefusal | null {
+    if (this.#running.has(app)) return 'running';
+    const nowMs = this.#needs.ports.clock.monotonicMs();
+    this.#recent = this.#recent.filter(({ beganMs }) => nowMs - beganMs < 60_000);
+    return this.#recent.filter((run) => run.app === app).length < diagnosesPerMinuteMax ? null : 'too-often';
+  }
+
+  // g[impl diagnose.command]
+  #begin({ id, app }: DiagnosisSubject, done: Done): DiagnosisRefusal | null {
+    const needs = this.#needs;
+    const { store, changes, clock } = needs.ports;
+    const row = store.apps.app(app);
+    if (row === null) return 'no-app';
+    const { definition } = row;
+    if (definition.diagnose === undefined) return 'no-command';
+    const held = readApp(needs, row);
+    if (lostSecret(held) !== null) return 'unreadable';
+    const request = {
+      id: `diagnose-${id}`,
+      definition,
+      values: valuesOf(needs, row),
+      knownSecrets: knownSecrets(needs, held),
+    };
+    const ended = this.#inbox.callback('diagnose.ended', (outcome: ChangeOutcome) => {
+      this.#running.delete(app);
+      done(this.#resultOf(outcome));
+    });
+    this.#recent.push({ app, beganMs: clock.monotonicMs() });
+    this.#running.set(app, changes.diagnose(request, { done: ended }));
+    return null;
+  }
+
+  // g[impl diagnose.hidden]
+  /** A journal also has the lines of other apps, and a secret may have changed while the command ran. */
+  #resultOf({ output, exitCode, failure }: ChangeOutcome): DiagnosisResult {
+    const needs = this.#needs;
+    const secrets = this.#unlessUnreadable(() =>
+      needs.ports.store.apps.apps().flatMap((row) => knownSecrets(needs, readApp(needs, row))),
+    );
+    if (secrets === 'unreadable') return { ok: false, reason: secrets };
+    const whole = {
+      output: hideSecrets(output, secrets),
+      is_cut: false,
+      exit_code: exitCode,
+      failure: failure?.message ?? null,
+    };
+    return { ok: true, value: boundedDiagnosis(whole) };
+  }
+
+  #unlessUnreadable<Result>(read: () => Result): Result | 'unreadable' {
+    return whenStoreFails<Result | 'unreadable'>(read, (detail) => {
+      this.#needs.log.warn('the apps could not be read for a diagnosis', { detail });
+      return 'unreadable';
+    });
+  }
+}
+
+/** The values that the app runs with. After an undo some may not fit the newest definition, and the helper would refuse those. */
+function valuesOf(needs: DiagnoseNeeds, row: AppRow): AppValues {
+  const running = runningValues(needs, row) ?? {};
+  return Object.fromEntries(
+    row.definition.params.map((param) => {
+      const value = running[param.name];
+      return [
+        param.name,
+        typeof value === 'string' && appValueProblem(param, value) === null ? value : param.default_value,
+      ];
+    }),
+  );
+}

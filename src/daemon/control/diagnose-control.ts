@@ -1,0 +1,77 @@
+/** Finds the route to a member from the reports, asks it for a diagnosis, and puts each failure into words. */
+import { diagnosesPerMinuteMax, verdictsOf } from '../../../actors/index.ts';
+import {
+  type Diagnosis,
+  detailsOf,
+  diagnosisRouteMax,
+  formatTimestamp,
+  type JudgedMember,
+  lacksSiteRequests,
+  refusalOf,
+  refuse,
+} from '../../protocol/index.ts';
+import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
+import { awaitFirstReports } from './older-programs.ts';
+
+// i[impl fleet.diagnose]
+export async function diagnoseMember(
+  parts: ControlSources,
+  fingerprint: string,
+  app: string,
+): Promise<Verdict<Diagnosis, Refusal>> {
+  const { system, clock, ownFingerprint } = parts;
+  if (system.standing?.role === 'follower') return refusalOf('not-leader', system.standing.leaderFingerprint);
+  await awaitFirstReports(parts);
+  const members = verdictsOf(system, clock)?.members ?? [];
+  const member = members.find(({ fp }) => fp === fingerprint);
+  if (member === undefined) return refusalOf('no-grove');
+  const { label, verdict } = member;
+  const see = `see \`seedling-ctl members ${label}\``;
+  const refused = (cause: string, message: string) =>
+    refuse(cause === 'no-app' ? 'not_found' : 'requirements_invalid', message, { cause, fingerprint });
+  if (verdict.state === 'off') {
+    const since =
+      verdict.sinceMs === null
+        ? ''
+        : ` since ${formatTimestamp(verdict.sinceMs + system.reporter.wallOffsetMs)}`;
+    return refused('off', `${label} is off${since}: ask again when it is back`);
+  }
+  const route = fingerprint === ownFingerprint ? [] : routeTo(member, members);
+  if (route === null) return refused('no-route', `this node knows no route to ${label}: ${see}`);
+  const older = route.findLast(lacksSiteRequests);
+  if (older !== undefined) {
+    const who = older === member ? label : `${older.label}, through which ${label} is reached,`;
+    return refused('older', `the program on ${who} is older, and knows no diagnose: upgrade it first`);
+  }
+  const outcome = await system.diagnose(app, [ownFingerprint, ...route.map(({ fp }) => fp)]);
+  if (outcome.ok) return outcome;
+  const messages = {
+    'no-app': `${label} has no app ${app}: ${see}`,
+    'no-command': `${app} on ${label} has no diagnose command: add \`diagnose\` to its definition`,
+    running: `diagnose of ${app} is still running on ${label}: ask again when it has ended`,
+    'too-often': `${label} runs diagnose of ${app} at most ${diagnosesPerMinuteMax} times a minute: wait, and ask again`,
+    unreadable: `${label} cannot read the secrets that it has to hide in the output: ${see}`,
+    silent: `${label} does not answer, and may be off: ${see}`,
+    lost: `${label} was reached, but its output did not arrive: ask again`,
+    busy: 'this node has too many diagnoses under way, or is stopping: ask again',
+  };
+  return refused(outcome.reason, messages[outcome.reason]);
+}
+
+// g[impl diagnose.route]
+/** The way of the member's reports, backwards: a peer of this node first, the member last. */
+function routeTo(member: JudgedMember, members: readonly JudgedMember[]): readonly JudgedMember[] | null {
+  const route: JudgedMember[] = [];
+  let hop: JudgedMember | undefined = member;
+  while (hop !== undefined && hop.verdict.state !== 'off' && route.unshift(hop) < diagnosisRouteMax) {
+    if (hop.evidence.link !== null) return route;
+    hop = upstreamOf(hop, members);
+  }
+  return null;
+}
+
+function upstreamOf({ evidence: { heard } }: JudgedMember, members: readonly JudgedMember[]) {
+  const upstream = heard === null ? undefined : detailsOf(heard.report).upstream;
+  return upstream && members.find(({ fp }) => fp.startsWith(upstream.prefix));
+}

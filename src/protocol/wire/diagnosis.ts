@@ -1,0 +1,171 @@
+/**
+ * The messages by which the leader gets the output of an app's `diagnose` command from one member.
+ *
+ * The member may be behind hubs, which must not read the output, forge it, or have the command run. So four signed messages go
+ * along a route that the leader names: `open` to the member, its `challenge` back, `run` with that challenge, and the sealed `answer`.
+ * The challenge makes a replayed request useless without any clock or stored state, and shows quickly whether the member is there.
+ */
+import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf, type Sealing } from '../crypto/hpke.ts';
+import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import {
+  type PayloadSigner,
+  type PayloadVerifier,
+  signatureDomains,
+  signedBytes,
+} from '../crypto/signing.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { isHex } from '../encoding/hex.ts';
+import { printable } from '../encoding/printable.ts';
+import { isCount, isObject, parseStrictJson } from '../encoding/strict-json.ts';
+import { endOf } from '../gossip/report-reasons.ts';
+import { isFingerprint, isName, isUuid } from '../payload/names.ts';
+import type { Json, Verdict } from '../types.ts';
+
+export const diagnosisBytesMax = 16_384;
+/** The sealed output in base64, a failure, and the longest route. */
+export const diagnosisLineBytesMax = 32_768;
+export const diagnosisRouteMax = 16;
+const failureCharactersMax = 512;
+const challengeCharactersMax = 64;
+
+export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;
+
+/** What all four messages of one exchange repeat. */
+export interface DiagnosisSubject {
+  readonly id: string;
+  readonly app: string;
+  /** Fingerprints, from the leader to the member. */
+  readonly route: readonly string[];
+}
+
+export interface DiagnosisMessage extends DiagnosisSubject {
+  readonly type: 'diagnosis';
+  readonly step: (typeof diagnosisSteps)[number];
+  /** Empty in `open`, the member's random text in `challenge` and `run`, and the sealed result in `answer`. */
+  readonly body: string;
+  /** The public key of the author, who is at one end of the route. */
+  readonly key: string;
+  readonly signature: string;
+}
+
+export type Diagnosis = {
+  /** Standard output and error, with secrets hidden. It may contain control characters. */
+  readonly output: string;
+  /** The output was longer than 16 KiB, and this is its end. */
+  readonly is_cut: boolean;
+  /** Null for a command that did not start, or was killed. */
+  readonly exit_code: number | null;
+  /** Such as `diagnose exited with 3`; null after exit code 0. */
+  readonly failure: string | null;
+};
+
+const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] as const;
+/** Why a member runs nothing. */
+export type DiagnosisRefusal = (typeof refusals)[number];
+export type DiagnosisResult = Verdict<Diagnosis, DiagnosisRefusal>;
+/** On the leader. `silent`: no challenge came. `lost`: no readable answer came after it. `busy`: this node has no room for the exchange, or stops. */
+export type DiagnosisOutcome = Verdict<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
+
+// g[impl message.diagnosis]
+/** Null when a field is not as it must be; `unknown` for a step of a later program. */
+export function readDiagnosis(value: { readonly [key: string]: Json }): DiagnosisMessage | 'unknown' | null {
+  const { id, app, route, body, key, signature } = value;
+  const step = diagnosisSteps.find((known) => known === value.step);
+  if (step === undefined) return 'unknown';
+  if (typeof id !== 'string' || !isUuid(id) || typeof app !== 'string' || !isName(app)) return null;
+  if (!Array.isArray(route) || route.length > diagnosisRouteMax || new Set(route).size < route.length)
+    return null;
+  if (!route.every((hop) => typeof hop === 'string' && isFingerprint(hop))) return null;
+  if (typeof body !== 'string' || (step !== 'answer' && body.length > challengeCharactersMax)) return null;
+  if (typeof key !== 'string' || publicKeyRefusal(key) !== null) return null;
+  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
+  return { type: 'diagnosis', step, id, app, route, body, key, signature };
+}
+
+/** The route in the direction of this step: its author first. */
+export function pathOfStep({ step, route }: DiagnosisMessage): readonly string[] {
+  return step === 'open' || step === 'run' ? route : route.toReversed();
+}
+
+export function signDiagnosis(
+  { id, app, route }: DiagnosisSubject,
+  step: DiagnosisMessage['step'],
+  body: string,
+  signer: PayloadSigner,
+): DiagnosisMessage {
+  const unsigned = { type: 'diagnosis', step, id, app, route, body } as const;
+  return { ...unsigned, key: signer.publicKey, signature: signer.sign(bytesOf(unsigned)) };
+}
+
+export function isSignedByAuthor(message: DiagnosisMessage, verifier: PayloadVerifier): boolean {
+  const { key, signature } = message;
+  return (
+    fingerprintOfKey(key) === pathOfStep(message)[0] && verifier.verify(signature, bytesOf(message), key)
+  );
+}
+
+/** Equal for the messages of one exchange. */
+export function exchangeKey({ id, app, route }: DiagnosisSubject): string {
+  return `${id} ${app} ${route.join()}`;
+}
+
+function bytesOf(message: Omit<DiagnosisMessage, 'key' | 'signature'>): Uint8Array {
+  return signedBytes(
+    signatureDomains.diagnosis,
+    utf8Bytes(`${exchangeKey(message)} ${message.step} ${message.body}`),
+  );
+}
+
+/** Cuts the texts to their bounds. Secrets must be hidden before, because a cut may split one. */
+export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnosis): Diagnosis {
+  return {
+    output: endOf(output, diagnosisBytesMax),
+    is_cut: is_cut || utf8Bytes(output).length > diagnosisBytesMax,
+    exit_code,
+    failure: failure && printable(failure, failureCharactersMax),
+  };
+}
+
+// g[impl diagnose.sealed]
+/** The output follows a line of JSON as it is: escaped, its control characters would take six times the room. */
+export function sealDiagnosis(
+  result: DiagnosisResult,
+  run: DiagnosisMessage,
+  sealing: Sealing | Uint8Array,
+): string {
+  const { output, ...head } = result.ok ? result.value : { output: '', refusal: result.reason };
+  const sealed = hpkeSeal(
+    montgomeryOf(run.key),
+    utf8Bytes(`${JSON.stringify(head)}\n${output}`),
+    contextOf(run),
+    sealing,
+  );
+  if (sealed === null) throw new Error("the leader's key is of small order");
+  return encodeBase64url(sealed);
+}
+
+/** Null for an answer that cannot be opened or read. */
+export function openDiagnosis(
+  answer: DiagnosisMessage,
+  own: { readonly publicKey: string; readonly agree: Agree },
+): DiagnosisResult | null {
+  const sealed = decodeBase64url(answer.body);
+  const plain =
+    sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, contextOf(answer), (key) => own.agree(key));
+  if (plain === null) return null;
+  const headBytes = plain.indexOf(0x0a) + 1;
+  const head = parseStrictJson(plain.subarray(0, headBytes));
+  if (!head.ok || !isObject(head.value)) return null;
+  const { refusal, is_cut, exit_code, failure } = head.value;
+  const reason = refusals.find((known) => known === refusal);
+  if (reason !== undefined) return { ok: false, reason };
+  if (typeof is_cut !== 'boolean' || (exit_code !== null && !isCount(exit_code))) return null;
+  if (failure !== null && typeof failure !== 'string') return null;
+  const output = new TextDecoder().decode(plain.subarray(headBytes));
+  return { ok: true, value: boundedDiagnosis({ output, is_cut, exit_code, failure }) };
+}
+
+function contextOf(subject: DiagnosisSubject) {
+  return { info: utf8Bytes(`grove diagnosis 1 ${exchangeKey(subject)}`) };
+}

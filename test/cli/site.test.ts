@@ -1,0 +1,74 @@
+/** What `restart` and `diagnose` print and refuse. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import type { TestNode } from '../actors/test-grove.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+let node: OperatorNode;
+let site: TestNode;
+
+const run = (words: string) => ctl(['--data-dir', node.directory, ...words.split(' ')]);
+const refusal = (words: string) => ({ exitCode: 1, stderr: expect.stringContaining(words) });
+
+async function install(member: TestNode, app: string, more: object = { diagnose: ['look'] }): Promise<void> {
+  await member.askApp(app, {
+    what: 'apply',
+    definition: appDefinitionSchema.parse({ app, on_change: ['go'], ...more }),
+  });
+  node.grove.advance(30_000);
+}
+
+beforeEach(async () => {
+  node = await startNode();
+  await run('init --label office');
+  site = await node.addMember('nelson');
+  await install(site, 'shop');
+});
+afterEach(() => node.stop());
+
+// i[verify ctl.diagnose]
+it('diagnose prints harmless text, also of the leader, and fails only without an exit code', async () => {
+  await install(node.own, 'shop');
+  node.own.hooks.manner = () => ({ exitCode: 3, output: 'a\tb\n\u001b[2J\r\n' });
+  expect(await run('diagnose shop --on office')).toEqual({
+    exitCode: 0,
+    stdout: 'a\tb\n\\u{1b}[2J\\u{d}\n',
+    stderr: 'note: diagnose exited with 3\n',
+  });
+  site.hooks.manner = () => ({ cannotStart: 'no such program' });
+  expect(await run('diagnose shop --on nelson')).toMatchObject(refusal('no such program'));
+  await install(site, 'till', {});
+  expect(await run('diagnose till --on nelson')).toMatchObject(refusal('add `diagnose` to its definition'));
+  expect(await run('diagnose shop --on nelson extra')).toMatchObject({ exitCode: 2 });
+});
+
+// i[verify fleet.diagnose]
+it('a key that only reads can ask for neither, and the audit log has each diagnosis', async () => {
+  const key = createEphemeralIdentity();
+  await run(`keys authorise ${key.fingerprint} viewer --role read`);
+  const reader = await node.connect(key);
+  for (const method of ['/grove/diagnose', '/grove/restart'])
+    expect(await reader.request(method, { app: 'shop', on: 'nelson' })).toMatchObject({
+      reason: { code: 'unauthorized' },
+    });
+  await run('diagnose shop --on nelson');
+  await site.stop();
+  expect(await run('diagnose shop --on nelson')).toMatchObject(refusal('nelson is off'));
+  expect((await run('audit')).stdout.match(/diagnose shop on nelson/g)).toHaveLength(2);
+});
+
+// i[verify settings.restart]
+it('restart names whom it asks and whom it skips, and refuses an app that is not there', async () => {
+  expect(await run('restart shpo --on nelson')).toMatchObject(refusal('shop?'));
+  expect(await run('restart shop --on office')).toMatchObject(refusal('office reports no app shop'));
+  expect(await run('restart shop')).toMatchObject({ exitCode: 2 });
+  expect((await run('restart shop --on nelson')).stdout).toContain('asked to restart: nelson');
+  expect((await run('history --limit 1')).stdout).toContain('restart of shop on nelson');
+  expect((await run('audit')).stdout).toContain('restart shop on');
+  node.grove.advance(30_000);
+  await site.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
+  node.grove.advance(30_000);
+  expect((await run('restart shop --on nelson')).stderr).toContain('or is held: nelson');
+});
