@@ -1,5 +1,6 @@
 /** How ids, keys, signatures and payloads are laid out in columns, and back. */
 import { hash } from 'node:crypto';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import {
   assert,
   payloadHash as hashWith,
@@ -8,6 +9,7 @@ import {
   isObject,
   isUuid,
   parseStrictJson,
+  payloadBytesMax,
 } from '../protocol/index.ts';
 import type { Json, SignedPayload, Version } from '../protocol/types.ts';
 import { StoreError } from './store-error.ts';
@@ -23,11 +25,39 @@ export interface PayloadCells {
   };
 }
 
-/** Stores payload bytes unchanged. Every real database uses this. */
+// g[impl store.compressed]
+/**
+ * The cells of every real database. A version is written twice to the log and once more to the file, and each write wears an SD card, so a
+ * payload above the default size is compressed. Unlike a delta, such a cell stays readable when another row is damaged.
+ */
 export const plainCells: PayloadCells = {
-  put: (canonical) => ({ cell: canonical, hash: payloadHash(canonical) }),
-  get: (cell) => ({ canonical: cell, hash: payloadHash(cell) }),
+  put: (canonical) => ({
+    cell: canonical.length > payloadBytesMax ? compressed(canonical) : canonical,
+    hash: payloadHash(canonical),
+  }),
+  get: (cell) => {
+    const canonical = cell[0] === brotliMark ? decompressed(cell) : cell;
+    return { canonical, hash: payloadHash(canonical) };
+  },
 };
+
+/** The first byte of a compressed cell. JSON never begins with it. */
+const brotliMark = 1;
+
+function compressed(canonical: Uint8Array): Uint8Array {
+  // Keys and sealed values take most of the room, and a higher quality does not shrink them.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 1 };
+  return Buffer.concat([Uint8Array.of(brotliMark), brotliCompressSync(canonical, { params })]);
+}
+
+/** A damaged cell is returned as it is. Its reader then finds the signature invalid, as with any other damage. */
+function decompressed(cell: Uint8Array): Uint8Array {
+  try {
+    return brotliDecompressSync(cell.subarray(1), { maxOutputLength: highestLimits.payloadBytesMax });
+  } catch {
+    return cell;
+  }
+}
 
 /** Columns that hold a payload that was received and not, or no longer, current. */
 export interface SignedColumns {

@@ -142,11 +142,7 @@ export function historyTable(
       if (loser !== undefined) aside.keep([{ ...loser, leaderKey: commit.leaderKey }], seq);
       statement.run(commit.version.seq, cell, signature, commit.receivedAt);
       if (commit.replacesSameSeq) pruner.recount();
-      pruner.added(
-        commit.canonical.length,
-        commit.receivedAt,
-        historyBytesMaxOf(commit.payload?.capacity?.bytes),
-      );
+      pruner.added(commit, cell);
     },
     endTerm: (sharedUpTo, untilSeq) => {
       const signedBy = (seq: number) => formerLeaders.keyAt(seq) ?? leaderKey();
@@ -301,7 +297,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
 }
 
 interface Pruner {
-  added(bytes: number, receivedAt: string, bytesMax: number): void;
+  added(commit: PayloadCommit, cell: Uint8Array): void;
   recount(): void;
 }
 
@@ -347,12 +343,15 @@ function historyPruner(connection: Connection): Pruner {
   }
 
   return {
-    added: (bytes, receivedAt, bytesMax) => {
+    added: ({ canonical, payload, receivedAt }, { length: bytes }) => {
+      const bytesMax = historyBytesMaxOf(payload?.capacity?.bytes);
+      // A start verifies every version, so well compressed ones count with their full size too.
+      const versionsMax = Math.min(historyVersionsMax, Math.floor(bytesMax / canonical.length));
       kept =
         kept === null
           ? count()
           : { daily: kept.daily, versions: kept.versions + 1, bytes: kept.bytes + bytes };
-      for (; kept.versions > (kept.bytes > bytesMax ? 1 : historyVersionsMax); kept.versions -= 1) {
+      for (; kept.versions > (kept.bytes > bytesMax ? 1 : versionsMax); kept.versions -= 1) {
         const firstDay = formatTimestamp((parseTimestamp(receivedAt) ?? 0) - (historyDays - 1) * dayMs);
         kept.bytes -= retire(kept.daily, firstDay.slice(0, 10));
       }

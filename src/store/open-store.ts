@@ -51,7 +51,7 @@ export interface OpenStoreOptions {
   readonly lock?: DirectoryLock;
   /** In memory only: begins as what `image` of another store gave. */
   readonly image?: Uint8Array;
-  /** How payloads lie in their columns. Default: byte for byte. */
+  /** How payloads lie in their columns. Default: `plainCells`. */
   readonly payloadCells?: PayloadCells;
   /** Writes that would make the database larger fail as `disk_full`. Default: what the disk holds. */
   readonly databaseBytesMax?: number;

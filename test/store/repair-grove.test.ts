@@ -5,6 +5,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
+import type { Param } from '../../src/protocol/types.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/identity.ts';
 import { groveId, payloadCommit, payloadOf, text } from './payload-fixture.ts';
@@ -83,6 +84,26 @@ describe('a stored grove that the disk damaged', () => {
   });
 });
 
+// g[verify store.compressed]
+it('a payload above the default size is stored compressed, and a damaged copy is repaired from the other', () => {
+  const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => text(`wall-${name}`, name.repeat(60_000)));
+  const first = open();
+  first.commitPayload(signedCommit(4, bulk));
+  expect(first.space.payloadBytes()).toBeLessThan(60_000);
+  first.close();
+  for (const [part, update] of Object.entries({
+    payload: 'grove_membership SET current_payload = substr(current_payload, 1, 99)',
+    history: 'grove_versions SET payload = substr(payload, 1, 99) WHERE seq = 4',
+  })) {
+    sql(`UPDATE ${update}`);
+    const store = open();
+    expect(store.repaired).toEqual({ parts: [part], seq: 4, lostSeq: null });
+    for (const copy of [store.membership(), store.payloadAt(4)])
+      expect(copy?.signed.payload).toEqual(payloadFor(4, bulk));
+    store.close();
+  }
+});
+
 function open(isUsed = false): NodeStore {
   return openStore({ directory: directory.path, verify: createVerifier(), isUsed });
 }
@@ -93,18 +114,18 @@ function repairedAtStart(): NodeStore['repaired'] {
   return store.repaired;
 }
 
-function payloadFor(seq: number) {
+function payloadFor(seq: number, others: readonly Param[] = []) {
   return {
-    ...payloadOf(seq, { members: [leader], params: [text('door', `open-${seq}`)] }),
+    ...payloadOf(seq, { members: [leader], params: [text('door', `open-${seq}`), ...others] }),
     leader_fp: leader.fp,
   };
 }
 
-function signedCommit(seq: number) {
-  const { signed, digest } = signPayload(payloadFor(seq), signer);
+function signedCommit(seq: number, others: readonly Param[] = []) {
+  const { signed, digest } = signPayload(payloadFor(seq, others), signer);
   return payloadCommit(
     seq,
-    { members: [leader], params: [text('door', `open-${seq}`)] },
+    { members: [leader], params: [text('door', `open-${seq}`), ...others] },
     {
       role: 'leader',
       leaderFingerprint: leader.fp,
