@@ -15,7 +15,7 @@
  *     GET    /metrics /healthz /readyz
  *
  * Everything but the last line needs a session. Without one the answer is 401, `{"error":{code:"unauthorized",…}}`; a foreign
- * Host or Origin gets 403, a body over 1 MiB 413. HTTP errors below /api have the shape of an operator's error.
+ * Host or Origin gets 403, a body over the bound of a request 413. HTTP errors below /api have the shape of an operator's error.
  */
 import type { ResultOf } from '../operator/contract/methods.ts';
 import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';

@@ -1,6 +1,6 @@
 /** Every bound of the inspector's server, in one place. */
 
-/** Bytes of a request's body; the operator interface has the same bound. */
+/** Bytes of a request's body at the default capacity; the operator interface has the same bound. */
 export const bodyBytesMax = 1_048_576;
 /** Bytes of a refused request's body that are read and discarded, so that the client reads the refusal. */
 export const discardedBytesMax = 16_777_216;

@@ -47,6 +47,6 @@ export function afterBody(request: IncomingMessage, callBack: () => void): void 
   request.on('data', count).on('end', finish).on('close', finish);
 }
 
-function declaredBytes(request: IncomingMessage): number {
+export function declaredBytes(request: IncomingMessage): number {
   return Number(request.headers['content-length'] ?? 0);
 }

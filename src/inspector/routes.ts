@@ -3,9 +3,9 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { bundleName, roleNeededFor } from '../operator/index.ts';
+import { bundleName, operatorLimitsOf, roleNeededFor } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
-import { isObject, parseStrictJson, printable } from '../protocol/index.ts';
+import { highestLimits, isCapacity, isObject, parseStrictJson, printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { type Access, isFromHere, type Session } from './access.ts';
 import type { Assets } from './assets.ts';
@@ -14,7 +14,7 @@ import type { InspectorLog } from './inspected-node.ts';
 import { bodyBytesMax } from './limits.ts';
 import { answerMonitoring, monitoringPaths } from './monitoring.ts';
 import { isPageMethod, methodsHere } from './read-only.ts';
-import { readBody } from './request-body.ts';
+import { declaredBytes, readBody } from './request-body.ts';
 import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
 import { NodeUnreachable, type Subject } from './subject.ts';
 
@@ -136,8 +136,9 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   if (!/^application\/json\s*(;|$)/i.test(request.headers['content-type'] ?? '')) {
     return refuseRequest(response, 415, 'a request is JSON: its content type is application/json');
   }
-  const body = await readBody(request, bodyBytesMax);
-  if (body === null) return refuseBody(response);
+  const bytesMax = declaredBytes(request) > bodyBytesMax ? await requestBytesMax(answer, session) : bodyBytesMax;
+  const body = await readBody(request, bytesMax);
+  if (body === null) return refuseBody(response, bytesMax);
   const method = textField(body, 'method');
   if (
     method !== null &&
@@ -164,23 +165,32 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   );
 }
 
-/** The text in one field of a JSON body; null for any other body. */
+// g[impl capacity.bounds]
+/** The node may run in another process, so it is asked for its capacity. */
+async function requestBytesMax(answer: NonNullable<Subject['answer']>, session: Session): Promise<number> {
+  const method = '/grove/capacity';
+  const room = await answer(Buffer.from(JSON.stringify({ method })), actorOf(session), roleNeededFor(method));
+  const capacity = room.ok && isObject(room.value) ? room.value.bytes_max : null;
+  return isCapacity(capacity) ? operatorLimitsOf(capacity).requestBytesMax : bodyBytesMax;
+}
+
+/** The text in one field of a JSON body; null for any other body. It reads all that a node reads, or a long request would pass a read-only page unseen. */
 function textField(body: Buffer, name: string): string | null {
-  const read = parseStrictJson(body);
+  const read = parseStrictJson(body, highestLimits);
   const value = read.ok && isObject(read.value) ? read.value[name] : null;
   return typeof value === 'string' ? value : null;
 }
 
-function refuseBody(response: ServerResponse): void {
+function refuseBody(response: ServerResponse, bytesMax: number): void {
   response.setHeader('Connection', 'close');
-  refuseRequest(response, 413, `a request is at most ${bodyBytesMax} bytes`);
+  refuseRequest(response, 413, `a request is at most ${bytesMax} bytes`);
 }
 
 const tokenBodyBytesMax = 1_024;
 
 async function exchangeToken({ parts, request, response }: Call): Promise<void> {
   const body = await readBody(request, tokenBodyBytesMax);
-  if (body === null) return refuseBody(response);
+  if (body === null) return refuseBody(response, tokenBodyBytesMax);
   const token = textField(body, 'token');
   const cookie = token === null ? null : parts.access.signIn(token, request);
   if (cookie === null) return refuseRequest(response, 401, 'this is not the token of this node');

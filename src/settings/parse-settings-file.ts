@@ -1,6 +1,6 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
-import { paramNameOf, paramsMax } from '../protocol/index.ts';
+import { capacityBytesMax, paramNameOf, paramsMax } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
@@ -17,7 +17,7 @@ export interface ParseOptions {
 }
 
 /** Room for every param a grove can have, whole. */
-const fileBytesMax = 8_388_608;
+const fileBytesMax = capacityBytesMax;
 /** Fields and items of lists. The most values that fit a payload need 15,000, and each place in a group needs one. */
 const entriesMax = 32_768;
 const limitText = `a grove has at most ${paramsMax} params`;

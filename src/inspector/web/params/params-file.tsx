@@ -1,6 +1,7 @@
 /** The params file: saving it, and applying one after a preview. */
 
 import { useState } from 'preact/hooks';
+import { capacityBytesMax } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { request } from '../data/request.ts';
@@ -64,6 +65,7 @@ export function ApplyFileDialog() {
           label="Params file"
           hint="A file as Export saves it, a .env file, or a flat map in YAML or JSON."
           text={file.text}
+          bytesMax={capacityBytesMax}
           change={(text) => setFile({ ...file, text })}
         />
         <Tick

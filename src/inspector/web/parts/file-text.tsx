@@ -8,13 +8,14 @@ interface FileTextProps {
   readonly label: string;
   readonly hint: string;
   readonly text: string;
+  /** Of a chosen file. Default: 1 MiB. */
+  readonly bytesMax?: number;
   readonly change: (text: string) => void;
 }
 
-/** The largest request that the node accepts. */
-const fileBytesMax = 1_048_576;
+const mebibyte = 1_048_576;
 
-export function FileText({ label, hint, text, change }: FileTextProps) {
+export function FileText({ label, hint, text, bytesMax = mebibyte, change }: FileTextProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const [problem, setProblem] = useState<string | null>(null);
@@ -22,7 +23,7 @@ export function FileText({ label, hint, text, change }: FileTextProps) {
   latest.current = change;
   async function take(file: File | undefined): Promise<void> {
     if (file === undefined) return;
-    const read = await contentOf(file);
+    const read = await contentOf(file, bytesMax);
     setProblem(read.problem);
     if (read.text !== null) latest.current(read.text);
     // The same file can be chosen again after it was mended.
@@ -68,8 +69,9 @@ export function FileText({ label, hint, text, change }: FileTextProps) {
 
 async function contentOf(
   file: File,
+  bytesMax: number,
 ): Promise<{ readonly text: string | null; readonly problem: string | null }> {
-  if (file.size > fileBytesMax) return { text: null, problem: `${file.name} is larger than 1 MiB.` };
+  if (file.size > bytesMax) return { text: null, problem: `${file.name} is larger than ${bytesMax / mebibyte} MiB.` };
   try {
     const decoded = decodeText(new Uint8Array(await file.arrayBuffer()));
     return decoded.ok
