@@ -7,7 +7,7 @@ import {
   isListed,
   listsBoth,
   memberFingerprints,
-  provesMember,
+  provenCapacity,
   type RosterMessage,
 } from '../../src/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
@@ -36,11 +36,10 @@ export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | '
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
-      const isMember = (fingerprint: string, line: Uint8Array) => {
+      const capacityIn = (fingerprint: string, line: Uint8Array) => {
         const read = work.parseMessage(line);
-        return (
-          read.ok && read.value.type === 'roster' && isProvedMember(needs, system, fingerprint, read.value)
-        );
+        if (!read.ok || read.value.type !== 'roster') return undefined;
+        return capacityOfRoster(needs, system, fingerprint, read.value);
       };
       return transport.askIntroduction(
         address,
@@ -48,22 +47,22 @@ export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | '
           if (fingerprint !== null && line !== null) submit(fingerprint, line);
           end(fingerprint, bytes);
         }),
-        (fingerprint, line) => inbox.readNow(() => isMember(fingerprint, line)) === true,
+        (fingerprint, line) => inbox.readNow(() => capacityIn(fingerprint, line)) ?? undefined,
       );
     },
   );
 }
 
 /** Judges the roster of a node that wants to send a payload above the default size. */
-export function isProvedMember(
+export function capacityOfRoster(
   { shelf, ports: { signer } }: Needs<'shelf', 'signer'>,
   system: AnyActorRef['system'],
   fingerprint: string,
   roster: RosterMessage,
-): boolean {
+): number | undefined {
   const { standing } = noticesOf(system).supervisor;
   const held = standing && shelf.get(standing.version);
-  return held !== null && provesMember(roster, fingerprint, held.payload, signer.verify);
+  return held === null ? undefined : provenCapacity(roster, fingerprint, held.payload, signer.verify);
 }
 
 // g[impl dial.introduction]

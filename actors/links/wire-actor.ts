@@ -27,6 +27,10 @@ import type { Clock, Link } from '../../src/ports/index.ts';
 import {
   announceFirstBytesMax,
   type ChunkMessage,
+  capacityBytesMax,
+  encodeRoster,
+  fingerprintOfKey,
+  validatePayload,
   closeCodes,
   countedValues,
   type DiagnosisMessage,
@@ -56,7 +60,7 @@ import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { patchBaseOf, type ShelvedPayload } from '../payloads/payload-shelf.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
-import { isProvedMember } from './introductions.ts';
+import { capacityOfRoster } from './introductions.ts';
 import { SendSlots } from './send-slots.ts';
 
 type WireNeeds = Needs<'links' | 'shelf' | 'work' | 'counters' | 'patches' | 'metered', 'clock' | 'signer'>;
@@ -90,7 +94,8 @@ export function wireActor(needs: WireNeeds) {
       let over = false;
       /** The peer's first hello. */
       let greeting: HelloMessage | null = null;
-      let hasShownRoster = false;
+      /** By the peer's last roster. */
+      let shownCapacity: number | undefined;
       let isClosing = false;
       /** Reports go directly to the reports actor, so that they delay no payload and no hello. */
       const toReports = (message: ReportsMessage) => {
@@ -109,10 +114,10 @@ export function wireActor(needs: WireNeeds) {
         const payload = shelf.get(wanted);
         // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
         if (payload === null) return;
-        const [isOlder, joins] = [greeting?.large !== true, greeting?.our_seq === 0];
+        const isOlder = greeting?.large !== true;
         // g[impl capacity.older-programs]
         if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
-          if (joins) return link.close(closeCodes.aborted, tooOldForCapacity);
+          if (greeting?.our_seq === 0) return link.close(closeCodes.aborted, tooOldForCapacity);
           // The peer would close the link, over which its report tells the leader of its program.
           if (!fitsDefault(payload)) return;
         }
@@ -126,7 +131,7 @@ export function wireActor(needs: WireNeeds) {
           held = wanted;
           return;
         }
-        if (line.length > lineBytesMax && !joins && payload.roster !== null) link.send(payload.roster);
+        if (line.length > lineBytesMax && payload.roster !== null) link.send(payload.roster);
         link.send(line);
         if (!over && link.waitingBytes > 0) slots.take(link, size);
       };
@@ -156,7 +161,7 @@ export function wireActor(needs: WireNeeds) {
           if (event === null) return;
           if (event.type === 'version') tell(withLeaderKey(event, link));
           else if (event.type === 'roster')
-            hasShownRoster ||= isProvedMember(needs, system, link.fingerprint, event);
+            shownCapacity = capacityOfRoster(needs, system, link.fingerprint, event);
           else if (event.type === 'probe')
             sendFrom<ProbeHeard>(self, system.get(probesName), {
               type: 'probe.heard',
@@ -183,7 +188,7 @@ export function wireActor(needs: WireNeeds) {
           } else if (event.type === 'reports') toReports(heardChunks.complete(event));
           else pass(event);
         },
-        isMember: () => hasShownRoster || isKnownMember(system, link),
+        capacity: () => shownCapacity ?? inbox.readNow(() => knownCapacity(needs, system, link)) ?? undefined,
         malformed: (detail) => {
           counters.malformedLines += 1;
           tell({ type: 'wire.malformed', detail });
@@ -215,6 +220,10 @@ export function wireActor(needs: WireNeeds) {
           sendOrHold(event);
         } else if (event.type === 'enrolment' || event.type === 'diagnosis') {
           link.send(utf8Bytes(JSON.stringify(event)));
+        } else if (event.type === 'set-aside') {
+          const roster = rosterBefore(event);
+          if (roster !== null) link.send(roster);
+          link.send(work.encodeMessage(event));
         } else if (event.type === 'probe') {
           link.send(encodeProbe(event));
         } else {
@@ -244,9 +253,16 @@ function sendSlotsOf(system: AnyActorRef['system'], clock: Clock): SendSlots {
 }
 
 /** A node without a payload has links only to the nodes that its invite or its record names. */
-function isKnownMember(system: AnyActorRef['system'], { fingerprint }: Link): boolean {
+function knownCapacity({ shelf }: WireNeeds, system: AnyActorRef['system'], { fingerprint }: Link): number | undefined {
   const { standing } = noticesOf(system).supervisor;
-  return standing === null || isListed(standing.members, fingerprint);
+  if (standing === null) return capacityBytesMax;
+  return isListed(standing.members, fingerprint) ? shelf.get(standing.version)?.payload.capacity?.bytes : undefined;
+}
+
+/** The grove may have gone on with a lower capacity than a replaced payload has. A relayed payload has not been judged yet. */
+function rosterBefore({ payload, leader_key }: SetAsideMessage): Uint8Array | null {
+  const read = validatePayload(payload, { groveId: null, leaderFingerprint: fingerprintOfKey(leader_key), canonicalBytes: 0 });
+  return read.ok ? encodeRoster(read.value, leader_key) : null;
 }
 
 function fitsDefault({ canonical, payload }: ShelvedPayload): boolean {

@@ -36,7 +36,7 @@ export interface ShelvedPayload {
   /** The `version` line without its newline. */
   readonly line: Uint8Array;
   readonly lineBytes: number;
-  /** The `roster` line, for a node that does not know this one as a member; null when the payload has the default size. */
+  /** The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has the default size. */
   readonly roster: Uint8Array | null;
   /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
   readonly patch: PatchLine | null;

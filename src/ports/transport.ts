@@ -21,8 +21,8 @@ export interface LinkHandler {
   line(bytes: Uint8Array): void;
   /** The peer broke the framing: too long a line, a second stream, bytes after the end. The link is already being closed with `protocol_error`. */
   malformed(detail: string): void;
-  /** Whether the peer may send a line above the default size. Absent: it may not. */
-  isMember?(): boolean;
+  /** The capacity that bounds the peer's lines. Absent or undefined: the default. */
+  capacity?(): number | undefined;
   /** The peer has read all waiting bytes. Called only after `send` had to queue some. */
   drained?(): void;
   closed(end: LinkClosed): void;
@@ -111,12 +111,12 @@ export interface LinkTransport {
   /**
    * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is no link. `done` is
    * called once, unless the request is cancelled first. Absent, with `offerIntroductions`: the transport has no introductions.
-   * A `roster` line may come first. If `provesMember` accepts it, the line may be above the default size.
+   * A `roster` line may come first. The line then has the bounds of `provenCapacity`.
    */
   askIntroduction?(
     address: string,
     done: (introduction: Introduction) => void,
-    provesMember?: (fingerprint: string, roster: Uint8Array) => boolean,
+    provenCapacity?: (fingerprint: string, roster: Uint8Array) => number | undefined,
   ): () => void;
   /** Sends a line, after the roster if there is one, to each node that asks and passes the trust gate; null refuses it. One offer at a time. Returns how to stop. */
   offerIntroductions?(

@@ -47,7 +47,7 @@ export class GroveLink implements Link {
   readonly #connection: Required<Connection>;
   readonly #stream: Stream;
   readonly #settings: LinkSettings;
-  readonly #lines = new LineSplitter(() => this.#handler?.isMember?.() === true);
+  readonly #lines = new LineSplitter(() => this.#handler?.capacity?.());
   readonly #bytesMax: number;
   readonly #renewalTimer: unknown;
   readonly #over: () => void;

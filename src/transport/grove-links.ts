@@ -102,8 +102,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         () => done(false),
       );
     },
-    askIntroduction: (address, done, provesMember) =>
-      askIntroduction(endpoint, timers, address, done, provesMember),
+    askIntroduction: (address, done, provenCapacity) =>
+      askIntroduction(endpoint, timers, address, done, provenCapacity),
     offerIntroductions: (lineFor, roster) =>
       serveIntroductions(endpoint, timers, { trust: (fingerprint) => judge(fingerprint), lineFor, roster }),
     // t[impl link.trust]

@@ -24,7 +24,7 @@ const connectionsMax = 32;
 /** The interval over which an arriving introduction must keep the minimum transfer rate. */
 const lookMs = 15_000;
 
-type ProvesMember = (fingerprint: string, roster: Uint8Array) => boolean;
+type ProvenCapacity = (fingerprint: string, roster: Uint8Array) => number | undefined;
 
 export interface IntroductionOffer {
   trust(fingerprint: string): TrustVerdict;
@@ -69,13 +69,13 @@ export function askIntroduction(
   timers: TransportTimers,
   address: string,
   done: (introduction: Introduction) => void,
-  provesMember: ProvesMember = () => false,
+  provenCapacity: ProvenCapacity = () => undefined,
 ): () => void {
   let cancel = endpoint.dial(
     { alpn: introductionAlpn, address, fingerprint: null },
     {
       connected: (connection) => {
-        cancel = readLine(connection, timers, done, provesMember);
+        cancel = readLine(connection, timers, done, provenCapacity);
       },
       failed: () => done({ fingerprint: null, line: null, bytes: 0 }),
     },
@@ -88,10 +88,10 @@ function readLine(
   connection: Connection,
   timers: TransportTimers,
   done: (introduction: Introduction) => void,
-  provesMember: ProvesMember,
+  provenCapacity: ProvenCapacity,
 ): () => void {
-  let isMember = false;
-  const splitter = new LineSplitter(() => isMember);
+  let capacity: number | undefined;
+  const splitter = new LineSplitter(() => capacity);
   let bytes = 0;
   let isOver = false;
   let timer: unknown = null;
@@ -106,16 +106,16 @@ function readLine(
     done({ fingerprint: connection.fingerprint, line, bytes });
   };
   const take = (line: Uint8Array) => {
-    if (isMember || peekType(line) !== 'roster') end(line);
-    else if (provesMember(connection.fingerprint, line)) isMember = true;
-    else end(null);
+    if (capacity !== undefined || peekType(line) !== 'roster') return end(line);
+    capacity = provenCapacity(connection.fingerprint, line);
+    if (capacity === undefined) end(null);
   };
   const count = (): ByteCount => ({ bytes: bytes + connection.heldBytes, atMs: timers.monotonicMs() });
   const startMs = timers.monotonicMs();
   const watchRate = (earlier: ByteCount) => {
     timer = timers.setTimeout(() => {
       const later = count();
-      const deadlineMs = startMs + (isMember ? longestArrivalMs : arrivalMsMax);
+      const deadlineMs = startMs + (capacity === undefined ? arrivalMsMax : longestArrivalMs);
       if (keepsLeastRate(earlier, later) && later.atMs < deadlineMs) watchRate(later);
       else end(null);
     }, lookMs);

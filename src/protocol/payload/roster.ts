@@ -1,9 +1,9 @@
 /**
- * The roster of a payload: its number, its terms and the fingerprints of its members, with a signature of their own.
+ * The roster of a payload: its number, terms, capacity and the fingerprints of its members, with a signature of their own.
  *
- * A signature can be checked only when the whole payload is in memory, so a node reads a payload above the default size only from a
- * member. But a site that was off may find nobody except a new hub, or a standby that a thief has removed. Such a node first shows the
- * roster, which fits a line of the default size.
+ * A signature can be checked only when the whole payload is in memory, so a node reads a long line only from a member, and only up to the
+ * capacity that it knows. But a site that was off has missed the raise, and may find nobody except a new hub, or a standby that a thief has
+ * removed. So the sender first shows the roster, which fits a line of the default size.
  *
  * What must always hold: a roster only lets its sender send a longer line. The payload in that line is judged like any other.
  */
@@ -21,7 +21,9 @@ import { isHex } from '../encoding/hex.ts';
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { pinsOf, readSuccession, verifyTerms, versionOf } from '../leaders/terms.ts';
 import type { Json, Payload } from '../types.ts';
-import { memberFingerprints } from './member-list.ts';
+import { isCapacity } from '../limits.ts';
+import { capacityOf } from './capacity.ts';
+import { isListed, memberFingerprints } from './member-list.ts';
 import { isLater } from './payload-order.ts';
 
 type JsonObject = { readonly [key: string]: Json };
@@ -53,32 +55,32 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 }
 
 // g[impl capacity.roster]
-/** Whether a leader of the grove has listed this node in a version after `held`. */
-export function provesMember(
+/** The capacity that a leader has signed. Undefined unless the sender is a member, in `held` or in a later roster. */
+export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
   fingerprint: string,
   held: Payload,
   verify: PayloadVerifier['verify'],
-): boolean {
-  const { grove_id, members, seq } = roster;
+): number | undefined {
+  const { capacity, grove_id, members, seq } = roster;
   const succession = readSuccession(roster);
-  if (grove_id !== held.grove_id || !isCount(seq) || !succession.ok) return false;
-  if (!Array.isArray(members) || !members.includes(fingerprint)) return false;
+  if (grove_id !== held.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok) return undefined;
   // After a recovery this also rules out every chain of terms that does not begin with the recovery key.
-  if (!isLater(versionOf(succession.value, seq, ''), versionOf(held, held.seq, ''))) return false;
+  const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(held, held.seq, ''));
+  const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
+  if (!isNewMember && !isListed(memberFingerprints(held), fingerprint)) return undefined;
   const { terms } = succession.value;
   const pins = pinsOf(held.leader_fp, held);
   const mayLead =
     terms === undefined
       ? fingerprintOfKey(leader_key) === pins.founder
       : terms.at(-1)?.leader_key === leader_key && verifyTerms(grove_id, terms, pins, verify);
-  return (
-    mayLead && verify(signature, signedBytes(signatureDomains.roster, canonicalBytes(roster)), leader_key)
-  );
+  const signed = signedBytes(signatureDomains.roster, canonicalBytes(roster));
+  return mayLead && verify(signature, signed, leader_key) ? capacity : undefined;
 }
 
 function rosterOf(payload: Payload): JsonObject {
   const { grove_id, issue = 1, seq, terms } = payload;
   const members = memberFingerprints(payload);
-  return { grove_id, issue, members, seq, ...(terms && { terms: terms as unknown as Json }) };
+  return { capacity: capacityOf(payload), grove_id, issue, members, seq, ...(terms && { terms: terms as unknown as Json }) };
 }

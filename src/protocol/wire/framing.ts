@@ -28,11 +28,11 @@ export class LineSplitter {
   /** What the unfinished line may grow to, once its type was read. */
   private bytesMax = shortLineBytesMax;
   private refusal: FramingRefusal | null = null;
-  private readonly isFromMember: () => boolean;
+  private readonly capacity: () => number | undefined;
 
-  /** `isFromMember` is asked when a line that names a capacity passes the default size. */
-  constructor(isFromMember: () => boolean = () => false) {
-    this.isFromMember = isFromMember;
+  /** `capacity` gives the highest one that the sender may name. It is asked when a line passes the default size. */
+  constructor(capacity: () => number | undefined = () => undefined) {
+    this.capacity = capacity;
   }
 
   /**
@@ -117,8 +117,8 @@ export class LineSplitter {
   private allowance(beginning: Uint8Array, length: number): number {
     const type = peekType(beginning);
     if (type === null) return shortLineBytesMax;
-    const capacity = length > lineBytesMax ? peekCapacity(beginning) : undefined;
-    return lineBytesMaxOf(type, capacity !== undefined && this.isFromMember() ? capacity : undefined);
+    const named = length > lineBytesMax ? peekCapacity(beginning) : undefined;
+    return lineBytesMaxOf(type, named && Math.min(named, this.capacity() ?? 0));
   }
 
   /** Applies the same limits to a line that arrived in one piece. */

@@ -18,7 +18,7 @@ import {
   parseMessage,
   patchedPayload,
   payloadBytesLeaderMax,
-  provesMember,
+  provenCapacity,
   reservedBytes,
   roomOf,
   roomUseOf,
@@ -138,26 +138,27 @@ describe('a raised capacity', () => {
 
   // g[verify capacity.lines]
   it.each([
-    ['a member that names it', true, raised, limitsOf(raised).lineBytesMax],
-    ['a member that names none', true, undefined, lineBytesMax],
-    ['a member that names too much', true, capacityBytesMax + 1, lineBytesMax],
-    ['a stranger that names it', false, raised, lineBytesMax],
-  ])('bounds the line of %s', (_, isMember, named, bytesMax) => {
+    ['a member that names it', capacityBytesMax, raised, limitsOf(raised).lineBytesMax],
+    ['a member that names none', raised, undefined, lineBytesMax],
+    ['a member that names too much', raised, capacityBytesMax + 1, lineBytesMax],
+    ['a member that names more than is proven', raised, capacityBytesMax, limitsOf(raised).lineBytesMax],
+['a stranger that names it', undefined, raised, lineBytesMax],
+  ])('bounds the line of %s', (_, proven, named, bytesMax) => {
     const head = encodeVersionLine(utf8Bytes('{}'), '0'.repeat(128), undefined, named);
-    const splitter = new LineSplitter(() => isMember);
+    const splitter = new LineSplitter(() => proven);
     expect(splitter.push(joinBytes([head, new Uint8Array(5_000)])).refusal).toBeNull();
     expect(splitter.push(new Uint8Array(bytesMax - splitter.pendingBytes)).refusal).toBeNull();
     expect(splitter.push(new Uint8Array(1)).refusal?.code).toBe('line_too_long');
   });
 
   // g[verify capacity.roster]
-  it('has a roster that proves only a member of a later version, signed by a leader', () => {
+  it('has a roster that proves it only with a leader’s signature, for a present or later member', () => {
     const grove = fleet(raised);
     const held = grove.payload;
     const proves = (shown: Payload, signer = leader, fingerprint = late.fingerprint, own = held) => {
       const read = parseMessage(encodeRoster(shown, signer.publicKey) ?? new Uint8Array());
       return (
-        read.ok && read.value.type === 'roster' && provesMember(read.value, fingerprint, own, leader.verify)
+        read.ok && read.value.type === 'roster' && provenCapacity(read.value, fingerprint, own, leader.verify) === shown.capacity?.bytes
       );
     };
     const selfSigned = (shown: Payload) => ({
@@ -171,7 +172,9 @@ describe('a raised capacity', () => {
     expect([proves(invited), proves(grove.payload, member)]).toEqual([true, true]);
 
     expect(proves(invited, leader, 'f'.repeat(64))).toBe(false);
-    expect(proves(invited, leader, late.fingerprint, grove.payload)).toBe(false);
+    expect(proves({ ...invited, capacity: { roster: '', ...invited.capacity, bytes: 2 * raised } })).toBe(false);
+    expect(proves(invited, leader, late.fingerprint, grove.payload)).toBe(true);
+    expect(proves(invited, leader, late.fingerprint, { ...grove.payload, members: held.members })).toBe(false);
     expect(proves({ ...invited, seq: 99 })).toBe(false);
     for (const forged of [
       invited,
