@@ -37,6 +37,7 @@ export interface NodePorts extends Required<GrovePorts> {
   readonly store: CompleteStore;
   readonly host: Required<Host>;
   readonly changes: Required<AppChanges>;
+  readonly verifier: Required<DefinitionVerifier>;
 }
 
 /** Counts events that are too frequent to be reported one by one. */

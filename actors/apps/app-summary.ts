@@ -3,12 +3,14 @@
 import {
   type AppStatus,
   appStatus,
+  declaredParams,
   needsPrepare,
   restMs,
   type StatusTrouble,
 } from '../../src/apps/rules/index.ts';
 import type { Assignment, CompleteAppStore, CompleteStore } from '../../src/ports/index.ts';
 import {
+  type AssignedParams,
   attachedTroublesMax,
   type ListedApps,
   type OwnDetails,
@@ -25,7 +27,14 @@ import type { LiveApps, RefusedFile } from './live-apps.ts';
 export type AppsSummary = Pick<ReportFacts, 'apps' | 'problems'> &
   Pick<
     OwnDetails,
-    'troubles' | 'follows' | 'checked' | 'required' | 'failingFollows' | 'waitingFollows' | 'takesSeconds'
+    | 'assigned'
+    | 'troubles'
+    | 'follows'
+    | 'checked'
+    | 'required'
+    | 'failingFollows'
+    | 'waitingFollows'
+    | 'takesSeconds'
   > & { readonly list?: Omit<ListedApps, 'hostname'> };
 
 export const withoutApps: AppsSummary = {
@@ -87,6 +96,7 @@ export function reportedApps(
       .slice(0, attachedTroublesMax),
     ...(live !== storeOnly && { list: listApps(apps, { troubles, statuses, assigned }, live) }),
     follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
+    ...(assigned.length > 0 && { assigned: assignedParams(apps, assigned) }),
     ...(checked.length === 0 ? {} : { checked }),
     ...(required.length > 0 && { required }),
     ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
@@ -131,6 +141,15 @@ function followedBy(apps: CompleteAppStore, names: readonly string[]): readonly 
 
 function unique(codes: readonly string[]): readonly string[] {
   return [...new Set(codes)].slice(0, reportProblemsMax);
+}
+
+function assignedParams(apps: CompleteAppStore, assigned: readonly Assignment[]): readonly AssignedParams[] {
+  return assigned
+    .filter((one) => one.is !== 'withdrawn')
+    .map(({ app, value }) => {
+      const definition = apps.app(app)?.definition;
+      return { app, declared: definition?.signed?.value === value ? declaredParams(definition) : null };
+    });
 }
 
 /** The params of the signed apps that have a health check. */

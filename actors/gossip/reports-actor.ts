@@ -23,6 +23,7 @@ import {
   dismissedIn,
   handleInRelay,
   initialRelay,
+  type KnownReport,
   type LostLink,
   leavingReason,
   listedAppsOf,
@@ -37,11 +38,13 @@ import type { Needs } from '../node-resources.ts';
 import { noticesOf, post } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { paramsDeriver } from './derived-params.ts';
 import { noteDismissal } from './dismissed-losses.ts';
 import { type ReducerScope, reducerActor } from './reducer-actor.ts';
 import { makeReport, saveReports, verifyReports } from './signed-reports.ts';
 
 const verify = oncePerNode(verifyReports);
+const derive = oncePerNode(paramsDeriver);
 const make = oncePerNode(makeReport);
 const clockOf = oncePerNode(({ ports }) => ports.clock);
 const noteKey = oncePerNode(noteKeyPlace);
@@ -74,8 +77,11 @@ export const reportsActor = reducerActor<
   },
   step: (relay, event, { system }) => {
     const taken = completed(event, relay, system);
-    const { state, outputs } = handleInRelay(relay, taken);
+    const inherited = derivedForNewLeader(taken, relay, system);
+    const before = inherited.length === 0 ? relay : { ...relay, known: relay.known.with(inherited) };
+    const { state, outputs } = handleInRelay(before, taken);
     const all: Output[] = [...outputs];
+    if (inherited.length > 0) all.push({ do: 'save', fingerprints: inherited.map(([author]) => author) });
     const isNews = state.known !== relay.known || state.lost !== relay.lost;
     if (isNews && watchOfTrial(system) !== undefined) all.push({ do: 'tell-trial' });
     if (taken.type === 'reports.verified' && state.standing?.leaderFingerprint === state.fingerprint) {
@@ -142,16 +148,40 @@ function healthNews(fp: string, before: RelayState, after: RelayState): readonly
   ];
 }
 
-/** Adds to an event what the pure relay cannot find out: the time, which signatures are good, and what each peer holds. */
+/** Adds to an event what the pure relay cannot find out: the time, which signatures are good, the params of signed apps, and what each peer holds. */
 function completed(
   event: RelayEvent | ReportsHeard | LinkEnded,
   relay: RelayState,
   system: ReducerScope['system'],
 ): RelayEvent {
-  if (event.type === 'reports.heard') return verify(system)({ heard: event, relay });
+  if (event.type === 'reports.heard') {
+    const verified = verify(system)({ heard: event, relay });
+    const reports = verified.reports.map((one) => ({
+      ...one,
+      report: derive(system)(one.report, one.fingerprint, relay.standing),
+    }));
+    return { ...verified, reports };
+  }
   if (event.type === 'link.ended')
     return { type: 'link.gone', linkId: event.linkId, loss: lossOf(event, clockOf(system).monotonicMs()) };
   return event.type === 'relay.due' ? { type: event.type, holdings: noticesOf(system).tree?.links } : event;
+}
+
+/** The known reports that gain params when this node begins to lead. A site that is off sends no new one. */
+function derivedForNewLeader(
+  event: RelayEvent,
+  relay: RelayState,
+  system: ReducerScope['system'],
+): readonly (readonly [string, KnownReport])[] {
+  if (
+    event.type !== 'standing.changed' ||
+    event.standing?.leaderFingerprint === relay.standing?.leaderFingerprint
+  )
+    return [];
+  return [...relay.known].flatMap(([author, known]) => {
+    const report = derive(system)(known.report, author, event.standing);
+    return report === known.report ? [] : [[author, { ...known, report }] as const];
+  });
 }
 
 /** The peer is gone: the network lost it, it stops, or it leaves the grove. Null for other ends. */

@@ -28,14 +28,13 @@ import {
   announceFirstBytesMax,
   type ChunkMessage,
   capacityBytesMax,
-  encodeRoster,
-  fingerprintOfKey,
-  validatePayload,
   closeCodes,
   countedValues,
   type DiagnosisMessage,
   type EnrolmentMessage,
   encodeProbe,
+  encodeRoster,
+  fingerprintOfKey,
   formatTimestamp,
   isListed,
   jsonValuesMax,
@@ -47,6 +46,7 @@ import {
   readCapacity,
   tooOldForCapacity,
   utf8Bytes,
+  validatePayload,
 } from '../../src/protocol/index.ts';
 import type {
   HelloMessage,
@@ -253,15 +253,25 @@ function sendSlotsOf(system: AnyActorRef['system'], clock: Clock): SendSlots {
 }
 
 /** A node without a payload has links only to the nodes that its invite or its record names. */
-function knownCapacity({ shelf }: WireNeeds, system: AnyActorRef['system'], { fingerprint }: Link): number | undefined {
+function knownCapacity(
+  { shelf }: WireNeeds,
+  system: AnyActorRef['system'],
+  { fingerprint }: Link,
+): number | undefined {
   const { standing } = noticesOf(system).supervisor;
   if (standing === null) return capacityBytesMax;
-  return isListed(standing.members, fingerprint) ? shelf.get(standing.version)?.payload.capacity?.bytes : undefined;
+  return isListed(standing.members, fingerprint)
+    ? shelf.get(standing.version)?.payload.capacity?.bytes
+    : undefined;
 }
 
 /** The grove may have gone on with a lower capacity than a replaced payload has. A relayed payload has not been judged yet. */
 function rosterBefore({ payload, leader_key }: SetAsideMessage): Uint8Array | null {
-  const read = validatePayload(payload, { groveId: null, leaderFingerprint: fingerprintOfKey(leader_key), canonicalBytes: 0 });
+  const read = validatePayload(payload, {
+    groveId: null,
+    leaderFingerprint: fingerprintOfKey(leader_key),
+    canonicalBytes: 0,
+  });
   return read.ok ? encodeRoster(read.value, leader_key) : null;
 }
 

@@ -1,7 +1,13 @@
 /** The daemon's port for signed definitions: it passes offers on, and watches root's list of signers. */
 import { accessSync, constants } from 'node:fs';
 import { dirname } from 'node:path';
-import { appDefinitionSchema, followedBy, readAppSigners, watchFiles } from '../apps/index.ts';
+import {
+  appDefinitionSchema,
+  assignedDefinition,
+  followedBy,
+  readAppSigners,
+  watchFiles,
+} from '../apps/index.ts';
 import { isCode } from '../files/index.ts';
 import { type Answer, type Perform, problemOf } from '../helper/index.ts';
 import type { DefinitionVerifier, Offer, OfferAnswer } from '../ports/index.ts';
@@ -12,6 +18,10 @@ export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: strin
   let listed = listedSigners(signersPath);
   return {
     followedBy,
+    unverified: (value) => {
+      const file = assignedDefinition(value);
+      return file.ok ? file.definition : null;
+    },
     hasSigners: () => listed !== null,
     signers: () => (listed === 'unreadable' ? null : listed),
     offer: (offer, done) =>

@@ -136,7 +136,8 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   if (!/^application\/json\s*(;|$)/i.test(request.headers['content-type'] ?? '')) {
     return refuseRequest(response, 415, 'a request is JSON: its content type is application/json');
   }
-  const bytesMax = declaredBytes(request) > bodyBytesMax ? await requestBytesMax(answer, session) : bodyBytesMax;
+  const bytesMax =
+    declaredBytes(request) > bodyBytesMax ? await requestBytesMax(answer, session) : bodyBytesMax;
   const body = await readBody(request, bytesMax);
   if (body === null) return refuseBody(response, bytesMax);
   const method = textField(body, 'method');

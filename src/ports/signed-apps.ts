@@ -37,6 +37,8 @@ export interface DefinitionVerifier {
   offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
   /** The grove params that the text follows. It is not verified, so this serves only the leader's choice of a trial's evidence. */
   readonly followedBy: (value: string) => readonly string[];
+  /** What the text parses to, or null. Nothing may run because of it: the leader only completes reports with it. */
+  readonly unverified?: (value: string) => AppDefinition | null;
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;
   /** The keys that root lists. Null without any, and when only root can read them. Reads no file. */

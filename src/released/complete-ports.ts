@@ -60,7 +60,9 @@ export function completePorts(ports: GrovePorts): NodePorts {
         offerIntroductions: () => nothing,
       }),
       // An accepted offer sets the local app's file aside, so a store that cannot keep the answer gets no verifier.
-      verifier: store.apps.assignments === undefined ? noVerifier : (verifier ?? noVerifier),
+      verifier: completed(store.apps.assignments === undefined ? noVerifier : (verifier ?? noVerifier), {
+        unverified: (_value: string): AppDefinition | null => null,
+      }),
     },
   );
 }

@@ -69,6 +69,12 @@ async function expectGoodChange(leader: Daemon): Promise<void> {
   expect(readFileSync(join(place.path, 'role-39'), 'utf8')).toBe('better');
 }
 
+async function expectAllFollowers(leader: Daemon): Promise<void> {
+  await expect.poll(() => leader.ask('params'), { timeout: deadlineMs, interval: 500 }).toContainEqual(
+    expect.objectContaining({ name: 'role-39-opt29', followers: 1, followers_unknown: 0 }),
+  );
+}
+
 // g[verify report.room] g[verify report.mixed]
 it('a released leader reads the state of every app, and the reason of a failure', async () => {
   const [office, site] = await Promise.all([
@@ -108,8 +114,14 @@ it('a released hub that joins later passes on every state, and after its upgrade
     apps_gap: null,
   });
   await expectGoodChange(office);
+  await expectAllFollowers(office);
 
   await hub.stop();
-  await place.start('hub', { listen: hub.listening });
+  const upgraded = await place.start('hub', { listen: hub.listening });
   await expectApps(office, site, 5, { output: 'bad' });
+
+  // g[verify report.derived]
+  await site.stop();
+  await office.ask('hand-over', 'hub', '--force');
+  await expectAllFollowers(upgraded);
 });

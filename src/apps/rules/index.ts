@@ -10,6 +10,7 @@ export * from './app-safety.ts';
 export * from './app-status.ts';
 export type * from './app-types.ts';
 export * from './confirm-only.ts';
+export * from './declared-params.ts';
 export * from './definition-change.ts';
 export { reportsDeniedRights } from './denied-rights.ts';
 export type * from './finding.ts';

@@ -10,7 +10,8 @@ import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { isName } from '../payload/names.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { attachmentReader, type ReportFields } from './report-attachments.ts';
-import { attachedParams, digestCharacters } from './report-params.ts';
+import { paramsOfReport } from './report-derived.ts';
+import { digestCharacters } from './report-params.ts';
 
 const stateLetters = {
   refused: 'x',
@@ -172,7 +173,7 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   const entries = runs === '' ? [] : runs.split(',');
   const lacksParams = entries.at(-1) === withoutParams;
   if (lacksParams) entries.pop();
-  const byApp = attachedParams(fields)?.byApp;
+  const byApp = paramsOfReport(fields).params?.byApp;
   const apps = new Map<string, ListedApp>();
   for (const [index, entry] of entries.slice(0, listedAppsMax).entries()) {
     const listed = readEntry(entry, seq, Array.isArray(reasons) ? reasons[index] : '');

@@ -54,7 +54,7 @@ export function chunksOf(report: object): Chunks {
 /** The report with those of its missing chunks that `available` has. */
 export function withChunks<Said extends object>(report: Said, available: Chunks): Said {
   const held = chunksOf(report);
-  const found = namedChunks(report).filter(
+  const found = [...namedChunks(report), ...(derivedField(report)?.slice(0, 1) ?? [])].filter(
     (one) => Object.hasOwn(available, one) && !Object.hasOwn(held, one),
   );
   if (found.length === 0) return report;
@@ -67,6 +67,22 @@ export function namedChunks(report: object): readonly string[] {
   return Object.values(attachedIn(report)).flatMap(digestsIn).slice(0, reportChunksMax);
 }
 
+/** The digest of the chunk that no link carries, and the mask of its apps (`report-derived.ts`). */
+export function derivedField(report: object): readonly [digest: string, mask: string] | null {
+  const field: unknown = Reflect.get(report, 'derived');
+  const [, digest, mask] =
+    /^([\w-]{16}):([0-9a-f]{1,256})$/.exec(typeof field === 'string' ? field : '') ?? [];
+  return digest === undefined || mask === undefined ? null : [digest, mask];
+}
+
+/** The chunks that travel with this report, each with its digest. A derived one may not fit a line, whichever field names it. */
+export function carriedChunks(report: object): readonly (readonly [string, string])[] {
+  const [derived] = derivedField(report) ?? [];
+  return Object.entries(chunksOf(report)).filter(
+    ([digest, text]) => digest !== derived && text.length <= chunkCharactersMax,
+  );
+}
+
 /** Different attachments of one name that stay parsed. The sites of a fleet share a few. */
 const cachedMax = 64;
 
@@ -75,9 +91,16 @@ export function attachmentReader<Content>(
   name: string,
   read: (attachment: ReportFields) => Content | null,
 ): (report: object) => Content | null {
+  return chunksReader((report) => digestsIn(attachedIn(report)[name]), read);
+}
+
+export function chunksReader<Content>(
+  digestsOf: (report: object) => readonly string[],
+  read: (attachment: ReportFields) => Content | null,
+): (report: object) => Content | null {
   const cache = new Map<string, Content | null>();
   return (report) => {
-    const [digests, chunks] = [digestsIn(attachedIn(report)[name]), chunksOf(report)];
+    const [digests, chunks] = [digestsOf(report), chunksOf(report)];
     if (digests.length === 0 || !digests.every((digest) => Object.hasOwn(chunks, digest))) return null;
     const key = digests.join();
     if (!cache.has(key)) {

@@ -10,9 +10,10 @@ import { type ReportedSigners, readReportedSigners } from '../signers/reported-s
 import type { Json, ReportFacts } from '../types.ts';
 import { type OwnApps, stateFieldsOf } from './report-apps.ts';
 import type { ReportFields } from './report-attachments.ts';
+import { type AssignedParams, expandedList, paramsOfReport } from './report-derived.ts';
 import type { Healing } from './report-healing.ts';
 import { type LeftFile, type LeftFiles, readLeftFiles } from './report-left-files.ts';
-import { attachedParams, digestsIn, isDigests, listsName, nameDigest } from './report-params.ts';
+import { digestsIn, isDigests, listsName, nameDigest } from './report-params.ts';
 
 /** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
 export const programFeatures: readonly string[] = [
@@ -101,6 +102,7 @@ export interface OwnDetails {
   /** Absent unless the node is a member of a trial. */
   readonly trial?: TriedApps;
   readonly listed?: OwnApps;
+  readonly assigned?: readonly AssignedParams[];
   readonly leftFiles?: readonly LeftFile[];
   readonly healed?: Healing;
   /** Of the leader: the ids of dismissed losses whose members do not know that yet. */
@@ -161,9 +163,13 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 
 function readDetails(fields: DetailFields): ReportDetails {
   const { program, features, boot, conflicts, takes, trial } = fields;
-  const { troubles, failing_follows: failing, waiting_follows: waiting } = stateFieldsOf(fields);
-  const params = attachedParams(fields);
-  const { follows = '', checked, required } = params ?? fields;
+  const states = stateFieldsOf(fields);
+  const { troubles } = states;
+  const failing = states.failing_follows ?? expandedList(states.failing_derived, fields);
+  const waiting = states.waiting_follows ?? expandedList(states.waiting_derived, fields);
+  const { params, isWhole } = paramsOfReport(fields);
+  const isInline = fields.follows_cut === undefined;
+  const { follows = '', checked, required } = params === null || (isInline && !isWhole) ? fields : params;
   const recoveryKey = readRecoveryKeyPlace(fields.recovery_key);
   const signers = readReportedSigners(fields.signers);
   const leftFiles = readLeftFiles(fields);
@@ -178,8 +184,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     conflicts: listOf(conflicts, conflictsMax).filter(isText).filter(isFingerprint),
     troubles: listOf(troubles, attachedTroublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',
-    hasAllFollows:
-      words !== null && isDigests(follows) && (params !== null || fields.follows_cut === undefined),
+    hasAllFollows: words !== null && isDigests(follows) && (isWhole || isInline),
     failingFollows: isDigests(failing) ? failing : null,
     ...(isDigests(waiting) && { waitingFollows: waiting }),
     ...(isDigests(checked) && checked !== '' ? { checked } : {}),

@@ -1,15 +1,16 @@
 /**
  * Which of a node's details go into its report, and which into the attachments.
  *
- * Short lists of apps and params stand in the report. Long ones are attached. An earlier release neither reads nor forwards
+ * Short lists of apps and params stand in the report. Long ones are attached, or derived by the leader. An earlier release neither reads nor forwards
  * attachments, so while the grove has such a member, the report also has as much of the lists as fits, the most important first.
  *
  * What must always hold: a reader can tell a cut list from a whole one, also a reader of an earlier release.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import type { Json } from '../types.ts';
-import { hostFields, isInTrouble, type ListedApp, reasonFields, runsFields } from './report-apps.ts';
+import { hostFields, isInTrouble, reasonFields, runsFields } from './report-apps.ts';
 import { attach, attachmentBytesMax, type ReportFields, withChunks } from './report-attachments.ts';
+import { divideParams, shortenedList } from './report-derived.ts';
 import {
   conflictsMax,
   type DetailFields,
@@ -20,7 +21,7 @@ import {
 } from './report-details.ts';
 import { dismissedNamedMax, healedField } from './report-healing.ts';
 import { leftFields } from './report-left-files.ts';
-import { digestCharacters, nameDigests, paramsAttachment } from './report-params.ts';
+import { digestCharacters, type FollowedParams, nameDigests, paramsAttachment } from './report-params.ts';
 
 /** Lists of apps and params up to this size are repeated in every report. */
 const inlineBytesMax = 400;
@@ -31,40 +32,49 @@ const urgentTroublesMax = 3;
 /** The fields for a report that has `bytesMax` left, with the chunks of their attachments. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
   const { listed } = own;
-  const lists = listsOf(own);
   const whole = filled(nodeFields(own), Number.POSITIVE_INFINITY, [
     ...nodeSteps(own),
-    ...inlineSteps(own, lists),
+    ...inlineSteps(own, listsOf(own)),
   ]);
   const { runs, follows, checked, required } = whole;
   const isLong = own.isBrief === true && bytesOf([runs, follows, checked, required]) > inlineBytesMax;
   if (!isLong && bytesOf(whole) <= bytesMax && own.troubles.length <= troublesMax) return whole;
 
-  const attachments = listed === undefined ? {} : attachmentsOf(own, listed.apps, lists);
+  const params = followedParams(own);
+  const divided = divideParams(params, own.assigned ?? []);
+  const lists = listsOf(own, divided?.derived);
+  const attachments = listed === undefined ? {} : attachmentsOf(own, divided?.rest ?? params, lists);
   const { attached, chunks } = attach(attachments);
   const steps = own.isBrief && 'params' in attachments ? siteSteps(own) : inlineSteps(own, lists);
   const fields = filled({ ...nodeFields(own), ...lists.cutMarks }, bytesMax, [
     ...nodeSteps(own),
-    (room) => listed && room.put({ attached }),
+    (room) => listed && room.put({ attached, derived: divided?.field }),
     ...steps,
   ]);
-  return withChunks(fields, chunks);
+  return withChunks(fields, { ...chunks, ...divided?.chunks });
 }
 
-function attachmentsOf(own: OwnDetails, apps: readonly ListedApp[], lists: Lists) {
-  const params = paramsAttachment({
+function followedParams(own: OwnDetails): FollowedParams {
+  const apps = own.listed?.apps ?? [];
+  return {
     byApp: new Map(apps.map(({ app, follows, alsoFollows = '' }) => [app, follows + alsoFollows])),
     follows: nameDigests(own.follows),
     checked: nameDigests(own.checked),
     required: nameDigests(own.required),
-  });
+  };
+}
+
+function attachmentsOf(own: OwnDetails, followed: FollowedParams, lists: Lists) {
+  const apps = own.listed?.apps ?? [];
+  const params = paramsAttachment(followed);
   const states = filled({}, attachmentBytesMax, [
     lists.troubles(troublesMax),
     lists.states,
     lists.someApps(apps.length),
     lists.troubles(own.troubles.length),
     lists.reasons(troublesMax),
-    ...lists.unsettledFollows,
+    lists.failing.shortest,
+    lists.waiting.shortest,
     lists.reasons(apps.length),
   ]);
   return { ...(bytesOf(params) <= attachmentBytesMax && { params }), states };
@@ -123,13 +133,18 @@ function inlineSteps(own: OwnDetails, lists: Lists): readonly Step[] {
   const troubledCount = apps.filter(isInTrouble).length;
   return [
     lists.someApps(Math.min(troubledCount, urgentTroublesMax)),
+    lists.troubles(1),
+    // Without this list, every later change would count as failed on this member.
+    lists.failing.shortest,
     lists.troubles(urgentTroublesMax),
     lists.states,
+    lists.waiting.shortest,
+    lists.failing.plain,
     lists.troubles(troublesMax),
     lists.someApps(troubledCount),
     lists.reasons(1),
     (room) => room.put({ follows: follows || undefined, follows_cut: undefined }),
-    ...lists.unsettledFollows,
+    lists.waiting.plain,
     lists.reasons(apps.length),
     (room) => room.put({ checked: nameDigests(own.checked) || undefined }),
     ...siteSteps(own),
@@ -143,7 +158,7 @@ function inlineSteps(own: OwnDetails, lists: Lists): readonly Step[] {
 type Lists = ReturnType<typeof listsOf>;
 
 /** The steps that the report and the attachment `states` share. A later step of one list only adds to what an earlier step has put. */
-function listsOf({ listed, troubles, failingFollows, waitingFollows }: OwnDetails) {
+function listsOf({ listed, troubles, failingFollows, waitingFollows }: OwnDetails, derived?: FollowedParams) {
   const apps =
     listed?.apps.toSorted((left, right) => Number(isInTrouble(right)) - Number(isInTrouble(left))) ?? [];
   const runs = (count: number, params: 'none' | 'first' | 'all') =>
@@ -159,12 +174,19 @@ function listsOf({ listed, troubles, failingFollows, waitingFollows }: OwnDetail
     appParams: (room: Room) => room.put(runs(apps.length, 'all')) || room.put(runs(apps.length, 'first')),
     reasons: (most: number) => (room: Room) =>
       room.putMost(Math.min(most, listedCount(room)), (count) => reasonFields(apps.slice(0, count))),
-    // All or nothing: a part of such a list would clear a param that a failing or waiting app follows.
-    unsettledFollows: [
-      (room: Room) => failingFollows && room.put({ failing_follows: nameDigests(failingFollows) }),
-      (room: Room) => waitingFollows && room.put({ waiting_follows: nameDigests(waitingFollows) }),
-    ],
+    failing: followsSteps('failing', failingFollows, derived),
+    waiting: followsSteps('waiting', waitingFollows, derived),
   };
+}
+
+/** All or nothing: a part of such a list would clear a param that a failing or waiting app follows. An earlier release reads only the plain form. */
+function followsSteps(state: 'failing' | 'waiting', names?: readonly string[], derived?: FollowedParams) {
+  const digests = nameDigests(names);
+  const short = derived && shortenedList(digests, derived);
+  const plain: Step = (room) =>
+    names && room.put({ [`${state}_follows`]: digests, [`${state}_derived`]: undefined });
+  const shortest: Step = (room) => (short ? room.put({ [`${state}_derived`]: short }) : plain(room));
+  return { plain, shortest };
 }
 
 function listStep(field: string, items: readonly Json[]): Step {

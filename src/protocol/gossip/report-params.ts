@@ -35,7 +35,9 @@ export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): 
   return { apps, others: others.join(''), uses: uses.join('') };
 }
 
-export const attachedParams = attachmentReader('params', ({ apps, others, uses }): FollowedParams | null => {
+export const attachedParams = attachmentReader('params', readParams);
+
+export function readParams({ apps, others, uses }: ReportFields): FollowedParams | null {
   if (!isObject(apps) || !isDigests(others) || typeof uses !== 'string') return null;
   const byApp = new Map<string, string>();
   for (const [app, digests] of Object.entries(apps)) {
@@ -50,7 +52,7 @@ export const attachedParams = attachmentReader('params', ({ apps, others, uses }
     checked: having(useBits.checked),
     required: having(useBits.required),
   };
-});
+}
 
 /** Whether a list of digests in a report has this param. */
 export function listsName(digests: string, name: string): boolean {

@@ -36,7 +36,7 @@ import {
 } from './next-hop.ts';
 import { type Greeting, isLeading, type RelayLink, RelayPart, type ReportsVerified } from './relay-part.ts';
 import { reportText } from './report.ts';
-import { chunksOf, namedChunks } from './report-attachments.ts';
+import { carriedChunks, namedChunks } from './report-attachments.ts';
 import { allowsBrief, detailsOf, upstreamPrefixOf } from './report-details.ts';
 import { dismissedIn } from './report-healing.ts';
 
@@ -346,7 +346,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
       const authors = outbox.slice(taken, taken + reportsEntriesMax);
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
-      for (const text of entries.flatMap((report) => Object.values(chunksOf(report)))) chunks.add(text);
+      for (const [, text] of entries.flatMap(carriedChunks)) chunks.add(text);
       const counts = Object.fromEntries(entries.map(({ count }, index) => [authors[index] ?? '', count]));
       const batch = batches + handed.length + 1;
       handed.push({ linkId, batch, counts, age: 'new' });

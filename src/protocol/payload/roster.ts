@@ -20,8 +20,8 @@ import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { pinsOf, readSuccession, verifyTerms, versionOf } from '../leaders/terms.ts';
-import type { Json, Payload } from '../types.ts';
 import { isCapacity } from '../limits.ts';
+import type { Json, Payload } from '../types.ts';
 import { capacityOf } from './capacity.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { isLater } from './payload-order.ts';
@@ -64,7 +64,8 @@ export function provenCapacity(
 ): number | undefined {
   const { capacity, grove_id, members, seq } = roster;
   const succession = readSuccession(roster);
-  if (grove_id !== held.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok) return undefined;
+  if (grove_id !== held.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
+    return undefined;
   // After a recovery this also rules out every chain of terms that does not begin with the recovery key.
   const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(held, held.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
@@ -82,5 +83,12 @@ export function provenCapacity(
 function rosterOf(payload: Payload): JsonObject {
   const { grove_id, issue = 1, seq, terms } = payload;
   const members = memberFingerprints(payload);
-  return { capacity: capacityOf(payload), grove_id, issue, members, seq, ...(terms && { terms: terms as unknown as Json }) };
+  return {
+    capacity: capacityOf(payload),
+    grove_id,
+    issue,
+    members,
+    seq,
+    ...(terms && { terms: terms as unknown as Json }),
+  };
 }

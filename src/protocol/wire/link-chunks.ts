@@ -6,7 +6,7 @@
  * receiver has, and nothing is asked for or confirmed.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
-import { chunkDigest, chunksOf, namedChunks, withChunks } from '../gossip/report-attachments.ts';
+import { carriedChunks, chunkDigest, namedChunks, withChunks } from '../gossip/report-attachments.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
 import type { Json, Report, ReportsMessage } from '../types.ts';
 
@@ -26,7 +26,7 @@ export class LinkChunks {
   /** For the sender: the lines that must go before this message. */
   linesBefore({ entries }: ReportsMessage): readonly Uint8Array[] {
     const lines: Uint8Array[] = [];
-    for (const [digest, text] of entries.flatMap((report) => Object.entries(chunksOf(report)))) {
+    for (const [digest, text] of entries.flatMap(carriedChunks)) {
       if (this.#texts.has(digest)) continue;
       this.#add(digest, text);
       lines.push(utf8Bytes(JSON.stringify({ type: 'chunk', text })));

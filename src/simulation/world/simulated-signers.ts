@@ -49,6 +49,10 @@ export class SimulatedSigners {
         const read = definitionIn(value);
         return read.ok ? Object.values(read.value.follow ?? {}) : [];
       },
+      unverified: (value) => {
+        const read = definitionIn(value);
+        return read.ok ? read.value : null;
+      },
       hasSigners: () => (this.keys ?? []).length > 0,
       signers: () => null,
       offer: ({ value }, done) => {

@@ -3,6 +3,8 @@ import { expect, it } from 'vitest';
 import { attach } from '../../../src/protocol/gossip/report-attachments.ts';
 import {
   chunksOf,
+  deriveChunks,
+  derivedField,
   detailFields,
   detailsOf,
   digestsIn,
@@ -90,6 +92,53 @@ it('without its attachments a report calls no cut list whole', () => {
       expect([null, nameDigests(own.failingFollows)]).toContain(failingFollows);
     }),
   );
+});
+
+// g[verify report.room]
+it('without its attachments a report still has the params of five failing apps among 30', () => {
+  const own = site(30, 20, 5);
+  expect(detailsOf(withoutChunks(reportOf(own, 1_400))).failingFollows).toBe(nameDigests(own.failingFollows));
+});
+
+// g[verify report.derived]
+it('no link carries the params of signed apps, which the leader derives only from the same definitions', () => {
+  const local = site(30, 20, 5);
+  const assignedWith = (paramsCount: number) =>
+    local.listed.apps.map(({ app }) => ({
+      app,
+      declared: {
+        follows: names(app, app === 'service-3' ? 19 : paramsCount),
+        required: [],
+        hasCheck: false,
+      },
+    }));
+  const own = {
+    ...local,
+    ...{ isBrief: true, assigned: assignedWith(20), checked: [], required: ['service-7-1'] },
+    follows: [...names('app-service', 30), ...local.follows],
+    failingFollows: [...names('app-service', 5), ...local.failingFollows],
+  };
+  const message: ReportsMessage = {
+    type: 'reports',
+    rank: 1,
+    entries: [reportOf(own, 1_400) as unknown as Report],
+  };
+  const lines = new LinkChunks().linesBefore(message).map((line) => Buffer.from(line).toString());
+  const travels = (app: string) =>
+    [...lines, JSON.stringify(message)].join().includes(nameDigests([`${app}-9`]));
+  // This app follows one param more than its assigned definition.
+  expect(names('service', 30).filter(travels)).toEqual(['service-3']);
+
+  const receiver = new LinkChunks();
+  for (const line of lines) receiver.receive(JSON.parse(line));
+  const [heard = { seq: 0 }] = receiver.complete(withoutChunks(message)).entries;
+  const onLeader = (paramsCount: number) =>
+    withChunks(heard, deriveChunks(derivedField(heard)?.[1] ?? '', assignedWith(paramsCount)));
+  expect(listedAppsOf(onLeader(20))?.apps).toEqual(own.listed.apps);
+  expect(detailsOf(onLeader(20)).hasAllFollows).toBe(true);
+  for (const list of ['follows', 'required', 'failingFollows'] as const)
+    expect(digestsIn(detailsOf(onLeader(20))[list] ?? '')).toEqual(digestsIn(nameDigests(own[list])));
+  expect(detailsOf(onLeader(21))).toMatchObject({ hasAllFollows: false, failingFollows: null });
 });
 
 it('a later program may add attachments, fields and parts of an entry', () => {

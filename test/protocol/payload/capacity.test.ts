@@ -18,6 +18,7 @@ import {
   parseMessage,
   patchedPayload,
   payloadBytesLeaderMax,
+  payloadBytesMax,
   provenCapacity,
   reservedBytes,
   roomOf,
@@ -105,6 +106,32 @@ describe('at the default capacity', () => {
     expect(grove.change({ kind: 'hand-over', ...next })).toBe('published');
     expect(countedBytes(grove.payload)).toBeGreaterThan(payloadBytesLeaderMax);
   });
+
+  // g[verify payload.removal-fits]
+  it('lets a hand-over grow to the last byte that released members read, and names the way out beyond it', () => {
+    const grove = fleet();
+    const secrets = Array.from({ length: 100 }, (_, index) => ({
+      name: `key-${index}`,
+      kind: 'password' as const,
+      on: other.fingerprint,
+    }));
+    grove.change(
+      { kind: 'settings', secrets },
+      secrets.map(({ name }) => name),
+    );
+    for (const name of ['one', 'two']) grove.change(filler(name, 50_000));
+    const handOver = (length: number) => {
+      const full = copyOf(grove);
+      expect(full.change(filler('rest', length))).toBe('published');
+      const said = full.change({ kind: 'hand-over', fp: member.fingerprint, recoveryKey: late.publicKey });
+      return { full, said, bytes: canonicalBytes(toJson(full.payload)).length };
+    };
+    const length = payloadBytesMax - handOver(0).bytes;
+    const { full, ...last } = handOver(length);
+    expect(last).toEqual({ said: 'published', bytes: payloadBytesMax });
+    expect(full.change({ kind: 'take-over' }, [], member)).toBe('published');
+    expect(handOver(length + 1).said).toContain('capacity --max');
+  }, 120_000);
 });
 
 describe('a raised capacity', () => {
@@ -142,7 +169,7 @@ describe('a raised capacity', () => {
     ['a member that names none', raised, undefined, lineBytesMax],
     ['a member that names too much', raised, capacityBytesMax + 1, lineBytesMax],
     ['a member that names more than is proven', raised, capacityBytesMax, limitsOf(raised).lineBytesMax],
-['a stranger that names it', undefined, raised, lineBytesMax],
+    ['a stranger that names it', undefined, raised, lineBytesMax],
   ])('bounds the line of %s', (_, proven, named, bytesMax) => {
     const head = encodeVersionLine(utf8Bytes('{}'), '0'.repeat(128), undefined, named);
     const splitter = new LineSplitter(() => proven);
@@ -158,7 +185,9 @@ describe('a raised capacity', () => {
     const proves = (shown: Payload, signer = leader, fingerprint = late.fingerprint, own = held) => {
       const read = parseMessage(encodeRoster(shown, signer.publicKey) ?? new Uint8Array());
       return (
-        read.ok && read.value.type === 'roster' && provenCapacity(read.value, fingerprint, own, leader.verify) === shown.capacity?.bytes
+        read.ok &&
+        read.value.type === 'roster' &&
+        provenCapacity(read.value, fingerprint, own, leader.verify) === shown.capacity?.bytes
       );
     };
     const selfSigned = (shown: Payload) => ({
@@ -172,9 +201,13 @@ describe('a raised capacity', () => {
     expect([proves(invited), proves(grove.payload, member)]).toEqual([true, true]);
 
     expect(proves(invited, leader, 'f'.repeat(64))).toBe(false);
-    expect(proves({ ...invited, capacity: { roster: '', ...invited.capacity, bytes: 2 * raised } })).toBe(false);
+    expect(proves({ ...invited, capacity: { roster: '', ...invited.capacity, bytes: 2 * raised } })).toBe(
+      false,
+    );
     expect(proves(invited, leader, late.fingerprint, grove.payload)).toBe(true);
-    expect(proves(invited, leader, late.fingerprint, { ...grove.payload, members: held.members })).toBe(false);
+    expect(proves(invited, leader, late.fingerprint, { ...grove.payload, members: held.members })).toBe(
+      false,
+    );
     expect(proves({ ...invited, seq: 99 })).toBe(false);
     for (const forged of [
       invited,

@@ -71,7 +71,8 @@ async function contentOf(
   file: File,
   bytesMax: number,
 ): Promise<{ readonly text: string | null; readonly problem: string | null }> {
-  if (file.size > bytesMax) return { text: null, problem: `${file.name} is larger than ${bytesMax / mebibyte} MiB.` };
+  if (file.size > bytesMax)
+    return { text: null, problem: `${file.name} is larger than ${bytesMax / mebibyte} MiB.` };
   try {
     const decoded = decodeText(new Uint8Array(await file.arrayBuffer()));
     return decoded.ok

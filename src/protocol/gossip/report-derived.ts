@@ -1,0 +1,155 @@
+/**
+ * The params of a member's signed apps, which no link carries.
+ *
+ * The leader has published the definitions of these apps. So member and leader each write the same text from them, in the form of the
+ * attachment `params`, and the report's field `derived` has only its digest. A mask after the digest names the assigned apps that the text
+ * leaves out, such as one that runs an earlier definition. Their params travel like those of local apps.
+ *
+ * What must always hold: the leader takes its own text only if the digest agrees. Otherwise these params are unknown.
+ */
+import { memoized } from '../memoized.ts';
+import { isName } from '../payload/names.ts';
+import { paramOfApp } from '../payload/signed-app.ts';
+import type { Json } from '../types.ts';
+import { attach, type Chunks, chunkDigest, chunksReader, derivedField } from './report-attachments.ts';
+import {
+  attachedParams,
+  digestsIn,
+  type FollowedParams,
+  isDigests,
+  nameDigest,
+  nameDigests,
+  paramsAttachment,
+  readParams,
+} from './report-params.ts';
+
+/** The grove params that a definition names. */
+export interface DeclaredParams {
+  readonly follows: readonly string[];
+  readonly required: readonly string[];
+  readonly hasCheck: boolean;
+}
+
+/** An app that the grove assigns to a member. `declared` is null while the definition is not taken, or cannot be read. */
+export interface AssignedParams {
+  readonly app: string;
+  readonly declared: DeclaredParams | null;
+}
+
+const lists = ['follows', 'checked', 'required'] as const;
+
+// g[impl report.derived]
+/** For the author: divides its params into those that the leader can derive, and the rest. Null when it can derive none. */
+export function divideParams(all: FollowedParams, assigned: readonly AssignedParams[]) {
+  const reported = new Map(lists.map((list) => [list, digestsIn(all[list])]));
+  const parts = ascending(assigned).map((one) => {
+    const params = paramsOf(one);
+    const isInForce =
+      params !== null &&
+      params.byApp.get(one.app) === all.byApp.get(one.app) &&
+      lists.every((list) => without(params[list], reported.get(list)) === '');
+    return isInForce ? params : null;
+  });
+  const derived = united(parts);
+  if (derived.byApp.size === 0) return null;
+  const restOf = (list: (typeof lists)[number]) => without(all[list], digestsIn(derived[list]));
+  const [checked, required] = [restOf('checked'), restOf('required')];
+  const byApp = new Map([...all.byApp].filter(([app]) => !derived.byApp.has(app)));
+  const chunks = chunkOf(derived);
+  return {
+    derived,
+    chunks,
+    field: `${Object.keys(chunks).join()}:${maskOf(parts.map((part) => part === null))}`,
+    rest: { byApp, follows: restOf('follows') + checked + required, checked, required },
+  };
+}
+
+// g[impl report.derived]
+/** For the leader: the chunks that it can make itself. The empty `params` of a site without other apps is one, which an older hub would drop. */
+export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
+  const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));
+  return {
+    ...chunkOf(united(included.map(paramsOf))),
+    ...attach({ params: paramsAttachment(united([])) }).chunks,
+  };
+}
+
+const derivedParams = chunksReader((report) => derivedField(report)?.slice(0, 1) ?? [], readParams);
+/** Members with the same apps share both parts, and so their union. */
+const unionWith = memoized((one: FollowedParams) =>
+  memoized((other: FollowedParams) => united([one, other])),
+);
+
+/** The attached and the derived params of a report, as far as they are at hand. */
+export function paramsOfReport(report: object): {
+  readonly params: FollowedParams | null;
+  readonly isWhole: boolean;
+} {
+  const [attached, derived] = [attachedParams(report), derivedParams(report)];
+  if (attached !== null && derived !== null) return { params: unionWith(attached)(derived), isWhole: true };
+  return { params: attached ?? derived, isWhole: attached !== null && !('derived' in report) };
+}
+
+/** A list of digests as `MASK:OTHERS`, where the mask stands for the params of derived apps. Null when it has no such app. */
+export function shortenedList(digests: string, derived: FollowedParams): string | null {
+  const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];
+  const covered = apps.map((ofApp) => without(ofApp, listed) === '');
+  const others = without(digests, digestsIn(apps.filter((_, index) => covered[index]).join('')));
+  return covered.includes(true) ? `${maskOf(covered)}:${others}` : null;
+}
+
+/** The reverse of `shortenedList`. Undefined for the wrong form, and without the derived params. */
+export function expandedList(field: Json | undefined, report: object): string | undefined {
+  const [, mask, others] = /^([0-9a-f]{1,256}):(.*)$/.exec(typeof field === 'string' ? field : '') ?? [];
+  const derived = derivedParams(report);
+  if (mask === undefined || !isDigests(others) || derived === null) return undefined;
+  return [...digestsByApp(derived).filter((_, index) => hasBit(mask, index)), others].join('');
+}
+
+function digestsByApp({ byApp }: FollowedParams): readonly string[] {
+  return [...byApp.keys()].sort().map((app) => nameDigest(paramOfApp(app)) + byApp.get(app));
+}
+
+function paramsOf({ app, declared }: AssignedParams): FollowedParams | null {
+  if (declared === null) return null;
+  const follows = nameDigests([paramOfApp(app), ...declared.follows]);
+  return {
+    byApp: new Map([[app, nameDigests(declared.follows.filter(isName))]]),
+    follows,
+    checked: declared.hasCheck ? follows : '',
+    required: nameDigests(declared.required),
+  };
+}
+
+function united(parts: readonly (FollowedParams | null)[]): FollowedParams {
+  const present = parts.filter((part) => part !== null);
+  const union = (list: (typeof lists)[number]) =>
+    [...digestsIn(present.map((part) => part[list]).join(''))].join('');
+  return {
+    byApp: new Map(present.flatMap(({ byApp }) => [...byApp])),
+    follows: union('follows'),
+    checked: union('checked'),
+    required: union('required'),
+  };
+}
+
+function chunkOf(params: FollowedParams): Chunks {
+  const text = JSON.stringify(paramsAttachment(params));
+  return { [chunkDigest(text)]: text };
+}
+
+function without(digests: string, others: ReadonlySet<string> = new Set()): string {
+  return [...digestsIn(digests)].filter((digest) => !others.has(digest)).join('');
+}
+
+function ascending(assigned: readonly AssignedParams[]): readonly AssignedParams[] {
+  return assigned.toSorted((left, right) => (left.app < right.app ? -1 : 1));
+}
+
+function maskOf(bits: readonly boolean[]): string {
+  return bits.reduceRight((mask, bit) => 2n * mask + BigInt(bit), 0n).toString(16);
+}
+
+function hasBit(mask: string, index: number): boolean {
+  return ((BigInt(`0x${mask}`) >> BigInt(index)) & 1n) === 1n;
+}
