@@ -1,6 +1,6 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
-import { capacityBytesMax, paramNameOf, paramsMax } from '../protocol/index.ts';
+import { capacityBytesMax, capacityOf, paramNameOf, paramsMax } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
@@ -18,8 +18,10 @@ export interface ParseOptions {
 
 /** Room for every param a grove can have, whole. */
 const fileBytesMax = capacityBytesMax;
-/** Fields and items of lists. The most values that fit a payload need 15,000, and each place in a group needs one. */
-const entriesMax = 32_768;
+/** Fields and items of lists. The most values that fit a payload of the default size need 15,000, and each place in a group needs one. */
+const entriesDefaultMax = 32_768;
+/** A member's value takes 120 bytes or more of a payload, and three fields of a file. */
+const bytesPerEntryMin = 40;
 const limitText = `a grove has at most ${paramsMax} params`;
 
 // i[impl ctl.apply-file] i[impl settings.forms]
@@ -36,7 +38,7 @@ export function parseSettingsFile(given: string, options: ParseOptions = {}): Pa
 
 function parseText(text: string, options: ParseOptions): ParsedSettings {
   if (isEnvFile(text)) return flatSettings(readEnvFile(text));
-  const yaml = new YamlFile(text, fileBytesMax, { entriesMax, limitText });
+  const yaml = new YamlFile(text, fileBytesMax, { entriesMax: entriesMaxOf(text, options), limitText });
   const { problems, warnings, ...read } = readYaml(yaml, options);
   const lines = text.split('\n');
   const discreet = (found: FileProblem) =>
@@ -46,6 +48,14 @@ function parseText(text: string, options: ParseOptions): ParsedSettings {
     problems: problems.map(discreet).sort((left, right) => left.line - right.line),
     warnings: warnings.map(discreet),
   };
+}
+
+// g[impl capacity.bounds]
+/** Only the values of members make a longer file. Without a payload, it may be for a grove of any capacity. */
+function entriesMaxOf(text: string, { payload }: ParseOptions): number {
+  if (!/\bmembers["']?\s*:/.test(text)) return entriesDefaultMax;
+  const capacityBytes = payload ? capacityOf(payload) : capacityBytesMax;
+  return Math.max(entriesDefaultMax, Math.floor(capacityBytes / bytesPerEntryMin));
 }
 
 function readYaml(yaml: YamlFile, { flatten, payload }: ParseOptions): ParsedSettings {

@@ -15,6 +15,7 @@ import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,
+  DefinitionVerifier,
   GroveStore,
   LinkTransport,
   PayloadCommit,
@@ -39,7 +40,7 @@ const started = Date.UTC(2026, 4, 7, 12, 0, 0);
 const requestMsMax = 60_000;
 
 /** The manual clock as a node sees it; its wall clock can be set. */
-class NodeClock implements Clock {
+export class NodeClock implements Clock {
   readonly #manual: ManualClock;
   wallOffsetMs = started;
 
@@ -79,6 +80,7 @@ export interface NodeOptions {
   readonly signer?: Signer;
   readonly wrapSigner?: (signer: Signer) => Signer;
   readonly wrapTransport?: (transport: LinkTransport) => LinkTransport;
+  readonly verifier?: DefinitionVerifier;
   /** Before anything runs. */
   readonly prepare?: (hooks: SimulatedHooks) => void;
 }
@@ -201,6 +203,7 @@ export class TestNode {
         actions: this.hooks,
         changes: this.hooks.changes(this.store.apps),
         secrets: this.secrets,
+        ...(options.verifier && { verifier: options.verifier }),
       },
       log: { warn: (message) => this.warnings.push(message) },
       listensOnLoopback: false,

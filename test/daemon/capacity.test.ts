@@ -8,6 +8,7 @@ import { sharedSettings, siteSettings } from '../../src/simulation/reference-fle
 import { createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { call, pageOf, signIn } from '../inspector/http.ts';
 import { groveOf, type OperatedNode, openedBy, operatedNode, payloadOf, restarted } from './secret-nodes.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -51,6 +52,68 @@ it('is raised on the leader once every member has reported, and a token warns be
   await office.run('capacity', '--max', '4MiB', '--wait');
   expect(await site.json('capacity')).toMatchObject({ bytes_max: 4_194_304 });
   expect(await site.run('history')).toContain('capacity set to 4194304 bytes');
+});
+
+// g[verify payload.room] g[verify capacity.token]
+it('the change that nearly fills a grove warns, and a machine that does not fit is listed', async () => {
+  const [office] = (await groveOf()) as Nodes;
+  for (const name of ['one', 'two', 'three'])
+    expect(await office.run('set', name, 'x'.repeat(64_000))).not.toContain('nearly full');
+  const { bytes_left } = await office.json('capacity');
+  expect(await office.run('set', 'four', 'x'.repeat(bytes_left - 60))).toMatch(
+    /nearly full.*capacity --max 4MiB/,
+  );
+  const { token } = await office.json('token', 'create');
+  expect((await (await operatedNode()).attempt('join', token)).stderr).toContain('capacity --max');
+  expect(await office.json('token', 'refused')).toMatchObject([{ cause: 'grove-full' }]);
+});
+
+it('no higher capacity is advised for the bound on params, which it does not raise', async () => {
+  const [office] = (await groveOf()) as Nodes;
+  await office.run(
+    'apply',
+    fileOf(Object.fromEntries(Array.from({ length: 900 }, (_, index) => [`name-${index}`, 'x']))),
+  );
+  const said = await office.run('status');
+  expect([said.includes('nearly full'), said.includes('capacity --max')]).toEqual([true, false]);
+});
+
+// g[verify capacity.bounds]
+it.each([false, true])(
+  'the page reads a long request once the capacity is raised, with read-only %s',
+  async (readOnly) => {
+    const office = await operatedNode({ inspector: { address: '127.0.0.1:0', readOnly, hosts: [], tls: null } });
+    await office.run('init', '--label', 'office');
+    const page = pageOf(office.dataDir);
+    const session = await signIn(page);
+    const set = Array.from({ length: 20 }, (_, index) => ({
+      name: `bulk-${index}`,
+      kind: 'text',
+      value: 'x'.repeat(65_000),
+    }));
+    const apply = (unset: readonly string[] = []) =>
+      call(page, session, '/grove/params/apply', { set, unset });
+    expect((await apply()).error?.message).toContain('at most 1048576 bytes');
+    await office.run('capacity', '--max', '4MiB');
+    // More JSON values than a grove of the default capacity reads.
+    const { error } = await apply(readOnly ? Array(20_000).fill('gone') : []);
+    expect(error?.code).toBe(readOnly ? 'unauthorized' : undefined);
+  },
+);
+
+// g[verify capacity.roster]
+it('a standby that missed the raise learns what its takeover has undone', async () => {
+  const [office, away, site] = (await groveOf('annex', 'site')) as Nodes;
+  await office.run('standby', 'add', 'annex');
+  await follows(office, away);
+  await away.close();
+  await enlarge(office);
+  await follows(office, site);
+  await Promise.all([office.close(), site.close()]);
+  const annex = await restarted(away);
+  await annex.run('take-over', '--force');
+  await annex.run('peers', 'add', 'site', (await restarted(site)).listening[0] ?? '');
+  await soon(async () => expect(await annex.run('status')).toContain('bulk-0'));
 });
 
 // g[verify capacity.bounds]

@@ -47,6 +47,10 @@ const garbage: readonly (readonly [name: string, bytes: () => Buffer])[] = [
   ['random bytes of a megabyte', () => randomBytes(mebibyte, 2)],
   ['ten megabytes without a line end', () => Buffer.alloc(10 * mebibyte, 'a')],
   ['a version that never ends', () => Buffer.from(`{"type":"version","payload":"${'a'.repeat(mebibyte)}`)],
+  [
+    'a capacity that the grove does not have',
+    () => Buffer.from(`{"type":"version","capacity":8388608,"payload":"${'a'.repeat(mebibyte)}`),
+  ],
   ['a hello of five kilobytes', () => text(`{"type":"hello","x":"${'a'.repeat(5_000)}"}`)],
   ['a list of hints of seventy kilobytes', () => text(`{"type":"peers","x":"${'a'.repeat(70_000)}"}`)],
   ['a type that comes too late', () => text(`{"x":"${'a'.repeat(5_000)}","type":"version"}`)],

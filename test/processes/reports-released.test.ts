@@ -70,9 +70,9 @@ async function expectGoodChange(leader: Daemon): Promise<void> {
 }
 
 async function expectAllFollowers(leader: Daemon): Promise<void> {
-  await expect.poll(() => leader.ask('params'), { timeout: deadlineMs, interval: 500 }).toContainEqual(
-    expect.objectContaining({ name: 'role-39-opt29', followers: 1, followers_unknown: 0 }),
-  );
+  await expect
+    .poll(() => leader.ask('params'), { timeout: deadlineMs, interval: 500 })
+    .toContainEqual(expect.objectContaining({ name: 'role-39-opt29', followers: 1, followers_unknown: 0 }));
 }
 
 // g[verify report.room] g[verify report.mixed]

@@ -207,3 +207,12 @@ it('a settings file and a flat map read scalars and names alike', () => {
       { name: 'db-port', value: '1.10' },
     ]);
 });
+
+// g[verify capacity.bounds]
+it('reads the file of 2,000 sites with five values each', () => {
+  const set = ['one', 'two', 'three', 'four', 'five']
+    .map((name) => `${name}: {kind: text, value: x}`)
+    .join(', ');
+  const sites = Array.from({ length: 2_000 }, (_, index) => `  site-${index}: {set: {${set}}}\n`);
+  expect(parseSettingsFile(`members:\n${sites.join('')}`).problems).toEqual([]);
+}, 60_000);

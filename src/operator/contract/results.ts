@@ -245,6 +245,7 @@ export type RefusedMachine = {
     | 'revoked'
     | 'unknown-token'
     | 'gate-shut'
+    | 'grove-full'
     | 'older-program';
   /** The id of the token that it showed. Null: it has proved nothing but its key, and may be anybody's. */
   readonly token: string | null;

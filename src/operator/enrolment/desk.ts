@@ -378,8 +378,31 @@ export class EnrolmentDesk {
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
         this.#publish(token, applicants, fitting);
-      else this.#answer(hash, applicants, outcome, leftOut);
+      else {
+        this.#noteUnfitting(token, applicants, outcome);
+        this.#answer(hash, applicants, outcome, leftOut);
+      }
     });
+  }
+
+  // g[impl capacity.token]
+  /** No operator sees the answer that a machine gets from a full grove. */
+  #noteUnfitting(
+    { hash, groups = [] }: StoredToken,
+    applicants: readonly Applicant[],
+    outcome: Verdict<unknown, Refusal>,
+  ): void {
+    if (outcome.ok || (outcome.reason.details?.cap_bytes ?? outcome.reason.details?.values_max) === undefined)
+      return;
+    for (const { fingerprint, host, from = null } of applicants)
+      this.#refused.note({
+        fingerprint,
+        cause: 'grove-full',
+        token: enrolmentTokenId(hash),
+        groups,
+        host,
+        from,
+      });
   }
 
   #groupsFor({ groups = [] }: StoredToken): TokenGroups {

@@ -32,6 +32,7 @@ import { type Refused, refuse } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { outdatedMembers } from '../outdated-members.ts';
 import { refuseBelow } from '../roles.ts';
+import { lowRoomNotes } from '../room-notes.ts';
 import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
@@ -265,6 +266,7 @@ function describe(
     ...olderNotes(older, { before, after }, changes),
     ...(showsReaders ? [] : readerNotes(before, after)),
     ...(readers.notes ?? []),
+    ...lowRoomNotes(before, after),
     ...publishedListNotes(control, wanted),
     ...(refusal?.message.split('\n') ?? []).map((line) => `This change would be refused: ${line}.`),
   ];

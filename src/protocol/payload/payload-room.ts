@@ -4,6 +4,7 @@ import { appValues } from '../levels/assigned-apps.ts';
 import { awaitedKeys, levelSecrets } from '../levels/level-secrets.ts';
 import { isSealed } from '../levels/places.ts';
 import { jsonValuesSpare, limitsOf, membersMax, paramsMax } from '../limits.ts';
+import { memoized } from '../memoized.ts';
 import { leaderAndStandbys } from '../secrets/exposure.ts';
 import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
 import { groveKeyOf, pendingKey, secretsOf } from '../secrets/secrets.ts';
@@ -51,12 +52,6 @@ export function roomOf(payload: Payload): Room {
     (valuesMax - values) / member.values,
     membersMax - members.length,
   );
-  const shares = [
-    used / bytesMax,
-    values / valuesMax,
-    members.length / membersMax,
-    params.length / paramsMax,
-  ];
   return {
     bytes_used: used,
     bytes_max: bytesMax,
@@ -64,9 +59,20 @@ export function roomOf(payload: Payload): Room {
     members_left: Math.max(0, Math.floor(fitting)),
     params_left: Math.max(0, paramsMax - params.length),
     is_low:
-      shares.some((share) => share >= warnedShare) || left < reserveBytes(payload) + noticeShare * bytesMax,
+      isShortOfBytes(payload) ||
+      Math.max(members.length / membersMax, params.length / paramsMax) >= warnedShare,
   };
 }
+
+/** The room is low in a way that a higher capacity mends. The bounds on members and params do not grow with it. */
+export const isShortOfBytes = memoized((payload: Payload): boolean => {
+  const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
+  const keptBytes = Math.max((1 - warnedShare) * bytesMax, reserveBytes(payload) + noticeShare * bytesMax);
+  return (
+    bytesMax - countedBytes(payload) <= Math.round(keptBytes) ||
+    countedValues(payload) >= warnedShare * (jsonValuesMax - jsonValuesSpare)
+  );
+});
 
 /**
  * What one more member adds: its entry, its key, its places in groups, its keys to their secrets, and its own values. The mean leaves out

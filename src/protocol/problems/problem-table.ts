@@ -749,12 +749,22 @@ export const problemTable = {
   'room-low': {
     gravity: 'advice',
     title: 'The grove is nearly full',
-    words: ({ bytes_used, bytes_max, bytes_left, members_left, params_left }: Room) => {
+    words: ({
+      bytes_used,
+      bytes_max,
+      bytes_left,
+      members_left,
+      params_left,
+      isShortOfBytes = true,
+    }: Room & { readonly isShortOfBytes?: boolean }) => {
       const state =
         bytes_used > bytes_max
           ? `the grove is full: with the keys of secrets for all members it needs ${bytes_used} of ${bytes_max} bytes, so a member may wait for its key`
           : `the grove is nearly full: ${bytes_left} of ${bytes_max} bytes are left, room for ${members_left} more members, and at most ${params_left} more params`;
-      return say`${state}. Shorten or unset params, set secrets --for the members that need them, or revoke members that are gone${unquoted(step('grove params', '--all'))}. A standby, a hand-over and a trial need room too: ${moreRoom(bytes_max)}`;
+      const raise = isShortOfBytes
+        ? say`. A standby, a hand-over and a trial need room too: ${moreRoom(bytes_max)}`
+        : '';
+      return say`${state}. Shorten or unset params, set secrets --for the members that need them, or revoke members that are gone${unquoted(step('grove params', '--all'))}${raise}`;
     },
   },
 } satisfies { readonly [code: string]: ProblemEntry };

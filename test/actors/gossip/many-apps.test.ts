@@ -4,9 +4,11 @@ import { changeControl } from '../../../src/daemon/control/change-control.ts';
 import { completeSources } from '../../../src/daemon/control/control-sources.ts';
 import { fleetControl } from '../../../src/daemon/control/fleet-control.ts';
 import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { sharedSettings } from '../../../src/simulation/reference-fleet.ts';
+import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { MemoryLink } from '../../support/memory-network.ts';
 import { appOf, create, paramOf } from '../apps/app-fixture.ts';
-import { TestGrove, type TestNode, until } from '../test-grove.ts';
+import { NodeClock, TestGrove, type TestNode, until } from '../test-grove.ts';
 
 const apps = Array.from({ length: 30 }, (_, index) => `service-${10 + index}`);
 const options = Array.from({ length: 20 }, (_, index) => `opt${10 + index}`);
@@ -19,7 +21,10 @@ let [leader, hub, site] = [] as unknown as [TestNode, TestNode, TestNode];
 beforeEach(async () => {
   grove = new TestGrove();
   directory = grove.directory();
-  const nodes = await grove.formed(3, (number) => (number === 1 ? { directory } : {}));
+  const signers = new SimulatedSigners();
+  signers.trust(['another']);
+  const verifier = signers.verifier(new NodeClock(grove.manual), () => undefined);
+  const nodes = await grove.formed(3, (number) => (number === 1 ? { directory } : { verifier }));
   [leader, hub, site] = nodes as [TestNode, TestNode, TestNode];
   await publish(apps.flatMap((app) => options.map((option) => [`${app}-${option}`, 'good'])));
   grove.network.cut(leader.transport, site.transport);
@@ -90,4 +95,21 @@ it('later reports repeat no list, and a failure sends only the states', async ()
   await fail(['service-10']);
   expect(sent()).toContain('service-10:un');
   expect(sent()).not.toContain('uses');
+});
+
+// g[verify report.room] i[verify settings.unfollowed]
+it('what a report has lost on its way is unknown: no app is missing, and no name is unfollowed', async () => {
+  const unfollowed = () => changeControl(sourcesOf(leader)).unfollowed(['motd']);
+  expect(unfollowed()).toMatchObject([{ name: 'motd' }]);
+  const { send } = MemoryLink.prototype;
+  vi.spyOn(MemoryLink.prototype, 'send').mockImplementation(function (this: MemoryLink, line) {
+    return Buffer.from(line).includes('"type":"chunk"') || send.call(this, line);
+  });
+  await leader.change({ kind: 'settings', set: sharedSettings(leader.signer).change.set?.slice(0, 1) ?? [] });
+  grove.advance(120_000);
+  expect(await siteAsSeenBy(leader)).toMatchObject({
+    apps: [{ app: 'chrony', state: 'unknown', runs: 'unknown' }],
+    apps_gap: { cause: 'cut' },
+  });
+  expect(unfollowed()).toEqual([]);
 });
