@@ -104,6 +104,11 @@ export class Inbox {
     }
   }
 
+  /** A callback for a port that runs at once, as `readNow` does. */
+  directCallback<Value>(handle: (value: Value) => void): (value: Value) => void {
+    return (value) => void this.readNow(() => handle(value));
+  }
+
   clearTimers(): void {
     for (const timer of this.#armed) timer.clear();
   }

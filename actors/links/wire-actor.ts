@@ -154,10 +154,10 @@ export function wireActor(needs: WireNeeds) {
       };
 
       link.open({
-        line: (bytes) => {
+        line: inbox.directCallback((bytes) => {
           if (inbox.hasFailed) return;
           // Not in a step of the wire: the replies to this line would wait behind it, and the trust gate may close the link before they leave.
-          const event = inbox.readNow(() => eventOf(bytes, needs, now));
+          const event = eventOf(bytes, needs, now);
           if (event === null) return;
           if (event.type === 'version') tell(withLeaderKey(event, link));
           else if (event.type === 'roster')
@@ -187,7 +187,7 @@ export function wireActor(needs: WireNeeds) {
             if (greeting !== null) heardChunks.receive(event);
           } else if (event.type === 'reports') toReports(heardChunks.complete(event));
           else pass(event);
-        },
+        }),
         capacity: () => shownCapacity ?? inbox.readNow(() => knownCapacity(needs, system, link)) ?? undefined,
         malformed: (detail) => {
           counters.malformedLines += 1;
@@ -197,11 +197,11 @@ export function wireActor(needs: WireNeeds) {
           slots.release(link.id);
           sendHeld();
         }),
-        closed: (how) => {
+        closed: inbox.directCallback((how) => {
           end();
           // A wire that threw has ended its peer actor too, and the links actor closes the link.
           if (self.getSnapshot().status === 'active') tell({ type: 'wire.closed', ...how, at: now() });
-        },
+        }),
       });
 
       const write = (event: PeerToWire) => {

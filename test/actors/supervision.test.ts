@@ -1,9 +1,11 @@
 /** Actors that fail: each is replaced and the node goes on, until it happens too often. */
+
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyActorRef } from 'xstate';
 import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import { plainWork } from '../../actors/index.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
+import { LinkChunks } from '../../src/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
 let grove: TestGrove;
@@ -295,6 +297,26 @@ describe('a throw after a timer or the callback of a port fails one actor', () =
     mistakes = 1;
     vi.spyOn(leader.transport, 'addresses').mockImplementationOnce(mistake as () => never);
     leader.clock.wallOffsetMs += 10_000;
+    await expectGoesOn(nodes, { restarts: 1 });
+  });
+
+  it('in the chunks of a report', async () => {
+    const nodes = await grove.formed(2);
+    const complete = vi
+      .spyOn(LinkChunks.prototype, 'complete')
+      .mockImplementationOnce(mistake as () => never);
+    onTestFinished(() => complete.mockRestore());
+    mistakes = 1;
+    await nodes[0]?.set('greeting', 'one');
+    await expectGoesOn(nodes, { restarts: 0 });
+  });
+
+  it('in the news of a payload for the reports', async () => {
+    const nodes = await grove.formed(1);
+    const [leader] = nodes as [TestNode];
+    vi.spyOn(leader.system.reporter, 'follow').mockImplementationOnce(mistake as () => never);
+    mistakes = 1;
+    await leader.set('greeting', 'one');
     await expectGoesOn(nodes, { restarts: 1 });
   });
 
