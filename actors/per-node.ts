@@ -71,7 +71,12 @@ export function lastAnsweringAction<
 export function actorOfEachNode<Event extends EventObject, Input extends NonReducibleUnknown>(
   make: Make<CallbackActorLogic<Event, Input>>,
 ): CallbackActorLogic<Event, Input> {
-  const logicOf = oncePerNode(make);
+  return actorOfEachSystem(oncePerNode(make));
+}
+
+export function actorOfEachSystem<Event extends EventObject, Input extends NonReducibleUnknown>(
+  logicOf: (system: AnySystem) => CallbackActorLogic<Event, Input>,
+): CallbackActorLogic<Event, Input> {
   return {
     ...fromCallback<Event, Input>(() => {}),
     start: (state, scope) => logicOf(scope.system).start?.(state, scope),

@@ -17,16 +17,16 @@ import {
   workerMachine,
 } from '../machines/index.ts';
 import type { UndoActors } from './apps/app-resources.ts';
-import { changeAppActor, removeAppActor } from './apps/change-actor.ts';
+import { decideChangeActor, removeAppActor } from './apps/change-actor.ts';
 import { checkerActor } from './apps/checker-actor.ts';
 import { diagnosesActor } from './apps/diagnoses-actor.ts';
 import { offerDefinitionsActor } from './apps/offers-actor.ts';
 import { prepareOperationActor, runOperationActor, stopLeftoversActor } from './apps/operation-actor.ts';
 import { phaseActions } from './apps/phase-writer.ts';
-import { awaitLinkActor, recordVerdictActor } from './apps/probation-actor.ts';
+import { awaitRetryActor, verdictActor } from './apps/probation-actor.ts';
 import { probesActor } from './apps/probes-actor.ts';
-import { recordOperationActor } from './apps/record-actor.ts';
-import { registryActor } from './apps/registry-actor.ts';
+import { recordRunActor } from './apps/record-actor.ts';
+import { appRegistryActor } from './apps/registry-actor.ts';
 import { recordStartActor } from './apps/start-actor.ts';
 import { reportsActor } from './gossip/reports-actor.ts';
 import { treeActor } from './gossip/tree-actor.ts';
@@ -88,7 +88,7 @@ function provideSupervisor() {
   const publisher = publisherMachine.provide({ actions: { publishChange: answeringAction(publishChange) } });
   const paramActuator = actuatorMachine.provide({
     actors: {
-      registry: actorOfEachNode(registryActor),
+      registry: actorOfEachNode(appRegistryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
       app: provideApp(),
     },
@@ -127,11 +127,11 @@ export function provideApp({
     actors: {
       recordStart: actorOfEachNode(recordStartActor),
       stopLeftovers: actorOfEachNode(stopLeftoversActor),
-      changeApp: actorOfEachNode(changeAppActor),
+      changeApp: actorOfEachNode(decideChangeActor),
       prepareOperation: actorOfEachNode(prepareOperationActor),
       runOperation: actorOfEachNode(runOperationActor),
-      recordOperation: actorOfEachNode(recordOperationActor),
-      recordVerdict: actorOfEachNode(recordVerdictActor),
+      recordOperation: actorOfEachNode(recordRunActor),
+      recordVerdict: actorOfEachNode(verdictActor),
       removeApp: actorOfEachNode(removeAppActor),
       ...ofWorker,
     },
@@ -139,6 +139,6 @@ export function provideApp({
   const health = healthMachine.provide({ actors: { checker } });
   return phaseMachine.provide({
     actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
-    actors: { worker, health, awaitRetry: actorOfEachNode(awaitLinkActor) },
+    actors: { worker, health, awaitRetry: actorOfEachNode(awaitRetryActor) },
   });
 }

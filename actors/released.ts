@@ -1,4 +1,5 @@
 /** What the actors take from `src/released`. */
 
+export { AppPace } from '../src/released/app-pace.ts';
 export { type AppSafety, phaseOfSafety } from '../src/released/app-trial.ts';
 export { completePorts, completeStore } from '../src/released/complete-ports.ts';

@@ -7,9 +7,9 @@ import type { ChangeOutcome } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { LinkTable } from '../links/link-table.ts';
+import { AppPace } from '../released.ts';
 import { Bystanders } from '../trial/bystanders.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
-import { ChangePace } from './change-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
@@ -62,12 +62,12 @@ export interface AppResources {
   readonly files: FileWatch;
   readonly health: HealthWatch;
   readonly healthRecords: HealthRecords;
-  readonly pace: ChangePace;
+  readonly pace: AppPace;
   readonly probes: LinkProbes;
 }
 
 export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkTable): AppResources {
-  const pace = new ChangePace(ports);
+  const pace = new AppPace(ports);
   const healthRecords = new HealthRecords();
   return {
     healthRecords,

@@ -4,8 +4,8 @@
  */
 
 import type { AnyActorRef } from 'xstate';
-import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/app-context.ts';
 import type { AppOperation, OffersDue } from '../../machines/apps/app-events.ts';
+import type { ChangeDone, ChangeInput, RemoveDone, RemoveInput } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { actuatorName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
@@ -69,7 +69,7 @@ type ChangeNeeds = Needs<
 > &
   Pick<NodeResources, 'reporter' | 'healthRecords' | 'bystanders'>;
 
-export function changeAppActor(parts: ChangeNeeds) {
+export function decideChangeActor(parts: ChangeNeeds) {
   return callbackActor<NoEvent, ChangeInput>(({ input, sendBack, self }) => {
     const { apps } = parts.ports.store;
     const failed = (detail: string): ChangeDone => {

@@ -3,8 +3,8 @@
  * timer, because `machines/apps/health-machine.ts` says when. The record lives in memory, so a full disk cannot hide a failing service.
  */
 import type { AnyActorRef } from 'xstate';
-import type { ProbeInput } from '../../machines/apps/app-context.ts';
 import type { AppHappened, CheckerToHealth, ToChecker } from '../../machines/apps/app-events.ts';
+import type { ProbeInput } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { actuatorName, reportsName, sendFrom } from '../../machines/index.ts';
 import {

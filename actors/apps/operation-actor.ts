@@ -9,7 +9,7 @@ import type {
   PrepareDone,
   RunDone,
   RunInput,
-} from '../../machines/apps/app-context.ts';
+} from '../../machines/apps/worker-context.ts';
 import {
   type AppFailure,
   type AppRunKind,

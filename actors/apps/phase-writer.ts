@@ -66,7 +66,7 @@ export function proposeStep(
 }
 
 // g[impl apps.phase]
-export function phaseActions(needsOf: NeedsOf) {
+export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
   const action = enqueueActions<
     PhaseContext,
     AppEvent,
@@ -82,13 +82,7 @@ export function phaseActions(needsOf: NeedsOf) {
   /** Stores the step if the chart has its arrows, and then takes them. */
   function advance(self: AnyActorRef, write: AppWrite, raise: (event: AppEvent) => void): StepAnswer {
     const { apps, log } = needsOf(self.system);
-    const { row, next } = write;
-    const [snapshot, events, goal] = [self.getSnapshot(), next?.events ?? [], (next ?? row).phase.is];
-    if (snapshot.value !== row.phase.is || phaseAfter(snapshot, events) !== goal) {
-      const detail = `no arrow leads from ${snapshot.value} to ${goal} on [${events.map(({ type }) => type)}]`;
-      log.warn('the actor of an app failed and is started again', { app: row.definition.name, detail });
-      throw new Error(detail);
-    }
+    const events = arrowsOf(self, write, log);
     const answer = tryToStore(apps, write);
     if (answer.ok) for (const event of events) raise(event);
     return answer;
@@ -135,6 +129,17 @@ export function phaseActions(needsOf: NeedsOf) {
       details: { readonly app: string; readonly detail: string },
     ) => needsOf(self.system).log.warn('the health actor of an app failed and is replaced', details),
   };
+}
+
+/** The events of the step. Throws unless their arrows lead from the stored phase to the proposed one. */
+function checkedArrows(self: AnyActorRef, { row, next }: AppWrite, log: GroveLog): readonly AppEvent[] {
+  const [snapshot, events, goal] = [self.getSnapshot(), next?.events ?? [], (next ?? row).phase.is];
+  if (snapshot.value !== row.phase.is || phaseAfter(snapshot, events) !== goal) {
+    const detail = `no arrow leads from ${snapshot.value} to ${goal} on [${events.map(({ type }) => type)}]`;
+    log.warn('the actor of an app failed and is started again', { app: row.definition.name, detail });
+    throw new Error(detail);
+  }
+  return events;
 }
 
 /** What follows from a finding; null for nothing. */

@@ -1,6 +1,6 @@
 /** Records the verdict on a probation or on tried values, and waits for the next try of an undone change. */
 
-import type { LinkBack, ProbeInput, VerdictDone, VerdictInput } from '../../machines/apps/app-context.ts';
+import type { LinkBack, ProbeInput, VerdictDone, VerdictInput } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { appDelays, retryDelay } from '../../machines/index.ts';
 import {
@@ -15,7 +15,6 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import type { GroveLog } from '../grove-ports.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -27,14 +26,10 @@ import { proposeStep } from './phase-writer.ts';
 export type NoEvent = { type: string };
 type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 'changes' | 'secrets'>;
 
-/** A program that was written for 0.2.0 passes no log. */
-export type OptionalLog = { readonly log?: GroveLog };
-
-export const noLog: GroveLog = { warn: () => {} };
 const linkLookMs = 5_000;
 
 // g[impl change.verdict]
-export function recordVerdictActor(needs: VerdictNeeds) {
+export function verdictActor(needs: VerdictNeeds) {
   const { ports, files, log } = needs;
   const { apps } = ports.store;
   return callbackActor<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack, self, inbox }) => {
@@ -105,11 +100,7 @@ function passedEvents({ ports }: VerdictNeeds, row: AppRow, after: AppPhase): re
 
 // g[impl change.unknown] g[impl change.first-retried]
 /** Waits until an undone change may be tried again: for the link that failed, or for a back-off. */
-export function awaitLinkActor({
-  ports,
-  probes,
-  log = noLog,
-}: OptionalLog & Needs<'pace' | 'probes', 'store' | 'clock'>) {
+export function awaitRetryActor({ ports, probes, log }: Needs<'probes' | 'log', 'store' | 'clock'>) {
   return callbackActor<NoEvent, ProbeInput>(({ input: { app }, sendBack, self, inbox }) => {
     const row = storedApp(ports, app);
     const { phase, attempts } = row;

@@ -1,6 +1,6 @@
 /** Tells the app how an operation ended, and what follows from it: done, retried, on probation, or to be undone. */
 
-import type { RecordDone, RunInput } from '../../machines/apps/app-context.ts';
+import type { RecordDone, RunInput } from '../../machines/apps/worker-context.ts';
 import type { WorldChanged } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { sendFrom, supervisorName } from '../../machines/index.ts';
@@ -23,7 +23,7 @@ type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock
 const outputCharactersMax = 4_096;
 const detailCharactersMax = 512;
 
-export function recordOperationActor(needs: RecordNeeds) {
+export function recordRunActor(needs: RecordNeeds) {
   const { outcomes, log } = needs;
   return callbackActor<{ type: string }, RunInput>(({ input, sendBack, self, system }) => {
     const outcome = outcomes.get(input.operation.id);

@@ -49,7 +49,7 @@ type RegistryNeeds = Needs<
 /** Apps that are woken in one turn of the event loop, so that a payload for a thousand apps keeps no link waiting. */
 const wokenAtOnceMax = 4;
 
-export function registryActor(parts: RegistryNeeds) {
+export function appRegistryActor(parts: RegistryNeeds) {
   let newest: unknown = null;
   return callbackActor<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self, inbox }) => {
     newest = self;

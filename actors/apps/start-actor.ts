@@ -1,5 +1,5 @@
 /** What the node's start means for one app: how the run counts that the last process ended in, and which work is left. */
-import type { RecordDone, StartInput, StartRecorded, StartWork } from '../../machines/apps/app-context.ts';
+import type { RecordDone, StartInput, StartRecorded, StartWork } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { afterNodeStart, needsPrepare, type PhaseChange } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompleteAppStore, OperationRow } from '../../src/ports/index.ts';

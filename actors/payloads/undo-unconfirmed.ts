@@ -13,14 +13,14 @@
  */
 
 import type { AnyActorRef } from 'xstate';
+import type { AppSeed, CheckerToHealth, ToChecker } from '../../machines/apps/app-events.ts';
 import type {
   ChangeDone,
   RecordDone,
   RunDone,
   VerdictDone,
   VerdictInput,
-} from '../../machines/apps/app-context.ts';
-import type { AppSeed, CheckerToHealth, ToChecker } from '../../machines/apps/app-events.ts';
+} from '../../machines/apps/worker-context.ts';
 import { stopWithOrphans } from '../../machines/index.ts';
 import {
   type AppFacts,

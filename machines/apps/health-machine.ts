@@ -7,7 +7,6 @@ import { setup } from 'xstate';
 import { expectType } from '../changes.ts';
 import { appDelays } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
-import type { ProbeInput } from './app-context.ts';
 import type {
   CheckerToHealth,
   CheckPlan,
@@ -16,6 +15,7 @@ import type {
   ToChecker,
   ToHealth,
 } from './app-events.ts';
+import type { ProbeInput } from './worker-context.ts';
 
 export interface HealthContext extends CheckPlan, ProbeInput {
   /** The leader has asked for a retry, and the checks have yet to show whether the app has recovered. */

@@ -15,7 +15,6 @@ import { orphansOf } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { appDelays } from '../delays.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
-import type { ProbeInput } from './app-context.ts';
 import type {
   ActuatorToApp,
   AppFinding,
@@ -25,9 +24,10 @@ import type {
   StepProposed,
   WorkerToApp,
 } from './app-events.ts';
-import { activePhase, isProbing, isUndoDue } from './app-steps.ts';
 import { healthMachine } from './health-machine.ts';
+import type { ProbeInput } from './worker-context.ts';
 import { workerMachine } from './worker-machine.ts';
+import { activePhase, isProbing, isUndoDue } from './worker-steps.ts';
 
 export interface PhaseContext {
   readonly seed: AppSeed;

@@ -8,6 +8,7 @@ import { actorOfNode, actuatorName } from '../actor-of-node.ts';
 import { appDelays } from '../delays.ts';
 import { interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
+import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
 import {
   type AppContext,
   type AppMachineEvent,
@@ -20,9 +21,8 @@ import {
   type RunInput,
   type StartInput,
   type VerdictInput,
-} from './app-context.ts';
-import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
-import * as steps from './app-steps.ts';
+} from './worker-context.ts';
+import * as steps from './worker-steps.ts';
 
 const base = setup({
   types: {

@@ -17,18 +17,19 @@ export type AppCourse =
 /** All probes have passed for long enough. */
 export type ProbationPassed = { readonly type: 'probation.passed' };
 
+/** `stored`: the phase with its details, where the store is at hand. */
 export function courseOfTimedPhase(
-  { probationMs, holdMs, isRetried }: TimedPhase,
-  phase: AppPhase,
+  { phase, probationMs, holdMs, isRetried }: TimedPhase,
+  stored?: AppPhase,
 ): AppCourse | null {
   if (probationMs !== undefined)
-    return { kind: 'probation', withinMs: probationMs, ...(phase.is !== 'probation' && { isOfUndo: true }) };
+    return { kind: 'probation', withinMs: probationMs, ...(phase !== 'probation' && { isOfUndo: true }) };
   if (holdMs !== undefined) return { kind: 'held', forMs: holdMs };
-  if (phase.is === 'undoing' || phase.is === 'mending')
+  if (phase === 'undoing' || phase === 'mending')
     return { kind: 'undo', ...(isRetried && { hasFailed: true }) };
-  if (phase.is === 'baking' || phase.is === 'promoted') return { kind: phase.is };
-  return phase.is === 'undone' && !isRetried
-    ? { kind: 'rolled-back', isInDoubt: phase.retry === 'when-linked' }
+  if (phase === 'baking' || phase === 'promoted') return { kind: phase };
+  return phase === 'undone' && !isRetried
+    ? { kind: 'rolled-back', isInDoubt: stored?.is === 'undone' && stored.retry === 'when-linked' }
     : null;
 }
 

@@ -1,22 +1,37 @@
 /**
- * `appMachine` as a program of 0.2.0 provides it: with the actors of the worker, and with `probeChange` and `awaitLink`. The machine
- * is today's chart. Its `provide` hands each source to the part that has it now.
+ * `appMachine` as a program of 0.2.0 provides it: with the actors of the worker, and with `probeChange` and `awaitLink`.
+ *
+ * A program's own actors write the phase themselves, and answer with a `course`. So this chart cannot insist on arrows as a node's
+ * does. It runs today's worker, and goes where that answer says.
  */
 
 import {
   type AnyActorLogic,
   type AnyActorRef,
   type AnyEventObject,
+  type AnyStateMachine,
+  and,
+  createMachine,
   enqueueActions,
-  sendParent,
-  setup,
+  forwardTo,
+  not,
+  sendTo,
+  stateIn,
 } from 'xstate';
 import { phaseActions } from '../../actors/apps/phase-writer.ts';
 import { recordStartActor } from '../../actors/apps/start-actor.ts';
-import { actorOfEachNode, oncePerNode } from '../../actors/per-node.ts';
+import { actorOfEachSystem, oncePerNode } from '../../actors/per-node.ts';
 import { actorOfNode, actuatorName } from '../../machines/actor-of-node.ts';
-import type { AppContext, ProbeInput } from '../../machines/apps/app-context.ts';
-import type { ToHealth } from '../../machines/apps/app-events.ts';
+import type { AppSeed } from '../../machines/apps/app-events.ts';
+import type { phaseMachine } from '../../machines/apps/phase-machine.ts';
+import type { AppContext as WorkerContext } from '../../machines/apps/worker-context.ts';
+import { workerMachine } from '../../machines/apps/worker-machine.ts';
+import { pauseMs } from '../../machines/apps/worker-steps.ts';
+import { appDelays } from '../../machines/delays.ts';
+import { unprovidedActor } from '../../machines/unprovided.ts';
+import { type RegistryParts, registryParts } from './app-actors.ts';
+import type { AppContext } from './app-context.ts';
+import { courseOfTimedPhase, timedPhaseOfCourse } from './app-course.ts';
 import {
   noteChanged,
   noteChangeFailed,
@@ -24,12 +39,7 @@ import {
   noteRecorded,
   noteRefused,
   noteVerdict,
-  pauseMs,
-} from '../../machines/apps/app-steps.ts';
-import { phaseMachine } from '../../machines/apps/phase-machine.ts';
-import { workerMachine } from '../../machines/apps/worker-machine.ts';
-import { unprovidedActor } from '../../machines/unprovided.ts';
-import { type ProbationPassed, timedPhaseOfCourse } from './app-course.ts';
+} from './app-steps.ts';
 
 type WorkerSources = Parameters<typeof workerMachine.provide>[0];
 type DelayName = 'storeRetry' | 'operationRetry' | 'restAndSpread' | 'within' | 'holdFor';
@@ -43,29 +53,58 @@ interface ReleasedSources extends Pick<WorkerSources, 'actions' | 'guards'> {
 
 type AppMachine = { provide(sources: ReleasedSources): AppMachine } & typeof phaseMachine;
 
-/** Stands in for the health actor, which such a program does not have: it runs `probeChange` during each probation. */
-const probingMachine = setup({
-  types: { context: {} as ProbeInput, events: {} as ToHealth | ProbationPassed, input: {} as ProbeInput },
-  actors: { probeChange: unprovidedActor<ProbeInput>('probeChange') },
-  guards: { isProbation: ({ event }) => event.type === 'health.pace' && event.pace === 'probation' },
-}).createMachine({
-  id: 'health',
-  context: ({ input }) => input,
-  initial: 'resting',
+const stateByCourse = {
+  probation: 'probation',
+  undo: 'undoing',
+  baking: 'baking',
+  promoted: 'promoted',
+  'rolled-back': 'undone',
+  held: 'held',
+} as const;
+const states = [...Object.values(stateByCourse), 'settled', 'changing', 'failing'];
+
+const judge = (verdict: string) => sendTo('worker', { type: 'verdict.reached', verdict });
+const input = ({ context }: { readonly context: { readonly seed: AppSeed } }) => ({ app: context.seed.app });
+
+const chart: AnyStateMachine = createMachine({
+  types: { context: {} as { readonly seed: AppSeed }, input: {} as AppSeed },
+  id: 'app',
+  context: ({ input: seed }) => ({ seed }),
+  invoke: { src: 'worker', id: 'worker', input: ({ context }) => context.seed },
+  on: {
+    'app.request': { actions: forwardTo('worker') },
+    'app.work': { actions: forwardTo('worker') },
+    'step.proposed': { actions: 'storeStep' },
+    'files.differ': { actions: 'storeFinding' },
+    'templates.seen': { actions: 'storeFinding' },
+    'operation.began': '.changing',
+    'worker.rested': states.map((state) => ({
+      guard: and([({ event }) => stateAfter(event) === state, not(stateIn(state))]),
+      target: `.${state}`,
+    })),
+  },
+  initial: 'settled',
   states: {
-    resting: { on: { 'health.pace': { guard: 'isProbation', target: 'probing' } } },
-    probing: {
-      invoke: { src: 'probeChange', id: 'probe', input: ({ context }) => context },
-      on: {
-        'health.pace': [{ guard: 'isProbation' }, { target: 'resting' }],
-        'probation.expired': 'resting',
-        'probation.passed': { actions: sendParent({ type: 'probes.passed' }) },
-      },
+    ...Object.fromEntries(states.map((state) => [state, {}])),
+    probation: {
+      invoke: { src: 'probeChange', id: 'probe', input },
+      on: { 'probation.passed': { actions: 'judgeGood' } },
+      after: { within: { actions: 'judgeBad' } },
+    },
+    undone: {
+      invoke: { src: 'awaitLink', id: 'awaitLink', input },
+      on: { 'link.back': { actions: sendTo('worker', { type: 'app.work', params: [] }) } },
     },
   },
 });
 
-/** A program's own actors answer with `course`, where today's have `timedPhase`. */
+function stateAfter({ timedPhase, failed }: AnyEventObject): string {
+  const course = timedPhase ? courseOfTimedPhase(timedPhase) : null;
+  if (failed && course?.kind !== 'probation') return 'failing';
+  return course === null ? 'settled' : stateByCourse[course.kind];
+}
+
+/** The worker keeps both forms. The answer of one of Grove's actors has both too, and its `timedPhase` says more. */
 const takingCourse = Object.fromEntries(
   Object.entries({
     noteChanged,
@@ -76,37 +115,47 @@ const takingCourse = Object.fromEntries(
     noteVerdict,
   }).map(([name, step]) => [
     name,
-    enqueueActions<AppContext, AnyEventObject, undefined>(({ context, event, enqueue }) => {
-      const answer =
-        event.course === undefined ? event : { ...event, timedPhase: timedPhaseOfCourse(event.course) };
-      const { changes, effects } = step(context, answer as never);
-      enqueue.assign(changes);
+    enqueueActions<WorkerContext, AnyEventObject, undefined>(({ context, event, enqueue }) => {
+      const { changes, effects } = step(withCourse(context), event as never);
+      enqueue.assign({
+        ...changes,
+        timedPhase: event.timedPhase ?? timedPhaseOfCourse(changes.course ?? null),
+      });
       for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
     }),
   ]),
 );
+
+const partsOfNode = oncePerNode<RegistryParts>((resources) => resources);
+const partsOf = (system: AnyActorRef['system']) => registryParts.get(system) ?? partsOfNode(system);
+const storing = phaseActions(
+  (system) => ({ apps: partsOf(system).ports.store.apps, log: partsOf(system).log }),
+  () => [],
+);
+const recordStart = actorOfEachSystem((system) => recordStartActor(partsOf(system)));
 
 export const appMachine: AppMachine = providedWith({});
 
 function providedWith(sources: ReleasedSources): AppMachine {
   const { actors = {}, delays = {} } = sources;
   const { probeChange = unprovidedActor('probeChange'), awaitLink = unprovidedActor('awaitLink') } = actors;
-  const delayOf = (name: DelayName, context: AppContext) =>
-    typeof delays[name] === 'function' ? delays[name]({ context }) : delays[name];
+  const delayOf = (name: DelayName, context: WorkerContext) =>
+    typeof delays[name] === 'function' ? delays[name]({ context: withCourse(context) }) : delays[name];
   const worker = workerMachine.provide({
     ...sources,
     actions: { ...takingCourse, ...sources.actions },
-    actors: { recordStart: actorOfEachNode(recordStartActor), ...actors },
+    actors: { recordStart, ...actors },
     delays: {
-      ...delays,
+      storeRetry: ({ context }) => delayOf('storeRetry', context) ?? appDelays.storeRetry,
       pause: ({ context }) => delayOf(pauseName(context), context) ?? pauseMs(context) ?? 0,
     },
   });
-  const health: AnyActorLogic = probingMachine.provide({ actors: { probeChange } });
-  const chart = phaseMachine.provide({
-    actions: phaseActions(oncePerNode(({ ports, log }) => ({ apps: ports.store.apps, log }))),
-    actors: { worker, health: health as never, awaitRetry: awaitLink },
-    delays: { within: ({ context, self }) => delayOf('within', workerContextOf(self)) ?? context.withinMs },
+  const provided = chart.provide({
+    actions: { ...storing, judgeGood: judge('good'), judgeBad: judge('bad') },
+    actors: { worker, probeChange, awaitLink },
+    delays: {
+      within: ({ event, self }) => delayOf('within', workerContextOf(self)) ?? event.timedPhase.probationMs,
+    },
   });
   const provide = (more: ReleasedSources) =>
     providedWith({
@@ -115,15 +164,19 @@ function providedWith(sources: ReleasedSources): AppMachine {
       actions: { ...sources.actions, ...more.actions },
       guards: { ...sources.guards, ...more.guards },
     });
-  return Object.assign(chart, { provide });
+  return Object.assign(provided as typeof phaseMachine, { provide });
 }
 
-function workerContextOf(app: AnyActorRef): AppContext {
+function withCourse(context: WorkerContext): AppContext {
+  return { course: null, ...context };
+}
+
+function workerContextOf(app: AnyActorRef): WorkerContext {
   return app.getSnapshot().children.worker.getSnapshot().context;
 }
 
 /** The released name of the delay that the worker's `pause` stands for. */
-function pauseName({ waitMs, failed }: AppContext): DelayName {
+function pauseName({ waitMs, failed }: WorkerContext): DelayName {
   if (waitMs !== null) return 'restAndSpread';
   return failed ? 'operationRetry' : 'holdFor';
 }

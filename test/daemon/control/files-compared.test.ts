@@ -7,7 +7,7 @@ import { FileWatch } from '../../../actors/apps/file-watch.ts';
 import { createAppChanges } from '../../../src/apps/changes/index.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../../src/apps/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
-import { AppPace } from '../../../src/released/exports/app-pace.ts';
+import { AppPace } from '../../../src/released/app-pace.ts';
 import { openStore } from '../../../src/store/index.ts';
 import { appOf, paramOf } from '../../actors/apps/app-fixture.ts';
 import { signerOf } from '../../actors/test-grove.ts';

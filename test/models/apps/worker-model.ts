@@ -2,8 +2,8 @@
 import { assign, type EventFrom, enqueueActions } from 'xstate';
 import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
 import type { AppAskKind, AppOperation, AppSeed, TimedPhase } from '../../../machines/apps/app-events.ts';
-import { deferWork, noteChangeFailed, noteRecorded, pauseMs } from '../../../machines/apps/app-steps.ts';
 import { workerMachine } from '../../../machines/apps/worker-machine.ts';
+import { deferWork, noteChangeFailed, noteRecorded, pauseMs } from '../../../machines/apps/worker-steps.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
 import { lives } from '../surroundings.ts';

@@ -3,7 +3,7 @@
  * refused, the grove waits; what failed is tried again; what ended is stored; every request has one answer. And from `change.*`:
  * a probation ends in a stored verdict or with newer values, a bad verdict is undone at once, and every wait has its timer.
  */
-import type { AppMachineEvent, ProbationVerdict } from '../../../machines/apps/app-context.ts';
+
 import type {
   AppOperation,
   AppRequest,
@@ -11,6 +11,7 @@ import type {
   TimedPhase,
   WaitingParam,
 } from '../../../machines/apps/app-events.ts';
+import type { AppMachineEvent, ProbationVerdict } from '../../../machines/apps/worker-context.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
 

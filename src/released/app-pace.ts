@@ -1,10 +1,10 @@
-/** The released module `actors/apps/app-pace.ts`. */
-import { ChangePace, type AppNotes as Notes } from '../../../actors/apps/change-pace.ts';
-import type { AppDefinition } from '../../apps/rules/index.ts';
-import { type AppCourse, courseOfTimedPhase } from '../app-course.ts';
-import { type AppSafety, phaseOfSafety } from '../app-trial.ts';
+/** The released module `actors/apps/app-pace.ts`. A node's `pace` is of this class, because a program's own actors get it too. */
+import { ChangePace, type AppNotes as Notes } from '../../actors/apps/change-pace.ts';
+import type { AppDefinition } from '../apps/rules/index.ts';
+import { type AppCourse, courseOfTimedPhase } from './app-course.ts';
+import { type AppSafety, phaseOfSafety } from './app-trial.ts';
 
-export { holdLeftMs, type ProbationNotes } from '../../../actors/apps/change-pace.ts';
+export { holdLeftMs, type ProbationNotes } from '../../actors/apps/change-pace.ts';
 
 /** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
 interface FormerNotes {

@@ -3,6 +3,7 @@
 import type { Refusal } from '../../src/protocol/types.ts';
 import { retryDelay } from '../delays.ts';
 import type { GroveEvent } from '../grove-events.ts';
+import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
 import {
   type AppContext,
   type AppStep,
@@ -13,8 +14,7 @@ import {
   type StartRecorded,
   settled,
   type VerdictDone,
-} from './app-context.ts';
-import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
+} from './worker-context.ts';
 
 type Of<Union, Type> = Extract<Union, { type: Type }>;
 
