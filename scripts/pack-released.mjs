@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * Packs the daemon and the command line of a released commit for the tests, which link them with today's: the sources without types
- * and comments, the migrations and package.json. They run with today's packages.
+ * and comments, the migrations, package.json, and the units and scripts of the Debian package. They run with today's packages.
  *
  *   node scripts/pack-released.mjs f6b46d1
  */
@@ -17,17 +17,18 @@ if (commit === undefined) throw new Error('name a commit');
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Not needed to run a node or a command. */
 const leftOut = /^src\/(demo|simulation|inspector\/(web|charts))\//;
+const copied = /^(migrations\/.*|package.json|packaging\/(debian\/|seedling).*)$/;
 
 const place = mkdtempSync(join(tmpdir(), 'grove-released-'));
 try {
-  const parts = ['src', 'machines', 'actors', 'migrations', 'package.json'];
+  const parts = ['src', 'machines', 'actors', 'migrations', 'package.json', 'packaging'];
   const archive = execFileSync('git', ['archive', commit, ...parts], { cwd: root, maxBuffer: 1e9 });
   const [sources, packed] = [join(place, 'sources'), join(place, 'packed')];
   mkdirSync(sources);
   execFileSync('tar', ['-x', '-C', sources], { input: archive });
   for (const path of readdirSync(sources, { recursive: true, encoding: 'utf8' })) {
     const isSource = path.endsWith('.ts');
-    if (leftOut.test(path) || !(isSource || /^(migrations\/.*|package.json)$/.test(path))) continue;
+    if (leftOut.test(path) || !(isSource || copied.test(path))) continue;
     const text = readFileSync(join(sources, path), 'utf8');
     const target = isSource ? join(packed, 'dist', path.replace(/\.ts$/, '.js')) : join(packed, path);
     mkdirSync(dirname(target), { recursive: true });

@@ -34,7 +34,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
-  install          every command of docs/install.md, the unit and the sandbox
+  install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.4.0
   readme           the steps of the README for two machines
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back

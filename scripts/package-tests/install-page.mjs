@@ -1,10 +1,10 @@
 /** Runs the commands of docs/install.md as they stand there, and judges what systemd makes of the package. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { say } from './machines.mjs';
+import { tryUpgrades } from './upgrades.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
@@ -58,7 +58,7 @@ export async function tryInstallPage(site, packages) {
   await Promise.all([
     tryUnit(member).then(() => trySandbox(member)),
     tryReplacement(site, leader, packages),
-    tryUpgrade(site, packages),
+    tryUpgrades(site, packages.deb, nextBlock('Upgrade')),
     tryArchive(site, packages),
   ]);
 
@@ -200,61 +200,6 @@ async function tryReplacement(site, leader, { deb }) {
   await spare.shows('cat /etc/sign', /time from 192\.0\.2\.1/);
   await spare.shows('seedling-ctl doctor; echo well', /✓ service.*well/s);
   say('a restore on a newly installed machine brings the node, its settings and its system apps back');
-}
-
-/**
- * @param {Site} site
- * @param {Packages} packages
- */
-async function tryUpgrade(site, { deb }) {
-  const machine = await site.boot('old', 10);
-  machine.receive(packReleased(deb, site.place));
-  await machine.run('apt-get install ./released.deb');
-  await machine.shows('seedling-ctl grove init --label old && echo founded', /founded/);
-  await machine.run(`seedling-ctl grove param set text one
-    seedling-ctl apps create count --param text=none --on-change 'sh -c "echo ran >>/var/lib/seedling/runs"'
-    seedling-ctl grove map count text text`);
-  await machine.shows('seedling-ctl grove mappings', /in-sync/);
-  const standing = 'seedling-ctl fingerprint; seedling-ctl grove param get text; cat /var/lib/seedling/runs';
-  const before = await machine.run(standing);
-  machine.receive(deb);
-  await machine.run(nextBlock('Upgrade'));
-  assert.equal(await machine.run(`${state} seedling-helper.socket`), 'active');
-  await machine.shows('seedling-ctl grove mappings', /in-sync/);
-  assert.equal(await machine.run(standing), before);
-  say(
-    'an upgrade from version 0.1.0 restarts the node, keeps key and data, runs no app, and brings the helper',
-  );
-}
-
-/**
- * The package with the released programs in place of this build's, and a unit that expects no more than they can do.
- *
- * @param {string} deb
- * @param {string} place
- */
-function packReleased(deb, place) {
-  const tree = join(place, 'released');
-  const grove = join(tree, 'usr/lib/grove');
-  /** @param {string} path @param {RegExp} part @param {string} text */
-  const replace = (path, part, text) =>
-    writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(part, text));
-  execFileSync('dpkg-deb', ['--raw-extract', deb, tree]);
-  for (const part of ['dist', 'migrations', 'package.json']) rmSync(join(grove, part), { recursive: true });
-  const released = join(root, 'test/released/seedlingd-ea6f906.tar.gz');
-  execFileSync('tar', ['--extract', '--no-same-owner', '--file', released, '--directory', grove]);
-  for (const kind of ['service', 'socket'])
-    rmSync(join(tree, `usr/lib/systemd/system/seedling-helper.${kind}`));
-  replace(
-    'usr/lib/systemd/system/seedlingd.service',
-    /^(?:Type|WatchdogSec|Environment)=.*$| seedling-helper\.socket/gm,
-    '',
-  );
-  replace('DEBIAN/control', /^Version: .*$/m, 'Version: 0.1.0-1');
-  const packed = join(place, 'released.deb');
-  execFileSync('dpkg-deb', ['--root-owner-group', '-Znone', '--build', tree, packed], { stdio: 'ignore' });
-  rmSync(tree, { recursive: true });
-  return packed;
 }
 
 /**
