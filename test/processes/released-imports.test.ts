@@ -54,9 +54,12 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
-  // 0.3.0 promises the modules of 0.2.0. Its list has the exports that they had gained since.
-  it('export what 0.3.0 promises', () => {
-    const { modules, types = {} } = recorded('57524ec9');
+  // 0.3.0 promises the modules of 0.2.0. Its list has the exports that they had gained since. 0.4.0 adds only to `grove-node` itself.
+  it.each([
+    ['0.3.0', '57524ec9'],
+    ['0.4.0', 'aa2637cd'],
+  ])('export what %s promises', (_version, commit) => {
+    const { modules, types = {} } = recorded(commit);
     expect([
       ...lacking(modules, (path) => today[path] ?? []),
       ...lacking(types, (path) => declaredNames(join(dist, path))),

@@ -3,10 +3,12 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
 import { variations } from '../long-run.ts';
-import { unpackReleased } from '../released/program.ts';
+import { type Release, unpackReleased } from '../released/program.ts';
 import type { AppAnswer } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place, type Watch } from './support.ts';
 
+/** The first and the last. */
+const releases: readonly Release[] = ['f6b46d1', 'aa2637cd'];
 const names = ['leader', 'office', 'clinic'] as const;
 type Name = (typeof names)[number];
 
@@ -29,10 +31,8 @@ type Values = { -readonly [name in keyof typeof kinds]: string };
 
 describe('a grove of the released version', () => {
   let place: Place;
-  let released: string;
   beforeEach(() => {
     place = createPlace();
-    released = unpackReleased(place.directory('released'));
   });
   afterEach(() => place.clear());
 
@@ -40,10 +40,11 @@ describe('a grove of the released version', () => {
     variations<[string, Name[]]>(
       ['leader first', ['leader', 'office', 'clinic']],
       ['leader last', ['clinic', 'office', 'leader']],
-    ),
+    ).flatMap((way) => releases.map((release) => [release, ...way] as const)),
   )(
-    'keeps its links and values when it is upgraded node by node, the %s',
-    async (_title, order) => {
+    'keeps its links and values when it is upgraded from %s node by node, the %s',
+    async (release, _title, order) => {
+      const released = unpackReleased(place.directory('released'), release);
       const started = await Promise.all(
         names.map(async (name): Promise<[Name, Node]> => {
           const daemon = await place.start(name, { program: released });
