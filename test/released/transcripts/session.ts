@@ -32,6 +32,15 @@ follow: {greeting: greeting}
 on_change: [/bin/true]
 confirm: {command: [/bin/true], within: 60s, every: 1h}`,
   'first.yaml': 'set:\n  banner: welcome\n',
+  'port.yaml': `app: port
+user: {user}
+params: [{name: port, pattern: "[0-9]+"}]
+follow: {port: port}
+render: [{target: ~/port.txt, template: "{{port}}"}]`,
+  'checked.yaml': `set: {app-port: {kind: app, file: port.yaml}, port: 80}
+groups: {north: {members: [clinic-7], set: {port: 8080}}}`,
+  'mistaken.yaml': 'set: {app-port: {kind: app, file: port.yaml}, port: eighty}',
+  'records.yaml': 'set: {users: [{name: ana, shell: bash}, {name: ben, shell: zsh}]}',
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
@@ -249,6 +258,33 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: standby add clinic-7
       office: revoke clinic-8
       office: leave
+    `),
+  ],
+  [
+    'aa2637cd',
+    steps(`
+      office: check ~/motd.yaml
+      office: check ~/checked.yaml
+      office: check ~/checked.yaml --on north
+      office: check ~/mistaken.yaml
+      office: rollout --wait --all --timeout 60
+      office: apps signers
+      office: token refused
+      office: recovery-key confirm ~/grove.key
+      office: recovery-key confirm ~/value.txt
+      office: apply ~/records.yaml --dry-run
+      office: apply ~/records.yaml --wait
+      office: get users
+      office: set api-key '\${API_KEY}' --kind password
+      office: set api-key '\${API_KEY}' --kind password --accept stand-in
+      office: retry till
+      office: retry till --accept unknown-app
+      office: set release NOT-A-RELEASE --wait
+      office: rollout
+      office: apps fleet shop
+      office: undo --wait
+      office: unset app-motd --on north --wait --all
+      clinic-7: apps list
     `),
   ],
 ];
