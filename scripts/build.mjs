@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * `npm run build`: compiles src, machines and actors into dist/, builds the inspector's page, bundles the programs, forwards the
- * paths of moved modules, and makes the programs of package.json's `bin` executable. `--if-stale` does nothing when the sources are
+ * paths of moved modules, deprecates deep imports, and makes the programs of package.json's `bin` executable. `--if-stale` does nothing when the sources are
  * unchanged. The new dist/ replaces the old one by a rename, so that a running program never sees a partial build.
  */
 import { spawnSync } from 'node:child_process';
@@ -20,6 +20,8 @@ const sourceFiles = [
   'tsconfig.build.json',
   'scripts/build-page.mjs',
   'scripts/bundle-programs.mjs',
+  'scripts/declared-names.mjs',
+  'scripts/deprecate-deep-imports.mjs',
   'scripts/draw-machines.mjs',
   'scripts/forward-modules.mjs',
   'scripts/machine-diagram.mjs',
@@ -46,7 +48,8 @@ function build() {
     run.status ||
     step('scripts/build-page.mjs', fresh) ||
     step('scripts/bundle-programs.mjs', fresh) ||
-    step('scripts/forward-modules.mjs', fresh);
+    step('scripts/forward-modules.mjs', fresh) ||
+    step('scripts/deprecate-deep-imports.mjs', fresh);
   if (status !== 0) {
     rmSync(fresh, { recursive: true, force: true });
     process.exit(status ?? 1);

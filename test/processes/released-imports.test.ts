@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { gone, movedExports, movedModules } from '../../scripts/moved-modules.mjs';
 import { longRun } from '../long-run.ts';
-import { declaredNames } from '../released/declared-names.ts';
+import { declaredNames } from '../../scripts/declared-names.mjs';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
 const lister = fileURLToPath(new URL('programs/list-exports.mjs', import.meta.url));
@@ -86,6 +86,17 @@ describe('the modules of the releases', () => {
         : exports.some((name) => today[path]?.includes(name)),
     );
     expect(stillThere).toEqual([]);
+  });
+
+  it('are marked as deprecated, unlike the exports of `grove-node` itself', () => {
+    const commentOf = (path: string, name: string) =>
+      new RegExp(`/\\*\\*(?:(?!\\*/)[^])*\\*/(?=\nexport [a-z ]+ ${name}\\b)`).exec(
+        readFileSync(join(dist, `${path}.d.ts`), 'utf8'),
+      )?.[0];
+    expect(commentOf('src/operator/keys', 'openAuthorisedKeys')).toMatch(/Reads both lists.*@deprecated/s);
+    expect(commentOf('src/operator/keys', 'OperatorKeyStore')).toContain('@deprecated');
+    expect(commentOf('src/daemon/node', 'startNode')).not.toContain('@deprecated');
+    expect(readFileSync(join(dist, 'src/protocol/hex.d.ts'), 'utf8')).toContain('@deprecated');
   });
 
   // Each module needs a process of its own.
