@@ -26,7 +26,6 @@ import type { AppAsk } from '../src/apps/rules/app-types.ts';
 import type { GroveStore } from '../src/ports/index.ts';
 import {
   assert,
-  completed,
   formatTimestamp,
   isLater,
   type Objections,
@@ -71,7 +70,7 @@ import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
 import { bindResources } from './per-node.ts';
 import { provideApp, providedSupervisor } from './provide.ts';
-import { completePorts } from './released.ts';
+import { completePorts, completeSystem } from './released.ts';
 import { delay } from './timers.ts';
 import { failedValuesIn, failuresKnown, noteLeftOut } from './trial/trial-memory.ts';
 import { triedApps } from './trial/tried-apps.ts';
@@ -360,7 +359,7 @@ const systems = new WeakMap<GroveSystem['supervisor'], NodeSystem>();
 export function nodeSystemOf(given: GroveSystem): NodeSystem {
   const made = systems.get(given.supervisor);
   assert(made !== undefined, 'a system comes from createGroveSystem');
-  return completed(given, made, { survey: completed(given.survey, made.survey) });
+  return completeSystem(given, made);
 }
 
 /** Returns an idempotent function that stops the supervisor. `closed` runs once, before the `done` of any caller. */

@@ -2,7 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-export const declaration = /^export (?:declare )?(?:abstract )?(?:type|interface|const|let|function|class) (\w+)/gm;
+export const declaration =
+  /^export (?:declare )?(?:abstract )?(?:type|interface|const|let|function|class) (\w+)/gm;
 const list = /^export (?:type )?\{([^}]*)\}/gm;
 const everything = /^export (?:type )?\* from '(.+)\.[jt]s'/gm;
 

@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { declaration, declaredNames } from './declared-names.mjs';
 
 const [folder] = process.argv.slice(2);
-if (folder === undefined) throw new Error('deprecate-deep-imports.mjs DIR: the folder of the compiled sources');
+if (folder === undefined)
+  throw new Error('deprecate-deep-imports.mjs DIR: the folder of the compiled sources');
 
 const entry = 'src/daemon/index';
 const tag = "@deprecated Deep import: use 'grove-node'. See docs/embedding.md.";

@@ -76,7 +76,7 @@ export const reportsActor = reducerActor<
       : handleInRelay(state, { type: 'standing.changed', standing });
   },
   step: (relay, event, { system }) => {
-    const taken = completed(event, relay, system);
+    const taken = relayEventOf(event, relay, system);
     const inherited = derivedForNewLeader(taken, relay, system);
     const before = inherited.length === 0 ? relay : { ...relay, known: relay.known.with(inherited) };
     const { state, outputs } = handleInRelay(before, taken);
@@ -149,7 +149,7 @@ function healthNews(fp: string, before: RelayState, after: RelayState): readonly
 }
 
 /** Adds to an event what the pure relay cannot find out: the time, which signatures are good, the params of signed apps, and what each peer holds. */
-function completed(
+function relayEventOf(
   event: RelayEvent | ReportsHeard | LinkEnded,
   relay: RelayState,
   system: ReducerScope['system'],

@@ -4,10 +4,11 @@
  */
 
 import { type AppFailure, type AppPhase, definitionParam, isGoingBack } from '../../src/apps/rules/index.ts';
-import { completed, setbackSpanMs, setbacksMax } from '../../src/protocol/index.ts';
+import { setbackSpanMs, setbacksMax } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { type Inbox, unsupervisedInbox } from '../inbox.ts';
+import { completeHealthListener } from '../released.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
 import { isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
@@ -19,7 +20,7 @@ interface HealthParts {
   readonly healthRecords?: HealthReader;
 }
 
-interface HealthListener {
+export interface HealthListener {
   readonly ownTrial: () => OwnTrial | null;
   /** @deprecated Not used: the health actors cause their own reports. */
   readonly report?: () => void;
@@ -40,7 +41,6 @@ interface RetriedFailure extends Pick<AppFailure, 'step'> {
 type CompleteListener = Required<Omit<HealthListener, 'report'>>;
 
 const lookAgainMs = 500;
-const nothing = () => {};
 
 // g[impl trial.health]
 export class HealthWatch {
@@ -65,7 +65,7 @@ export class HealthWatch {
   begin(listener: HealthListener, inbox: Inbox = unsupervisedInbox()): void {
     this.#timer?.clear();
     this.#timer = inbox.timer(this.#parts.ports.clock, 'trial.due');
-    this.#listener = completed(listener, { wakeApp: nothing, wakeHealth: nothing, trialEnded: nothing });
+    this.#listener = completeHealthListener(listener);
     this.wake();
   }
 

@@ -9,10 +9,11 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { listenEverywhereFileName } from '../operator/index.ts';
-import { completed, type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
+import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
 import type { HealingStore, StoredRecord } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import type { NodeLog } from './log.ts';
+import { completeEndpoint } from './released.ts';
 
 const explanation =
   'This node was told to join another machine. While this file exists and `listen` is not set, it listens on all addresses.\n';
@@ -30,8 +31,7 @@ export class DefaultListening {
 
   constructor(dataDir: string, endpoint: Endpoint) {
     this.#path = join(dataDir, listenEverywhereFileName);
-    // An endpoint that was written for an earlier release stays where its program has bound it.
-    this.#endpoint = completed(endpoint, { moveTo: async () => {} });
+    this.#endpoint = completeEndpoint(endpoint);
   }
 
   /** Listens where the node did before it stopped. `isRecorded`: see `mendListening`. Throws `ListenError`. */

@@ -4,12 +4,13 @@
  * them contains it. Only the database has roles, and it counts before the file.
  */
 import { join } from 'node:path';
-import { completed, errorText } from '../protocol/index.ts';
+import { errorText } from '../protocol/index.ts';
 import type { Refusal, Verdict } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
 import { KeysWatch } from './keys-watch.ts';
 import { operatorKeysMax } from './limits.ts';
+import { completeKeyStore } from './released.ts';
 import type { Role } from './roles.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -76,11 +77,8 @@ export interface AuthorisedKeysOptions {
 
 /** Reads both lists and starts to watch the file. */
 export function openAuthorisedKeys(options: AuthorisedKeysOptions): AuthorisedKeys {
-  const store = completed(options.store, neverRestored);
-  return new KeyRing({ ...options, store });
+  return new KeyRing({ ...options, store: completeKeyStore(options.store) });
 }
-
-const neverRestored = { unconfirmed: (): readonly string[] => [], setUnconfirmed: () => {} };
 
 type KeyRingOptions = AuthorisedKeysOptions & { readonly store: Required<OperatorKeyStore> };
 

@@ -1,7 +1,6 @@
 /** What a handler gets, and how it is tied to its entry in the contract. */
 
 import type * as z from 'zod';
-import { completed } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
 import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
@@ -12,6 +11,7 @@ import type { EnrolmentServer } from './enrolment/server.ts';
 import { refuse } from './errors.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
+import { completeCall } from './released.ts';
 import type { Role } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { refuseShape } from './schemas.ts';
@@ -52,9 +52,7 @@ export interface MethodCall extends MethodNode {
 }
 
 /** A call as its handler gets it. */
-type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
-
-const withoutFeeds = { openFeed: async () => refuse('requirements_invalid', 'no feed can be opened here') };
+export type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
 
 export type MethodOutcome = Verdict<Json, Refusal>;
 
@@ -107,9 +105,7 @@ export function defineMethod<Schema extends z.ZodType>(
     run: (call, params) => {
       built ??= typeof schema === 'function' ? schema() : schema;
       const parsed = built.safeParse(params, { error: ownWords });
-      return parsed.success
-        ? handle(completed(call, withoutFeeds), parsed.data)
-        : refuseShape(parsed.error, name);
+      return parsed.success ? handle(completeCall(call), parsed.data) : refuseShape(parsed.error, name);
     },
   };
 }

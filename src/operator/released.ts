@@ -1,2 +1,8 @@
 /** What the operator interface takes from `src/released`. */
 export { completeControl } from '../released/complete-control.ts';
+export {
+  type CompleteDeskOptions,
+  completeCall,
+  completeDeskOptions,
+  completeKeyStore,
+} from '../released/complete-operator.ts';

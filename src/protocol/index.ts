@@ -2,7 +2,6 @@
 
 export type * from './answer-parts.ts';
 export * from './assert.ts';
-export { completed } from './completed.ts';
 export * from './crypto/ed25519.ts';
 export * from './crypto/hash.ts';
 export * from './crypto/hpke.ts';

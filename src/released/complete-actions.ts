@@ -1,6 +1,6 @@
 /** Actions that were written for an earlier release lack the later ones. They are completed here, and the steps need every action. */
 import type { ActionOutcome, AppActions, ChangeHandler } from '../ports/index.ts';
-import { completed } from '../protocol/index.ts';
+import { completed } from './completed.ts';
 
 export function completeActions(actions: AppActions): Required<AppActions> {
   return completed(actions, {

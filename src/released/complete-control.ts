@@ -7,7 +7,8 @@
 import type { ChangeControl } from '../operator/change-control.ts';
 import type { CompleteControl, NodeControl } from '../operator/control.ts';
 import { refuse } from '../operator/errors.ts';
-import { changedPlaces, completed, refusalOf } from '../protocol/index.ts';
+import { changedPlaces, refusalOf } from '../protocol/index.ts';
+import { completed } from './completed.ts';
 
 type Later = {
   [Name in keyof NodeControl]-?: undefined extends NodeControl[Name] ? Name : never;

@@ -19,7 +19,8 @@ import type {
   GroveStore,
   OfferRefusal,
 } from '../ports/index.ts';
-import { appOfParam, completed, payloadView } from '../protocol/index.ts';
+import { appOfParam, payloadView } from '../protocol/index.ts';
+import { completed } from './completed.ts';
 
 const nothing = () => {};
 

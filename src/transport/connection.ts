@@ -6,9 +6,10 @@
  * to the program, and only repeats the close message for a peer that missed it.
  */
 import type { LinkClosed } from '../ports/transport.ts';
-import { closeCodes, completed } from '../protocol/index.ts';
+import { closeCodes } from '../protocol/index.ts';
 import { encodeReason, longPacketsReason, printableReason } from './close-reasons.ts';
 import { inboundKeepAliveFactor, type TransportLimits } from './limits.ts';
+import { completeWire } from './released.ts';
 import type { SharedTimer } from './shared-timer.ts';
 import { StreamTable } from './stream-table.ts';
 import type { TransportTimers } from './timers.ts';
@@ -80,7 +81,7 @@ export class CarriedConnection implements Connection {
     this.id = options.id;
     this.direction = options.direction;
     this.#options = options;
-    this.#wire = completed(wire, { keepNextDatagram: () => null });
+    this.#wire = completeWire(wire);
     this.#keepAliveMs = limits.keepAliveMs * (options.direction === 'inbound' ? inboundKeepAliveFactor : 1);
     this.#heardAt = timers.monotonicMs();
     this.#deadline = this.#heardAt + options.handshakeTimeoutMs;

@@ -1,13 +1,7 @@
 /** One link: lines over the single stream of a connection, in order, bounded both ways, with an orderly end. */
 import type { Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
-import {
-  bufferedBytesMaxFor,
-  closeCodes,
-  completed,
-  LineSplitter,
-  lineBytesMax,
-  peekType,
-} from '../protocol/index.ts';
+import { bufferedBytesMaxFor, closeCodes, LineSplitter, lineBytesMax, peekType } from '../protocol/index.ts';
+import { completeConnection } from './released.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
@@ -73,7 +67,7 @@ export class GroveLink implements Link {
     this.fingerprint = connection.fingerprint;
     this.publicKey = connection.publicKey;
     this.address = connection.address;
-    this.#connection = completed(connection, { repeatNextDatagram: () => {} });
+    this.#connection = completeConnection(connection);
     this.#stream = stream;
     this.#settings = settings;
     this.#over = over;

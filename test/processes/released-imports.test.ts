@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { declaredNames } from '../../scripts/declared-names.mjs';
 import { gone, movedExports, movedModules } from '../../scripts/moved-modules.mjs';
 import { longRun } from '../long-run.ts';
-import { declaredNames } from '../../scripts/declared-names.mjs';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
 const lister = fileURLToPath(new URL('programs/list-exports.mjs', import.meta.url));

@@ -173,6 +173,7 @@ const released = 'src/released/';
 const roomsWithReleased = [
   'actors',
   'src/ports',
+  'src/transport',
   'src/store',
   'src/apps/changes',
   'src/operator',

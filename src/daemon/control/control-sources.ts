@@ -4,7 +4,7 @@ import type { KeptFiles } from '../../apps/index.ts';
 
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
 import type { Clock, CompleteStore, GroveStore, LinkTransport } from '../../ports/index.ts';
-import { completed } from '../../protocol/index.ts';
+import { completeParts, type OptionalPart } from '../released.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
 /** Inside the control, the system and the store have every member. */
@@ -13,19 +13,11 @@ export interface ControlSources extends GivenSources {
   readonly store: CompleteStore;
 }
 
-export type CompleteSources = ControlSources & Required<Pick<GivenSources, keyof typeof absentParts>>;
-
-/** A node whose links are simulated, or that serves no operators, has no such part that could fail or refuse. */
-const absentParts = {
-  invitedDials: { repeat: () => {} },
-  carrierOf: () => null,
-  refusedMachines: () => [],
-  partProblems: () => [],
-};
+export type CompleteSources = ControlSources & Required<Pick<GivenSources, OptionalPart>>;
 
 /** For the functions that programs call. The result is no copy, because a join can move the node off loopback. */
 export function completeSources(given: GivenSources): CompleteSources {
-  return completed(given, absentParts, {
+  return completeParts(given, {
     system: nodeSystemOf(given.system),
     store: completeStore(given.store),
   });

@@ -6,7 +6,6 @@
 import { randomBytes } from 'node:crypto';
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import {
-  completed,
   encodeEnrolmentToken,
   enrolmentTokenId,
   formatTimestamp,
@@ -24,6 +23,7 @@ import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { canBeDialled } from '../invite-builder.ts';
 import { messageCharactersMax } from '../limits.ts';
+import { type CompleteDeskOptions, completeDeskOptions } from '../released.ts';
 import type { Timers } from '../timers.ts';
 import {
   opensGate,
@@ -112,20 +112,8 @@ interface Applicant extends Machine {
   readonly answer: (verdict: AdmissionVerdict) => void;
 }
 
-type CompleteOptions = EnrolmentDeskOptions & {
-  readonly store: Required<Pick<EnrolmentStore, 'renameGroup'>>;
-  readonly control: Required<Pick<DeskControl, 'version'>>;
-};
-
-/** A store that was written for an earlier release keeps no groups with its tokens, and such a control shows no payload. */
-function completeOptions(options: EnrolmentDeskOptions): CompleteOptions {
-  const version = () => refuse('unknown_method', 'this node does not show its version');
-  const store = completed(options.store, { renameGroup: () => {} });
-  return completed(options, {}, { store, control: completed(options.control, { version }) });
-}
-
 export class EnrolmentDesk {
-  readonly #options: CompleteOptions;
+  readonly #options: CompleteDeskOptions;
   /** Applicants by the hash of their token, until they are published. */
   readonly #waiting = new Map<string, Applicant[]>();
   readonly #ends: TokenEnds;
@@ -133,7 +121,7 @@ export class EnrolmentDesk {
 
   constructor(options: EnrolmentDeskOptions) {
     const { store, timers, now, elapsedMs = now, failed = rethrow } = options;
-    this.#options = completeOptions(options);
+    this.#options = completeDeskOptions(options);
     this.#ends = new TokenEnds({ store, timers, now, elapsedMs, failed });
     this.#refused = new RefusedMachines({ now, elapsedMs });
   }

@@ -3,7 +3,6 @@
  * when a member leaves, so that a removed member cannot read what is set later.
  */
 import { assert } from '../assert.ts';
-import { completed } from '../completed.ts';
 import { pureSealing } from '../crypto/hpke.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
@@ -52,8 +51,8 @@ export interface SecretSealer {
 }
 
 /** The sealer of a new grove, and one that was written for 0.2.0, know of no undone change. */
-function completeSealer(sealer: SecretSealer): SecretSealer & Required<Pick<SecretSealer, 'withheldFrom'>> {
-  return completed(sealer, { withheldFrom: () => [] });
+function withheldReaders(sealer: SecretSealer, secret: SealedValue): readonly string[] {
+  return sealer.withheldFrom?.(secret) ?? [];
 }
 
 /** A grove key, wrapped for members in advance. It serves one change. */
@@ -236,11 +235,10 @@ class SecretDraft {
 export function servable(
   lacking: readonly string[],
   secret: SealedValue,
-  given: SecretSealer,
+  sealer: SecretSealer,
 ): readonly string[] {
-  const sealer = completeSealer(given);
   const known = lacking.filter((fp) => sealer.keyOf(fp) !== null);
-  const withheld = new Set(known.length === 0 ? [] : sealer.withheldFrom(secret));
+  const withheld = new Set(known.length === 0 ? [] : withheldReaders(sealer, secret));
   return known.filter((fp) => !withheld.has(fp));
 }
 
@@ -284,7 +282,7 @@ export function planKeys(
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
-  const withheld = new Set(shared && completeSealer(sealer).withheldFrom(shared));
+  const withheld = new Set(shared && withheldReaders(sealer, shared));
   const lacking = current.members.filter(
     ({ fp }, index) =>
       (isNew || keys?.keys[index] === null) &&

@@ -1,0 +1,2 @@
+/** What the transport takes from `src/released`. */
+export { completeConnection, completeWire } from '../released/complete-transport.ts';
