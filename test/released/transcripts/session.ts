@@ -36,6 +36,7 @@ confirm: {command: [/bin/true], within: 60s, every: 1h}`,
 user: {user}
 params: [{name: port, pattern: "[0-9]+"}]
 follow: {port: port}
+confirm: false
 render: [{target: ~/port.txt, template: "{{port}}"}]`,
   'checked.yaml': `set: {app-port: {kind: app, file: port.yaml}, port: 80}
 groups: {north: {members: [clinic-7], set: {port: 8080}}}`,
