@@ -24,6 +24,7 @@ import type { TrialStatus } from '../operator/trial-control.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
+export type { EventType } from '../../machines/event-types.ts';
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type {
   Advice,

@@ -8,7 +8,6 @@ import type { Surroundings } from './contract/results.ts';
 import type { CompleteControl } from './control.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
-import { refuse } from './errors.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import { completeCall } from './released.ts';

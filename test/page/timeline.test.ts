@@ -8,6 +8,7 @@ import { withMarks } from '../../src/inspector/web/data/convergence.ts';
 import { activePaths, Timeline, valueText } from '../../src/inspector/web/data/timeline.ts';
 import { columnsOf } from '../../src/inspector/web/machines/columns.ts';
 import { toJsonLines, toMermaid } from '../../src/inspector/web/machines/export.ts';
+import { subjectOf } from '../../src/inspector/web/machines/meanings.ts';
 import { readTrace } from '../../src/inspector/web/machines/read-trace.ts';
 import { openFilter, SequenceRows } from '../../src/inspector/web/machines/sequence-model.ts';
 
@@ -135,6 +136,20 @@ describe('the rows of the sequence', () => {
     expect(through({ line: 'supervisor ' })).toEqual(['peer.greeted', 'leading']);
     expect(through({ peer: fp })).toEqual(['linked', 'peer.greeted', 'done', 'closed']);
     expect(through({ peer: 'cd'.repeat(32) })).toEqual([]);
+  });
+
+  // w[verify view.folded]
+  it.each([
+    ['version', 'tree', 'wire', 'version'],
+    ['store.failed', 'applier', 'applier', 'failure'],
+    ['address.failed', 'dial', 'dial', 'routine'],
+    ['link.up', 'links', 'reports', 'report'],
+    ['app.work', 'app', 'worker', 'app'],
+    ['command.ended', 'worker', 'worker', 'routine'],
+    ['relay.due', 'reports', 'reports', 'timer'],
+    ['failover.of-a-later-release', 'supervisor', 'links', 'link'],
+  ])('give %s from %s to %s the subject %s', (label, from, to, subject) => {
+    expect(subjectOf({ label, actors: [from, to], isOwn: from === to, isTrouble: false })).toBe(subject);
   });
 
   // w[verify view.folded]

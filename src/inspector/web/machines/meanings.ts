@@ -1,6 +1,7 @@
 /** What the colours of the machines view mean: the subject of an event, and whether a state is steady. */
 import type { StateValue } from '../../contract.ts';
 import { activePaths } from '../data/timeline.ts';
+import { eventSubjects } from './event-subjects.ts';
 
 /** In the order of the legend. Subjects that go on all day are folded away at first. */
 export const subjects = [
@@ -21,32 +22,33 @@ export interface Happening {
   readonly actors: readonly string[];
   /** An actor sent the event to itself. */
   readonly isOwn: boolean;
+  /** The actor ended with an error, or entered a state of trouble. */
+  readonly isTrouble: boolean;
 }
 
+/** The first subject that has one of a row's actors is theirs. Failed dials repeat all day while a member is off, so they are routine. */
+const actorSubjects: readonly (readonly [Subject, readonly string[]])[] = [
+  ['routine', ['dial', 'dialLoop', 'dialAttempt', 'address', 'bookkeeper', 'checker']],
+  ['report', ['reports']],
+  ['app', ['app', 'worker', 'health', 'paramActuator']],
+  ['link', ['links', 'peer', 'wire', 'endpoint', 'join']],
+];
+
+const subjectsByType = new Map(Object.entries(eventSubjects));
+
 // w[impl view.folded]
-/** The first rule that fits decides. Whatever no rule knows is shown, with the versions. */
-export function subjectOf({ label, actors, isOwn }: Happening): Subject {
-  const concerns = (names: RegExp) => actors.some((name) => names.test(name));
-  if (label.startsWith('xstate.after.') || (isOwn && /\.(due|over)$/.test(label))) return 'timer';
-  // Failed dials repeat all day while a member is off, so they are routine and no failures.
-  if (concerns(/^(dial|address|bookkeeper|checker)/)) return 'routine';
-  if (/error|fail|refused|abort|malformed|degraded/.test(label)) return 'failure';
-  if (
-    /^(hello|peers|link\.heard|(standing|node|links)\.changed|app\.happened|operation\.began|worker\.rested|step\.|store\.recorded|trial\.moved|pending\.|grove\.payload-)/.test(
-      label,
-    )
-  ) {
-    return 'routine';
-  }
-  // The answer of a port says no more than the events that its actor sends next.
-  if (isOwn && concerns(/^(wire|endpoint|introduction|probes|registry|offers|operation|record|stop|await)/))
-    return 'routine';
-  if (concerns(/^reports$/) || /^reports?\b/.test(label)) return 'report';
-  // The answers of an app's helpers say no more than the states that they lead to.
-  if (concerns(/^(app|worker|health|paramActuator)$/) && label !== 'params.changed')
-    return isOwn ? 'routine' : 'app';
-  if (/^(version|candidate|patch|payload)/.test(label)) return 'version';
-  return concerns(/^(links|peer|wire|endpoint|join)$/) || /^(peer|link)\./.test(label) ? 'link' : 'version';
+/** The first rule that fits decides. Whatever no table knows is shown, with the versions. */
+export function subjectOf({ label, actors, isOwn, isTrouble }: Happening): Subject {
+  const ofEvent = subjectsByType.get(label);
+  const [ofActors] = actorSubjects.find(([, names]) => actors.some((name) => names.includes(name))) ?? [];
+  if (ofEvent === 'timer' || label.startsWith('xstate.after.') || (isOwn && label.endsWith('.due')))
+    return 'timer';
+  if (ofActors === 'routine' || ofEvent === 'routine') return 'routine';
+  if (ofEvent === 'failure' || isTrouble || label.startsWith('xstate.error.')) return 'failure';
+  if (ofActors === 'report') return 'report';
+  // The answer of a port, or of an app's helper, says no more than the events and states that it leads to.
+  if (isOwn && (ofEvent === undefined || ofActors === 'app')) return 'routine';
+  return ofEvent ?? ofActors ?? 'version';
 }
 
 export type Tone = 'good' | 'busy' | 'bad';
@@ -57,14 +59,44 @@ export const toneTitles: { readonly [tone in Tone]: string } = {
   bad: 'in trouble',
 };
 
-const steady =
-  /^(leading|trusted|linked|toMembers|shut|content|ready|idle|settled|routine|connected|outside|passed|promoted)$/;
-const troubled =
-  /^(failed|toLeader|toCompanions|revoked|removed|suspected.*|degraded|refusing|mending|stopped|undone|undoing|unrecorded|paused|aborted)$/;
+const steady = new Set([
+  'leading',
+  'trusted',
+  'linked',
+  'toMembers',
+  'shut',
+  'content',
+  'ready',
+  'idle',
+  'settled',
+  'routine',
+  'connected',
+  'outside',
+  'passed',
+  'promoted',
+]);
+const troubled = new Set([
+  'failed',
+  'toLeader',
+  'toCompanions',
+  'revoked',
+  'removed',
+  'suspected',
+  'suspectedRevoked',
+  'degraded',
+  'refusing',
+  'mending',
+  'stopped',
+  'undone',
+  'undoing',
+  'unrecorded',
+  'paused',
+  'aborted',
+]);
 
 /** An actor without states is steady. */
 export function toneOf(value: StateValue | null): Tone {
   const names = activePaths(value).map((path) => path.slice(path.lastIndexOf('.') + 1));
-  if (names.some((name) => troubled.test(name))) return 'bad';
-  return names.length === 0 || names.some((name) => steady.test(name)) ? 'good' : 'busy';
+  if (names.some((name) => troubled.has(name))) return 'bad';
+  return names.length === 0 || names.some((name) => steady.has(name)) ? 'good' : 'busy';
 }

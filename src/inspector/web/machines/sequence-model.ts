@@ -2,7 +2,7 @@
 import type { Json } from '../../contract.ts';
 import { type Timeline, type TimelineEntry, valueText } from '../data/timeline.ts';
 import { baseName, type Lifeline, lifelineOf } from './actor-names.ts';
-import { type Subject, subjectOf, subjects } from './meanings.ts';
+import { type Subject, subjectOf, subjects, toneOf } from './meanings.ts';
 
 export interface Row {
   readonly n: number;
@@ -128,7 +128,11 @@ export class SequenceRows {
     const actors = [from, to].map((line) =>
       line.kind === 'remote' ? 'wire' : baseName(line.label.split(' ')[0] ?? ''),
     );
-    return subjectOf({ label, actors, isOwn: record.kind === 'event' && from.key === to.key });
+    const isTrouble =
+      record.kind === 'step'
+        ? toneOf(record.value) === 'bad'
+        : record.kind === 'ended' && record.status === 'error';
+    return subjectOf({ label, actors, isTrouble, isOwn: record.kind === 'event' && from.key === to.key });
   }
 
   private rowOf({ record }: TimelineEntry): Unplaced | null {
