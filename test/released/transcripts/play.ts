@@ -57,6 +57,7 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
     for (const step of steps) {
       if (step.startsWith('wait')) {
         await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
+        if (step === 'wait') await untilAppsAreReported(daemons);
         if (step.endsWith('report')) await untilAllHaveReported(daemons.get('office') as Daemon);
         continue;
       }
@@ -90,6 +91,20 @@ async function untilAllHaveReported(leader: Daemon): Promise<void> {
     return members.filter(({ state, seq }) => seq === null && state !== 'revoked');
   };
   await vi.waitFor(async () => expect(await unheard()).toEqual([]), { timeout: deadlineMs, interval: 100 });
+}
+
+/** What a publish says of a param's followers depends on the site's report. Releases without `apps fleet` say nothing of them. */
+async function untilAppsAreReported(daemons: ReadonlyMap<string, Daemon>): Promise<void> {
+  const apps = (await daemons.get('clinic-7')?.ask('apps', 'list')) as { app: string }[];
+  const unreported = async () => {
+    const fleet = await daemons.get('office')?.ctl('--json', 'apps', 'fleet');
+    const reported: typeof apps = fleet?.exitCode === 0 ? JSON.parse(fleet.stdout).apps : apps;
+    return apps.filter(({ app }) => !reported.some((known) => known.app === app));
+  };
+  await vi.waitFor(async () => expect(await unreported()).toEqual([]), {
+    timeout: deadlineMs,
+    interval: 100,
+  });
 }
 
 const printed = [
