@@ -20,7 +20,7 @@ interface HealthParts {
   readonly healthRecords?: HealthReader;
 }
 
-export interface HealthListener {
+interface HealthListener {
   readonly ownTrial: () => OwnTrial | null;
   /** @deprecated Not used: the health actors cause their own reports. */
   readonly report?: () => void;

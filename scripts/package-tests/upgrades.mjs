@@ -75,7 +75,7 @@ async function tryFromLastRelease(site, deb, upgrade) {
     seedling-ctl apps trust key.pub
     seedling-ctl apps sign sign.yaml --key key`);
   const { token } = JSON.parse(await leader.run('seedling-ctl --json token create'));
-  member.write('key.pub', leader.read('/root/key.pub'));
+  member.write('key.pub', leader.read('key.pub'));
   await member.run(`seedling-ctl apps trust key.pub; seedling-ctl join ${token}`);
   await leader.run(`seedling-ctl set text one --wait --all
     printf hidden-word | seedling-ctl set token - --kind password

@@ -51,7 +51,7 @@ export interface MethodCall extends MethodNode {
 }
 
 /** A call as its handler gets it. */
-export type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
+type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
 
 export type MethodOutcome = Verdict<Json, Refusal>;
 

@@ -1,7 +1,6 @@
 /** What the operator interface takes from `src/released`. */
 export { completeControl } from '../released/complete-control.ts';
 export {
-  type CompleteDeskOptions,
   completeCall,
   completeDeskOptions,
   completeKeyStore,

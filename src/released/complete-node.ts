@@ -1,16 +1,15 @@
 /** Stand-ins for the members that the parts of a node have gained since their release. */
-import type { GroveSystem, NodeSystem } from '../../actors/system.ts';
-import type { HealthListener } from '../../actors/trial/health-watch.ts';
-import type { ControlSources, GivenSources } from '../daemon/control/control-sources.ts';
 import { completed } from './completed.ts';
+
+type Surveyed = { readonly survey: object };
 
 const nothing = () => {};
 
-export function completeSystem(wrapper: GroveSystem, system: NodeSystem): NodeSystem {
+export function completeSystem<System extends Surveyed>(wrapper: Surveyed, system: System): System {
   return completed(wrapper, system, { survey: completed(wrapper.survey, system.survey) });
 }
 
-export function completeHealthListener(listener: HealthListener) {
+export function completeHealthListener<Listener extends object>(listener: Listener) {
   return completed(listener, { wakeApp: nothing, wakeHealth: nothing, trialEnded: nothing });
 }
 
@@ -24,6 +23,9 @@ const absentParts = {
 
 export type OptionalPart = keyof typeof absentParts;
 
-export function completeParts(given: GivenSources, replaced: Pick<ControlSources, 'system' | 'store'>) {
+export function completeParts<Given extends object, Replaced extends object>(
+  given: Given,
+  replaced: Replaced,
+) {
   return completed(given, absentParts, replaced);
 }

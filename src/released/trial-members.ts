@@ -1,13 +1,13 @@
 /** The choice of a trial's members as version 0.2.0 exports it: exactly so many in all. */
-import { verdictsOf } from '../../actors/index.ts';
-import type { ControlSources } from '../daemon/control/control-sources.ts';
+import { type NodeSystem, verdictsOf } from '../../actors/index.ts';
+import type { Clock } from '../ports/index.ts';
 import { changedNames, likenessIn, refuseWithSteps, run, say, step } from '../protocol/index.ts';
 import type { Payload, Refusal, Verdict } from '../protocol/types.ts';
 import { chooseMembers } from './exports/choose-members.ts';
 
 /** @deprecated Use `firstWave` of the node's control, which finds members for each level of a param. */
 export function chooseTrialMembers(
-  { system, clock }: Pick<ControlSources, 'system' | 'clock'>,
+  { system, clock }: { readonly system: NodeSystem; readonly clock: Clock },
   before: Payload,
   after: Payload,
   count: number,

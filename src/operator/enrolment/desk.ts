@@ -23,7 +23,7 @@ import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
 import { canBeDialled } from '../invite-builder.ts';
 import { messageCharactersMax } from '../limits.ts';
-import { type CompleteDeskOptions, completeDeskOptions } from '../released.ts';
+import { completeDeskOptions } from '../released.ts';
 import type { Timers } from '../timers.ts';
 import {
   opensGate,
@@ -112,8 +112,13 @@ interface Applicant extends Machine {
   readonly answer: (verdict: AdmissionVerdict) => void;
 }
 
+type CompleteOptions = EnrolmentDeskOptions & {
+  readonly store: Required<Pick<EnrolmentStore, 'renameGroup'>>;
+  readonly control: Required<Pick<DeskControl, 'version'>>;
+};
+
 export class EnrolmentDesk {
-  readonly #options: CompleteDeskOptions;
+  readonly #options: CompleteOptions;
   /** Applicants by the hash of their token, until they are published. */
   readonly #waiting = new Map<string, Applicant[]>();
   readonly #ends: TokenEnds;

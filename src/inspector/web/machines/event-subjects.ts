@@ -1,6 +1,17 @@
 /** The subject of each event. A new event does not compile until it has a row here, and neither does the row of a removed one. */
 import type { EventType } from '../../contract.ts';
-import type { Subject } from './meanings.ts';
+
+/** In the order of the legend. Subjects that go on all day are folded away at first. */
+export const subjects = [
+  { name: 'version', title: 'Versions', isFolded: false },
+  { name: 'app', title: 'Apps', isFolded: false },
+  { name: 'link', title: 'Links', isFolded: false },
+  { name: 'failure', title: 'Failures', isFolded: false },
+  { name: 'report', title: 'Reports', isFolded: true },
+  { name: 'routine', title: 'Routine', isFolded: true },
+  { name: 'timer', title: 'Timers', isFolded: true },
+] as const;
+export type Subject = (typeof subjects)[number]['name'];
 
 export const eventSubjects: { readonly [type in EventType]: Subject } = {
   candidate: 'version',
@@ -161,6 +172,7 @@ export const eventSubjects: { readonly [type in EventType]: Subject } = {
   'trial.failed': 'failure',
   'wire.malformed': 'failure',
 
+  diagnosis: 'report',
   'report.made': 'report',
   reports: 'report',
   'reports.changed': 'report',

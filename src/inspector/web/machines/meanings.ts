@@ -1,19 +1,7 @@
 /** What the colours of the machines view mean: the subject of an event, and whether a state is steady. */
 import type { StateValue } from '../../contract.ts';
 import { activePaths } from '../data/timeline.ts';
-import { eventSubjects } from './event-subjects.ts';
-
-/** In the order of the legend. Subjects that go on all day are folded away at first. */
-export const subjects = [
-  { name: 'version', title: 'Versions', isFolded: false },
-  { name: 'app', title: 'Apps', isFolded: false },
-  { name: 'link', title: 'Links', isFolded: false },
-  { name: 'failure', title: 'Failures', isFolded: false },
-  { name: 'report', title: 'Reports', isFolded: true },
-  { name: 'routine', title: 'Routine', isFolded: true },
-  { name: 'timer', title: 'Timers', isFolded: true },
-] as const;
-export type Subject = (typeof subjects)[number]['name'];
+import { eventSubjects, type Subject } from './event-subjects.ts';
 
 export interface Happening {
   /** The event's type, or the state that was entered. */
@@ -34,6 +22,22 @@ const actorSubjects: readonly (readonly [Subject, readonly string[]])[] = [
   ['link', ['links', 'peer', 'wire', 'endpoint', 'join']],
 ];
 
+/** Their own events are the answers of ports. All but the first three have a lifeline only in a trace. */
+const portActors = new Set([
+  'wire',
+  'endpoint',
+  'probes',
+  'introduction',
+  'registry',
+  'offers',
+  'operation',
+  'recordOperation',
+  'recordStart',
+  'recordVerdict',
+  'stopLeftovers',
+  'awaitRetry',
+]);
+
 const subjectsByType = new Map(Object.entries(eventSubjects));
 
 // w[impl view.folded]
@@ -47,7 +51,7 @@ export function subjectOf({ label, actors, isOwn, isTrouble }: Happening): Subje
   if (ofEvent === 'failure' || isTrouble || label.startsWith('xstate.error.')) return 'failure';
   if (ofActors === 'report') return 'report';
   // The answer of a port, or of an app's helper, says no more than the events and states that it leads to.
-  if (isOwn && (ofEvent === undefined || ofActors === 'app')) return 'routine';
+  if (isOwn && (ofActors === 'app' || actors.some((name) => portActors.has(name)))) return 'routine';
   return ofEvent ?? ofActors ?? 'version';
 }
 

@@ -2,7 +2,8 @@
 import type { Json } from '../../contract.ts';
 import { type Timeline, type TimelineEntry, valueText } from '../data/timeline.ts';
 import { baseName, type Lifeline, lifelineOf } from './actor-names.ts';
-import { type Subject, subjectOf, subjects, toneOf } from './meanings.ts';
+import { type Subject, subjects } from './event-subjects.ts';
+import { subjectOf, toneOf } from './meanings.ts';
 
 export interface Row {
   readonly n: number;

@@ -4,8 +4,8 @@ import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { clockText } from '../parts/time.tsx';
 import { type Lifeline, peerName } from './actor-names.ts';
+import { type Subject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
-import { type Subject, subjects } from './meanings.ts';
 import { cursor, follow, timeline } from './selection.ts';
 import type { SequenceFilter, SequenceRows } from './sequence-model.ts';
 
