@@ -1,5 +1,5 @@
 /** The view Apps, and the apps in a member's row. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { growGrove } from './nodes.ts';
@@ -39,4 +39,30 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
   await line.getByText('not watched').waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.6');
+});
+
+// w[verify view.site]
+it("a member's app is restarted and diagnosed with its buttons, and the output stays text", async ({
+  place,
+  browser,
+}) => {
+  const [leader, site] = await growGrove(place, ['office', 'nelson']);
+  const [file, log] = [join(place.path, 'shop.json'), join(place.path, 'log')];
+  const on_change = ['/bin/sh', '-c', `echo "<b>$REASON</b>" >> ${log}`];
+  writeFileSync(file, JSON.stringify({ app: 'shop', on_change, diagnose: ['cat', log] }));
+  writeFileSync(log, '');
+  await site.ask('apps', 'apply', file);
+
+  const page = await browser.open(leader, { view: 'apps?open=shop' });
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Restart shop on nelson' }).click();
+  await dialog.getByRole('button', { name: 'Restart', exact: true }).click();
+  await expect.poll(() => readFileSync(log, 'utf8')).toContain('<b>run</b>');
+  await page.getByRole('button', { name: 'Diagnose shop on nelson' }).click();
+  await dialog.getByRole('button', { name: 'Diagnose', exact: true }).click();
+  expect(await dialog.locator('pre').textContent()).toBe(readFileSync(log, 'utf8'));
+
+  await site.stop();
+  await dialog.getByRole('button', { name: 'Diagnose again' }).click();
+  await dialog.getByRole('alert').getByText('nelson is off').waitFor();
 });

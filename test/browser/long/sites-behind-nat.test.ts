@@ -47,7 +47,7 @@ it.runIf(canSeparate())(
       await page.locator('header .chip.bad').waitFor();
     }
     await tillOn(ben, 'undid').getByText('the mirror has no <b>2.0</b>').waitFor();
-    expect(await cleo.getByRole('button', { name: /Retry|Undo/ }).count()).toBe(0);
+    expect(await cleo.getByRole('button', { name: /Retry|Undo|Restart|Diagnose/ }).count()).toBe(0);
     expect(await cleo.content()).not.toContain('the mirror has no');
     for (const method of ['/grove/apps', '/grove/rollout', '/grove/members', '/grove/status'])
       expect(await post(cleo, method)).not.toContain('the mirror has no');

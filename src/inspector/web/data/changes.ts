@@ -37,6 +37,7 @@ const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/revert',
   '/grove/undo',
   '/grove/retry',
+  '/grove/restart',
   '/grove/apply-file',
 ]);
 

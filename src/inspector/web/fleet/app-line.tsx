@@ -23,6 +23,8 @@ const tones: { readonly [State in FleetState]: string } = {
   healthy: 'good',
 };
 
+const notRestarted: readonly FleetState[] = ['failing', 'undone', 'held'];
+
 export function StateChip({ state, count }: { readonly state: FleetState; readonly count?: number }) {
   return (
     <span class={`chip ${tones[state]}`}>
@@ -59,7 +61,13 @@ export function AppLine({
           <span class="faint"> · definition {definition.digest.slice(0, 12)}</span>
         )}
       </span>
-      <span>{isRetriable(state) && <RetryButton status={status} app={app} member={member} />}</span>
+      <span class="app-buttons">
+        {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}
+        {!notRestarted.includes(state) && (
+          <SiteButton kind="restart" status={status} app={app} member={member} />
+        )}
+        <SiteButton kind="diagnose" status={status} app={app} member={member} />
+      </span>
       {reason !== null && <p class="app-reason">{reason}</p>}
       {cause_seq !== undefined && <p class="app-reason faint">The likely cause is version {cause_seq}.</p>}
       {output !== undefined && reason?.includes(output) !== true && <pre class="app-output">{output}</pre>}
@@ -87,6 +95,26 @@ export function RetryButton({ status, app, member }: RetryButtonProps) {
       onClick={() => (openDialog.value = { kind: 'retry', app, member })}
     >
       {app === undefined ? 'Retry all…' : 'Retry…'}
+    </button>
+  );
+}
+
+// w[impl view.site]
+function SiteButton({
+  kind,
+  status,
+  app,
+  member,
+}: Required<RetryButtonProps> & { readonly kind: 'restart' | 'diagnose' }) {
+  if (!leads(status, `/grove/${kind}`)) return null;
+  const verb = kind === 'restart' ? 'Restart' : 'Diagnose';
+  return (
+    <button
+      type="button"
+      aria-label={`${verb} ${app} on ${member.label}`}
+      onClick={() => (openDialog.value = { kind, app, member })}
+    >
+      {verb}…
     </button>
   );
 }

@@ -26,6 +26,7 @@ export type OpenDialog =
   | { readonly kind: 'given'; readonly dialog: JSX.Element }
   | { readonly kind: 'add-machines' }
   | { readonly kind: 'undo'; readonly target: UndoTarget }
+  | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: Member }
   | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: Member | undefined }
   | { readonly kind: 'revert'; readonly seq: number }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }

@@ -1,5 +1,6 @@
 /** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
+import { DiagnoseDialog, RestartDialog } from '../fleet/site-dialogs.tsx';
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
 import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
@@ -31,6 +32,10 @@ function dialogOf(open: OpenDialog) {
       return <Lazy key={open.kind} load={loadUndo} props={open} />;
     case 'revert':
       return <Lazy key={open.kind} load={loadRevert} props={open} />;
+    case 'restart':
+      return <RestartDialog app={open.app} member={open.member} />;
+    case 'diagnose':
+      return <DiagnoseDialog app={open.app} member={open.member} />;
     case 'retry':
       return <RetryDialog app={open.app} member={open.member} />;
     case 'confirm':

@@ -1,0 +1,55 @@
+/** The dialogs that restart one app on one member, and show its diagnosis. */
+import '../styles/fleet.css';
+import { useState } from 'preact/hooks';
+import type { MemberName, ResultOf } from '../../contract.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
+import { closeDialog } from '../grove/dialog-state.ts';
+import { ActionForm } from '../parts/action-form.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+
+interface SiteProps {
+  readonly app: string;
+  readonly member: MemberName;
+}
+
+export function RestartDialog({ app, member }: SiteProps) {
+  return (
+    <ChangeDialog
+      title={`Restart ${app} on ${member.label}`}
+      method="/grove/restart"
+      params={() => ({ app, on: member.fingerprint })}
+      submit="Restart"
+      expects={false}
+      said={(seq) => `The restart is published as version ${seq}.`}
+    >
+      <p>
+        The app runs its steps and its probation once more, without waiting for a window. A member that is off
+        does so when it is back.
+      </p>
+    </ChangeDialog>
+  );
+}
+
+export function DiagnoseDialog({ app, member }: SiteProps) {
+  const [diagnosis, setDiagnosis] = useState<ResultOf<'/grove/diagnose'> | null>(null);
+  return (
+    <Dialog title={`Diagnose ${app} on ${member.label}`} close={closeDialog}>
+      <ActionForm
+        method="/grove/diagnose"
+        params={() => ({ app, on: member.fingerprint })}
+        submit={diagnosis === null ? 'Diagnose' : 'Diagnose again'}
+        done={setDiagnosis}
+      >
+        <p>
+          The member runs the <code>diagnose</code> command of the app's definition. The output is gone when
+          you close this dialog.
+        </p>
+        {diagnosis?.failure != null && <p class="note">{diagnosis.failure}</p>}
+        {diagnosis?.is_cut && <p class="note">These are the last 16 KiB of the output.</p>}
+        {diagnosis !== null && (
+          <pre class="app-output diagnosis">{diagnosis.output || 'The command printed nothing.'}</pre>
+        )}
+      </ActionForm>
+    </Dialog>
+  );
+}
