@@ -25,6 +25,7 @@ const needs = [
   { name: 'promtool', packages: 'prometheus' },
   { name: 'ssh-keygen', packages: 'openssh-client' },
   { name: 'openssl', packages: 'openssl' },
+  { name: 'jq', packages: 'jq' },
   { name: 'git', packages: 'git' },
   { name: 'curl', packages: 'curl' },
   { name: 'ip', packages: 'iproute2' },

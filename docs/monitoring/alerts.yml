@@ -20,28 +20,30 @@ groups:
 
       # The leader has these figures; other members have no such series.
       - alert: GroveMembersBehind
-        expr: sum without (state) (grove_rollout_members{state=~"behind|silent"}) > 0
+        expr: max without (state) (grove_member_trouble{state=~"behind|silent"})
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Members that are behind: {{ $value }}"
-          description: "`seedling-ctl rollout` on {{ $labels.instance }} names them, and says why."
+          summary: "{{ $labels.member }} is behind"
+          description: "`seedling-ctl members {{ $labels.member }}` on {{ $labels.instance }} says why."
 
       - alert: GroveMembersFailing
-        expr: grove_rollout_members{state="failing"} > 0
+        expr: >-
+          max without (state) (grove_app_trouble{state!="unhealthy"})
+          or (grove_member_trouble{state="failing"} unless on (instance, member) grove_app_trouble)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Members with the newest version whose apps fail: {{ $value }}"
-          description: "`seedling-ctl rollout` on {{ $labels.instance }} names them, and says what to do."
+          summary: "{{ with $labels.app }}{{ . }} on {{ end }}{{ $labels.member }} fails"
+          description: "`seedling-ctl members {{ $labels.member }}` on {{ $labels.instance }} says why, and what to do."
 
       - alert: GroveAppUnhealthy
-        expr: grove_rollout_unhealthy_members > 0
+        expr: grove_app_trouble{state="unhealthy"}
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Members with an unhealthy app: {{ $value }}"
-          description: "`seedling-ctl apps fleet` on {{ $labels.instance }} names the members and their apps."
+          summary: "{{ $labels.app }} on {{ $labels.member }} is unhealthy"
+          description: "Run `seedling-ctl diagnose {{ $labels.app }} --on {{ $labels.member }}` on {{ $labels.instance }}."
 
       - alert: GroveMembersLost
         expr: grove_rollout_lost_members > 0
@@ -52,12 +54,12 @@ groups:
           description: "The change may be the cause, or a hub that went at the same time. `seedling-ctl rollout` on {{ $labels.instance }} names the members and the likely cause."
 
       - alert: GroveMembersOff
-        expr: grove_rollout_members{state="off"} > 0
+        expr: grove_member_trouble{state="off"}
         for: 1h
         labels: { severity: info }
         annotations:
-          summary: "Members that are off: {{ $value }}"
-          description: "`seedling-ctl rollout` on {{ $labels.instance }} says which, and since when."
+          summary: "{{ $labels.member }} is off"
+          description: "`seedling-ctl members {{ $labels.member }}` on {{ $labels.instance }} says since when."
 
       - alert: GroveTrialPaused
         expr: grove_trial_state{state="paused"} == 1

@@ -4,6 +4,7 @@
  */
 
 import type { Registry } from 'prom-client';
+import type { FleetTroubles } from '../operator/fleet-control.ts';
 import type { GroveStatus, RolloutCounts } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { MetricsParts } from './registry.ts';
@@ -43,10 +44,12 @@ export function createMetrics(parts: MetricsParts): Metrics {
   const { control } = parts.node;
   let status: GroveStatus | null = null;
   let rollout: RolloutCounts | null = null;
+  let troubles: FleetTroubles | undefined;
   const values = {
     counts,
     status: () => (status ??= control.status()),
     rollout: () => (rollout ??= control.rolloutCounts()),
+    troubles: () => (troubles ??= control.troubles?.()),
     lag: () => lagSeconds,
     busyShare: () => busy.share,
     startedSeconds,
@@ -60,7 +63,7 @@ export function createMetrics(parts: MetricsParts): Metrics {
       try {
         return { text: `${await made.metrics()}\n${parts.publishTimes.text()}`, type: made.contentType };
       } finally {
-        [status, rollout] = [null, null];
+        [status, rollout, troubles] = [null, null, undefined];
       }
     },
     health: () => {

@@ -26,7 +26,7 @@ export async function answerMonitoring(
 }
 
 // w[impl monitoring.alone]
-/** The routes of `--metrics`. They ask for no token: the answers hold counts and codes, and change nothing. */
+/** The routes of `--metrics`. They ask for no token: the answers hold counts, codes and names, and change nothing. */
 export function monitoringRoutes(metrics: Metrics, log: InspectorLog) {
   return (request: IncomingMessage, response: ServerResponse): void => {
     const [path = '/'] = (request.url ?? '/').split('?', 1);

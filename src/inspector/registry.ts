@@ -1,8 +1,9 @@
 /**
- * Defines the metrics. Their values are read at each scrape. Labels are few, and their number does not depend on the
- * size of the grove.
+ * Defines the metrics. Their values are read at each scrape. Only members and apps in trouble have series of
+ * their own, so a grove that is well has as many series at any size.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
+import type { FleetTroubles } from '../operator/fleet-control.ts';
 import type {
   GroveState,
   GroveStatus,
@@ -27,6 +28,7 @@ export interface MetricValues {
   /** Status and rollout are read once for each scrape. */
   readonly status: () => GroveStatus;
   readonly rollout: () => RolloutCounts | null;
+  readonly troubles?: () => FleetTroubles | undefined;
   readonly lag: () => number;
   readonly busyShare: () => number;
   /** Since the Unix epoch. */
@@ -69,6 +71,7 @@ export function createRegistry(parts: MetricsParts, values: MetricValues): Regis
   addGrove(gauge, values);
   addProblems(registry, values);
   addRollout(registry, gauge, values);
+  addTroubles(registry, values);
   addTrial(registry, values);
   addNode(gauge, parts, values);
   addCounts(total, parts, values);
@@ -154,7 +157,7 @@ function addProblems(registry: Registry, { status }: MetricValues): void {
 }
 
 // w[impl monitoring.rollout]
-/** On the leader only: other members know a part. No label names a member, so a grove of any size has as many series. */
+/** On the leader only: other members know a part. */
 function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): void {
   gauge(
     'grove_rollout_lost_members',
@@ -187,6 +190,32 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
       for (const [state, count] of counts.states) this.set({ state }, count);
     },
   });
+}
+
+function addTroubles(registry: Registry, { troubles }: MetricValues): void {
+  const add = (list: keyof FleetTroubles, name: string, labelNames: readonly string[], help: string) =>
+    new Gauge({
+      name,
+      help,
+      labelNames,
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const labels of troubles?.()?.[list] ?? []) this.set(labels, 1);
+      },
+    });
+  add(
+    'members',
+    'grove_member_trouble',
+    ['member', 'state'],
+    'On the leader: 1 for each member that is off, silent, behind or failing.',
+  );
+  add(
+    'apps',
+    'grove_app_trouble',
+    ['member', 'app', 'state'],
+    'On the leader: 1 for each app that is refused, failing, unhealthy or undone.',
+  );
 }
 
 const runningTrial: readonly TrialState[] = ['confirming', 'baking', 'asking', 'passed', 'paused'];

@@ -27,7 +27,7 @@ import type {
 import type { Diagnosis } from '../protocol/wire/diagnosis.ts';
 import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
-import type { FleetControl } from './fleet-control.ts';
+import type { FleetControl, FleetTroubles } from './fleet-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 import type { SignersControl } from './signers-control.ts';
 import type { TrialControl, TrialState } from './trial-control.ts';
@@ -374,6 +374,8 @@ export interface NodeControl extends TrialControl, SignersControl {
   standings(fingerprints: ReadonlySet<string>): readonly MemberStanding[];
   /** Null on a node that does not lead. */
   rolloutCounts(): RolloutCounts | null;
+  /** Empty on a node that does not lead. */
+  troubles?(): FleetTroubles;
   history(options: {
     readonly limit?: number;
     readonly beforeSeq?: number;

@@ -95,6 +95,12 @@ export interface MemberApps {
   readonly apps_gap: Pick<FleetGap, 'cause' | 'text'> | null;
 }
 
+/** What alerts name. `member` is a label. */
+export interface FleetTroubles {
+  readonly members: readonly { readonly member: string; readonly state: string }[];
+  readonly apps: readonly { readonly member: string; readonly app: string; readonly state: FleetState }[];
+}
+
 export interface FleetWanted {
   readonly app?: string | undefined;
   readonly members_limit: number;

@@ -23,6 +23,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     },
     recoveryKey: { kept: () => null, forget: () => {}, wasMadeUnder: () => false },
     diagnose: async () => refusalOf('no-reports'),
+    troubles: () => ({ members: [], apps: [] }),
     signers: () => refusalOf('no-reports'),
     objections: () => [],
     wayBack: () => null,

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ask, type Page, pageOf } from '../inspector/http.ts';
-import { createPlace, type Daemon, type Place } from './support.ts';
+import { createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
 
 const documents = fileURLToPath(new URL('../../docs/monitoring', import.meta.url));
 const stranger = 'ab'.repeat(32);
@@ -158,6 +158,43 @@ describe('a real Prometheus', () => {
     await expect.poll(() => countSeries(address, 'count by (job) (grove_build_info)')).toBe(1);
   });
 
+  // w[verify monitoring.names]
+  it('names the site whose app fails and the site that is off, and so does the script for cron', async () => {
+    const path = (name: string) => join(place.path, name);
+    const site = await place.start('nelson');
+    const { invite } = (await leader.ask('invite', site.fingerprint, 'nelson')) as { invite: string };
+    await site.ask('join', invite);
+    const definitions = [
+      { app: 'shop', on_change: ['false'] },
+      { app: 'till', confirm: { command: ['false'], every: '100ms' } },
+    ];
+    for (const definition of definitions) {
+      writeFileSync(path('app.json'), JSON.stringify(definition));
+      await site.ask('apps', 'apply', path('app.json'));
+    }
+    await leader.ask('restart', 'shop', '--on', 'nelson', '--accept', 'unknown-app');
+    const summaries = async () =>
+      (await alerts(address))
+        .flatMap(({ labels, annotations }) => ('member' in labels ? [annotations.summary] : []))
+        .sort();
+    await expect.poll(summaries).toEqual(['shop on nelson fails', 'till on nelson is unhealthy']);
+
+    const script = /```sh\n(#!.*?)```/s.exec(readFileSync(join(documents, 'README.md'), 'utf8'))?.[1];
+    const programs = `mail() { cat; }; seedling-ctl() { '${process.execPath}' '${ctlProgram}' --data-dir '${leader.dataDir}' "$@"; }`;
+    const mailed = () =>
+      spawnSync('bash', ['-ec', `${programs}\n${script}`], {
+        env: { ...process.env, HOME: place.path },
+        encoding: 'utf8',
+      }).stdout;
+    expect([mailed(), mailed()]).toEqual(['nelson: failing shop till\n', '']);
+    await site.stop();
+    await expect.poll(summaries).toContain('nelson is off');
+    expect(mailed()).toContain('nelson: off');
+    await leader.ask('revoke', 'nelson');
+    await expect.poll(summaries).toEqual([]);
+    expect(mailed()).toBe('All members are well again.\n');
+  });
+
   // w[verify monitoring.alerts]
   it('takes the alert file, and its alerts fire for a node without links, a paused trial and a node that is gone', async () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
@@ -208,15 +245,18 @@ async function listeningAddress(started: ChildProcess): Promise<string> {
 
 interface Alert {
   readonly state: string;
+  readonly annotations: { readonly summary: string };
   readonly labels: { readonly alertname: string; readonly instance: string };
 }
 
 async function firing(address: string): Promise<readonly (readonly [name: string, instance: string])[]> {
+  return (await alerts(address)).map(({ labels: { alertname, instance } }) => [alertname, instance] as const);
+}
+
+async function alerts(address: string): Promise<readonly Alert[]> {
   const response = await fetch(`http://${address}/api/v1/alerts`);
   // Until its database is open it answers 503.
   if (!response.ok) return [];
   const { data } = (await response.json()) as { readonly data: { readonly alerts: readonly Alert[] } };
-  return data.alerts
-    .filter(({ state }) => state === 'firing')
-    .map(({ labels: { alertname, instance } }) => [alertname, instance] as const);
+  return data.alerts.filter(({ state }) => state === 'firing');
 }

@@ -1,9 +1,11 @@
 /** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
 import { verdictsOf } from '../../../actors/index.ts';
+import { fleetStateOf } from '../../apps/rules/index.ts';
 import type {
   FleetApp,
   FleetControl,
   FleetGap,
+  FleetTroubles,
   FleetWanted,
   MemberApp,
 } from '../../operator/fleet-control.ts';
@@ -11,6 +13,7 @@ import {
   detailsOf,
   failureCauses,
   formatTimestamp,
+  isInTrouble,
   type JudgedMember,
   listedAppsOf,
   refusalOf,
@@ -18,7 +21,7 @@ import {
   type Wanted,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
-import { fleetStates, naturalOrder } from '../../text/index.ts';
+import { fleetStates, isRetriable, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
@@ -29,6 +32,8 @@ import { type Turns, turnsOn } from './turns.ts';
 import { effectReader } from './version-effects.ts';
 
 const runningMax = 10;
+/** Each is a series in Prometheus, and a member can report 160. */
+const troubledAppsMax = 5_000;
 
 export function fleetControl(parts: ControlSources): FleetControl {
   return {
@@ -59,6 +64,23 @@ export function fleetControl(parts: ControlSources): FleetControl {
         apps_gap: gap && { cause: gap, text: gapTexts[gap] },
       };
     },
+  };
+}
+
+// w[impl monitoring.names]
+export function fleetTroubles({ system, clock }: ControlSources): FleetTroubles {
+  const all = system.standing?.role === 'leader' ? (verdictsOf(system, clock)?.members ?? []) : [];
+  const members = all.map(({ label: member, verdict: { state } }) => ({ member, state }));
+  const apps = all.flatMap(({ label: member, evidence: { heard } }) => {
+    const listed =
+      heard === null || heard.report.problems.length === 0 ? [] : (listedAppsOf(heard.report)?.apps ?? []);
+    return listed
+      .filter(isInTrouble)
+      .map(({ app, state, health }) => ({ member, app, state: fleetStateOf(state, health) }));
+  });
+  return {
+    members: members.filter(({ state }) => ['off', 'silent', 'behind', 'failing'].includes(state)),
+    apps: apps.filter(({ state }) => isRetriable(state)).slice(0, troubledAppsMax),
   };
 }
 

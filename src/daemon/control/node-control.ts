@@ -45,7 +45,7 @@ import {
   type GivenSources,
 } from './control-sources.ts';
 import { diagnoseMember } from './diagnose-control.ts';
-import { fleetControl } from './fleet-control.ts';
+import { fleetControl, fleetTroubles } from './fleet-control.ts';
 import { groveSigners } from './grove-signers.ts';
 import {
   connectedPeers,
@@ -95,6 +95,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     peers: () => inGrove((payload) => peersOf(parts, payload)),
     rollout: (timeZone, failedParams) => rolloutOf(parts, timeZone, failedParams),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
+    troubles: () => fleetTroubles(parts),
     rolloutCounts: () => rolloutCountsOf(parts),
     ...createTrialControl(parts),
     history: async (options) => {
