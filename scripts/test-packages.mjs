@@ -22,6 +22,7 @@ import { tryInstallPage } from './package-tests/install-page.mjs';
 import { tryListedValues } from './package-tests/listed-values.mjs';
 import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
+import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { fetchRolesRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
@@ -48,6 +49,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
   healing          a site behind NAT whose database is destroyed
   full-boot        a site that boots with a full disk
   disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
+  one-site         restart and diagnose through a hub, between two NATs
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
   arm              the programs for 64-bit Arm, under emulation`;
@@ -67,6 +69,7 @@ const allParts = [
   'healing',
   'full-boot',
   'disk-faults',
+  'one-site',
   'firewall',
   'container',
   'arm',
@@ -194,6 +197,7 @@ async function test(out) {
     healing: () => tryDestroyedDatabase(site, image),
     'full-boot': () => tryFullBoot(site, image),
     'disk-faults': () => tryFaultsOfDisk(site, image),
+    'one-site': () => tryOneSite(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
     arm: () => tryArm(out),

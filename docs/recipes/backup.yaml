@@ -12,6 +12,7 @@
 app: backup
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u nightly-backup -n 80; systemctl list-timers nightly-backup.timer; df -h']
 params:
   - {name: time, description: in the machine's time zone, required: true, pattern: '([01][0-9]|2[0-3]):[0-5][0-9]'}
   - {name: password, kind: password, required: true}

@@ -8,6 +8,7 @@
 app: chrony
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u chrony -n 40; chronyc -n sources; chronyc -n tracking']
 params:
   - name: server
     description: address or name of the time server

@@ -10,6 +10,7 @@
 app: firewall
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'nft list ruleset; ip -brief address']
 params:
   - {name: admin-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}
   - {name: grove-net, description: 'IPv4 networks, separated by commas', required: true, pattern: '[0-9./, ]+'}

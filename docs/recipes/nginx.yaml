@@ -11,6 +11,7 @@
 app: nginx
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'tail -n 40 /var/log/nginx/error.log; systemctl status nginx; df -h']
 params:
   - name: name
     description: the site's name in DNS

@@ -10,6 +10,7 @@
 app: node-exporter
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u node-exporter -n 80; systemctl status -n 0 node-exporter']
 params:
   - {name: version, required: true, pattern: '[0-9]+\.[0-9]+\.[0-9]+'}
   - {name: port, default_value: "", description: 9100 when empty, pattern: '[0-9]{4,5}'}

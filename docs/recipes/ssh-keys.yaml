@@ -5,6 +5,7 @@
 app: ssh-keys
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u ssh -n 80; ssh-keygen -lf /etc/ssh/admin-keys.root']
 prepare:
   command:
     - sh

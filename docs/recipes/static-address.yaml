@@ -13,6 +13,7 @@
 app: static-address
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u systemd-networkd -n 40; ip -brief address; ip route']
 params:
   - {name: interface, required: true, pattern: '[a-z][A-Za-z0-9._-]*'}
   - {name: address, description: with the length of its prefix, required: true, pattern: '[0-9.]+/[0-9]+'}

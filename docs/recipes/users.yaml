@@ -9,6 +9,7 @@
 app: users
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u ssh -n 80; systemctl status -n 0 ssh']
 params:
   - name: users
     description: a record for each user, with a name and a list of keys

@@ -13,6 +13,7 @@
 app: wireguard
 user: root
 tell_leader: true
+diagnose: [sh, -c, 'journalctl -u wg-quick@grove0 -n 40; wg show grove0; ip route']
 params:
   - {name: peers, description: a record for each peer, kind: multiline, required: true, pattern: '\{.*\}(\n\{.*\})*\n?'}
   - {name: port, description: on which this machine listens, default_value: "", pattern: '[0-9]{1,5}'}

@@ -80,6 +80,9 @@ export async function bootPair(site, image) {
       'seedling-ctl --json grove mappings | grep -o \'"state": *"[a-z-]*\' | sort -u',
       /^"state": *"in-sync\n$/,
     );
+    const app = /^app: (.+)$/m.exec(readRecipe(name))?.[1];
+    const { output, failure } = await leader.ask(`diagnose ${app} --on ${member.name}`);
+    assert.ok(failure === null && output !== '', `${failure}\n${output}`);
   };
   /** @param {string} words @param {number} exitCode */
   const publish = async (words, exitCode) => {

@@ -180,7 +180,7 @@ async function leaderAndSite(site, image, number) {
  * @param {string} definition
  * @param {string} flags
  */
-async function assign(leader, member, app, definition, flags) {
+export async function assign(leader, member, app, definition, flags) {
   leader.write(`${app}.yaml`, definition);
   await leader.run(`seedling-ctl apps sign ${app}.yaml --key signing </dev/null`);
   await leader.run(`seedling-ctl set app-${app} --kind app --file ${app}.yaml --on ${member.name} ${flags}`);

@@ -94,6 +94,12 @@ describe('the recipes', () => {
     }
   });
 
+  it('have a diagnose, except the one that older nodes must read', () => {
+    expect(names.filter((name) => recipe(name).definition.diagnose === undefined)).toEqual([
+      'upgrade-grove.yaml',
+    ]);
+  });
+
   it('undo a bad change, except the list of signers', () => {
     expect(names.filter((name) => recipe(name).definition.confirm === undefined)).toEqual([
       'app-signers.yaml',
