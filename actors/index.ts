@@ -1,6 +1,7 @@
 /** Exports of the actors: the actor system of a node and its options. */
 
 export { reportedApps } from './apps/app-summary.ts';
+export { type AppWindow, windowSigns } from './apps/app-windows.ts';
 export { diagnosesPerMinuteMax } from './apps/diagnose-runner.ts';
 export type { RefusedFile } from './apps/live-apps.ts';
 export { foundGroveAgain, joinInstead } from './change-groves.ts';

@@ -196,6 +196,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     triedApps: (trial) => triedApps({ ...apps, ports }, trial),
     healthRecords: apps.healthRecords,
     leftFiles: () => apps.files.leftFiles(),
+    windows: apps.windows,
     sealReason: reasonSeals(ports),
     program: options.program ?? 'unknown',
     inboundLinksMax: options.inboundLinksMax,

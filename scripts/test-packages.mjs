@@ -30,6 +30,7 @@ import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryUnits } from './package-tests/units.mjs';
+import { tryWindows } from './package-tests/windows.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
@@ -43,6 +44,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
   lists            the recipes for an exporter and for users, with broken versions on trial
   roles            six recipes on one machine, with PostgreSQL and a backup; apt's locks, and a vendor's package
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
+  windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
   full-disk        a full disk during the undo of a firewall
@@ -63,6 +65,7 @@ const allParts = [
   'lists',
   'roles',
   'units',
+  'windows',
   'wireguard',
   'address',
   'full-disk',
@@ -191,6 +194,7 @@ async function test(out) {
     lists: () => tryListedValues(site, image),
     roles: () => tryRoles(site, image, rolesRepository),
     units: () => tryUnits(site, image),
+    windows: () => tryWindows(site, image),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),
     'full-disk': () => tryFullDisk(site, image),

@@ -18,6 +18,7 @@ import {
   listedAppsMax,
   nameDigests,
 } from '../../src/protocol/index.ts';
+import type { AppWindow } from './app-windows.ts';
 import type { LiveApps } from './live-apps.ts';
 
 interface Findings {
@@ -60,12 +61,26 @@ export function listApps(
       seq: isCurrent ? live.seq : earlierSeq(row, trouble),
       ...entryParams(nameDigests(row?.follows.filter(isName))),
       ...failuresOf(live.checks.recordOf(app), live.nowMs),
+      ...windowOf(live.windows?.get(app), status),
       ...(digest !== undefined && { digest }),
       ...(sealedReason ? { sealedReason, hasOwnReason: true } : {}),
       ...(sealedReason && reason?.output !== null ? { tellsLeader: true } : {}),
     };
   });
   return { apps: listed, cutCount: apps.appsCount() - rows.size };
+}
+
+// g[impl window.reported]
+function windowOf(
+  window: AppWindow | undefined,
+  { troubles }: AppStatus,
+): Pick<ListedApp, 'window' | 'awaitsWindow'> {
+  if (window === undefined) return {};
+  const { param, state } = window;
+  return {
+    window: { param, ...(state.is === 'closed' && { opensAt: state.opensAt }) },
+    ...(troubles[0]?.code === 'window-closed' && { awaitsWindow: true }),
+  };
 }
 
 const rememberedMs = 24 * 60 * 60_000;
@@ -102,13 +117,15 @@ function reasonOf(
   apps: CompleteAppStore,
   { app, code, step, exit }: AppTrouble,
   assignment: Assignment | undefined,
-  { refusedFiles, checks }: LiveApps,
+  { refusedFiles, checks, windows }: LiveApps,
 ): AppReason | null {
   if (assignment?.is === 'refused') return { own: assignment.refusal.message, output: '' };
   if (code === 'definition-refused') {
     const file = refusedFiles.find((one) => one.app === app);
     return file?.reason ? { own: file.reason, output: file.tellsLeader === false ? null : '' } : null;
   }
+  const window = code === 'window-unreadable' ? windows?.get(app) : undefined;
+  if (window?.state.is === 'unreadable') return { own: `it ${window.state.reason}`, output: null };
   const row = apps.app(app);
   if (row === null) return null;
   const tells = row.definition.tell_leader === true;

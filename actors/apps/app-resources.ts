@@ -10,6 +10,7 @@ import type { LinkTable } from '../links/link-table.ts';
 import { AppPace } from '../released.ts';
 import { Bystanders } from '../trial/bystanders.ts';
 import { HealthWatch } from '../trial/health-watch.ts';
+import { AppWindows } from './app-windows.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
@@ -64,6 +65,7 @@ export interface AppResources {
   readonly healthRecords: HealthRecords;
   readonly pace: AppPace;
   readonly probes: LinkProbes;
+  readonly windows: AppWindows;
 }
 
 export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkTable): AppResources {
@@ -77,6 +79,7 @@ export function createAppResources(ports: NodePorts, log: GroveLog, links: LinkT
     files: new FileWatch({ ports, log }),
     health: new HealthWatch({ ports, log, healthRecords }),
     pace,
+    windows: new AppWindows(ports, log),
     probes: new LinkProbes(ports, links),
   };
 }

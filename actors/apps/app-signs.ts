@@ -6,11 +6,15 @@ import {
   type AppSigns,
   type FailureCode,
   failureCode,
+  hasGoodStateInPlace,
   missingValues,
+  putBackIn,
+  storedSigns,
   triesLater,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
+import { windowSigns } from './app-windows.ts';
 import { isAwaited, isMoveDue } from './assigned-change.ts';
 import type { LiveApps } from './live-apps.ts';
 
@@ -61,8 +65,27 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
       isUndelivered: true,
       lacksValue: mayLackValue.has(app) && !awaited.has(app) && lacksOwnValue(apps, app),
     });
+  for (const [app, window] of live.windows ?? []) {
+    const row = window.wait === null ? null : apps.app(app);
+    // A wait for a retry or a restart must not end before its run has.
+    const isAsked =
+      row !== null && (row.isRetryDue || row.isRestartDue || (row.owed === 'run' && row.lastError === null));
+    if (row !== null) mark(app, lastingFailure(row));
+    if ((row !== null && !isAsked) || window.state.is === 'unreadable') mark(app, windowSigns(window));
+  }
   for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
   return { signs, following, assigned, safety };
+}
+
+// g[impl window.reported]
+/** Pending values hide a failure, because they soon replace what has failed. Behind a window, the service may stay broken for days. */
+function lastingFailure(row: AppRow): AppSigns {
+  if (row.lastError === null || putBackIn(row.phase) !== null) return {};
+  if (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase)) return {};
+  const { failure } = storedSigns(row, undefined);
+  return {
+    failure: failure && { ...failure, count: row.attempts, ...(row.failedStep && { step: row.failedStep }) },
+  };
 }
 
 export function refusalOf({ app, refusal }: Extract<Assignment, { is: 'refused' }>): AppSigns['refusal'] {

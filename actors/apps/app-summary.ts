@@ -83,6 +83,10 @@ export function reportedApps(
     const { isUndelivered, lacksInstall, lacksValue } = signs.get(app) ?? {};
     return isUndelivered && !lacksInstall && !lacksValue;
   });
+  const windows = [...(live.windows ?? [])];
+  const windowParams = (among?: readonly string[]) => [
+    ...new Set(windows.flatMap(([app, { param }]) => (among?.includes(app) === false ? [] : [param]))),
+  ];
   const waitsMs = Math.max(
     takesMsOf(apps, assigned),
     ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs),
@@ -95,12 +99,12 @@ export function reportedApps(
       .filter(({ app }, index) => index < troublesMax || failing.includes(app))
       .slice(0, attachedTroublesMax),
     ...(live !== storeOnly && { list: listApps(apps, { troubles, statuses, assigned }, live) }),
-    follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams()],
+    follows: [...assigned.map(({ app }) => paramOfApp(app)), ...apps.followedParams(), ...windowParams()],
     ...(assigned.length > 0 && { assigned: assignedParams(apps, assigned) }),
     ...(checked.length === 0 ? {} : { checked }),
     ...(required.length > 0 && { required }),
-    ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles)),
-    ...(waiting.length > 0 && { waitingFollows: followedBy(apps, waiting) }),
+    ...(troubled.length > 0 && failingFollows(apps, troubled, refusedFiles, windowParams(troubled))),
+    ...(waiting.length > 0 && { waitingFollows: [...followedBy(apps, waiting), ...windowParams(waiting)] }),
     takesSeconds: Math.ceil((waitsMs + apps.listing.slowStepsMs(changing)) / 1_000),
   };
 }
@@ -118,12 +122,13 @@ function failingFollows(
   apps: CompleteAppStore,
   troubled: readonly string[],
   files: readonly RefusedFile[],
+  windows: readonly string[],
 ): Pick<AppsSummary, 'failingFollows'> {
   if (files.some(({ words }) => words === null)) return {};
   const named = [...new Set(files.flatMap(({ words }) => words ?? []))].filter(
     (word) => apps.groveParam(word) !== null,
   );
-  return { failingFollows: [...new Set([...followedBy(apps, troubled), ...named])] };
+  return { failingFollows: [...new Set([...followedBy(apps, troubled), ...named, ...windows])] };
 }
 
 function followedBy(apps: CompleteAppStore, names: readonly string[]): readonly string[] {

@@ -30,7 +30,8 @@ export function timedPhaseOf(
   app: string,
 ): TimedPhase {
   const row = storedApp(ports, app);
-  return pace.timedPhaseOf(row, targetDefinition(row));
+  const { windowMs } = pace.of(app);
+  return { ...pace.timedPhaseOf(row, targetDefinition(row)), ...(windowMs !== undefined && { windowMs }) };
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]

@@ -25,6 +25,7 @@ import {
   mappingsMax,
   missingValues,
   needsPrepare,
+  type Occasion,
   type PhaseChange,
   type PhaseEvent,
   planChange,
@@ -57,6 +58,7 @@ import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
 import { type AppWrite, proposeStep } from './phase-writer.ts';
 import { type BegunChange, redefineApp, redefinitionEvents } from './redefine-app.ts';
 import { areFirstValues, takesChangeBack, takesDefinitionBack } from './urgent-values.ts';
+import { behindGate, type ChangeWindow, noteWindow, spreadMsMax, windowOf } from './window-change.ts';
 
 type NoEvent = { type: string };
 type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
@@ -64,7 +66,7 @@ type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
 type Proposal = { readonly write: AppWrite; readonly stored: (id: number | null) => ChangeDone };
 
 type ChangeNeeds = Needs<
-  'asks' | 'files' | 'pace' | 'log',
+  'asks' | 'files' | 'pace' | 'windows' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
   Pick<NodeResources, 'reporter' | 'healthRecords' | 'bystanders'>;
@@ -134,11 +136,13 @@ function change(
   const decided = consider(parts, storedApp(parts.ports, app), request, installAgain);
   if (!decided.ok) return { type: 'change.refused', refusal: decided.reason };
   if (decided.value === 'ends') return removeApp(parts, app, 'withdrawn', nodeActor(parts));
-  const { row, wanted, plan, decision, hold } = decided.value;
+  const { row, wanted, plan, decision, hold, window } = decided.value;
   const { run, waitsFor } = decision;
   // Values that waited for the end of a hold have waited long enough.
   const isPaced = waitsFor !== undefined && hold === row.hold;
-  const waitMs = isPaced ? parts.pace.waitMs(wanted.definition, waitsFor === 'spread') : 0;
+  const waitMs = isPaced
+    ? parts.pace.waitMs(wanted.definition, waitsFor === 'spread', spreadMsMax(parts, window))
+    : 0;
   if (waitMs > 0)
     return postpone(parts, app, plan, waitMs, `for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`);
   if (awaitsBystanders(parts, decided.value))
@@ -168,14 +172,16 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   /** That operator is the leader's. */
   readonly isRestart: boolean;
   readonly leavesInstall: boolean;
+  readonly window: ChangeWindow | null;
 }
 
-/** Decides the app's next step without writing anything. */
+/** Decides the app's next step without writing anything. `closed`: the window for which the grove's news wait. */
 function consider(
   parts: ChangeNeeds,
   row: AppRow,
   request: KeptAsk | undefined,
   installAgain: boolean,
+  closed?: ChangeWindow,
 ): Verdict<Decided | 'ends', Refusal> {
   const { store, clock } = parts.ports;
   const app = row.definition.name;
@@ -188,51 +194,56 @@ function consider(
   const asked = ask === null ? null : changeOf(parts, ask, braked);
   if (asked !== null && !asked.ok) return asked;
   const assignment = ask?.what === 'apply' ? null : assignmentOf(store.apps, row);
-  const assigned = isRestart ? null : dueDefinition(assignment, braked, ask);
+  const gate = closed?.gate ?? null;
+  const assigned = gate === null && !isRestart ? dueDefinition(assignment, braked, ask) : null;
   const isEnding = assignment?.is === 'withdrawn' && ask === null && braked.hold === null;
   const undo = isEnding ? beforeEnd(braked) : assigned && beforeReturn(braked, assigned);
   if (isEnding && undo === null) return { ok: true, value: 'ends' };
   const next = ask?.what === 'apply' ? ask.definition : assigned;
-  const isWithheld = isRestart || (assigned === null && keepsValuesWaiting(assignment));
-  const begun =
+  const isWithheld = isRestart || (assigned === null && gate === null && keepsValuesWaiting(assignment));
+  const whole =
     next === null
       ? ({ ok: true, value: asItIs(parts, braked, isWithheld) } as const)
       : redefineApp(parts, braked, next);
-  if (!begun.ok) return begun;
-  const planned = planOf(parts, row, begun.value, asked?.value ?? null);
+  if (!whole.ok) return whole;
+  const begun = gate === null ? whole.value : behindGate(whole.value, gate);
+  const planned = planOf(parts, row, begun, asked?.value ?? null);
   if (!planned.ok) return planned;
 
-  const { held, redefinition } = begun.value;
+  const { held, redefinition } = begun;
   const { definition, installed } = held;
   const { values, generation } = planned.value;
   const hasSpread = definition.spread_ms !== undefined;
   const awaitsSecret = awaitedSecrets(parts, held, planned.value).length > 0;
   const isGood =
-    (hasSpread || awaitsSecret || isGoingBack(row.phase)) &&
+    (hasSpread || definition.window !== undefined || awaitsSecret || isGoingBack(row.phase)) &&
     isLastGood(parts, row, withValues(held, values, generation));
+  const tried = isWithheld ? row.triedParams : triedParamsAfter(parts, row, held, planned.value, assignment);
+  const occasion: Occasion = {
+    ask: ask?.what ?? null,
+    plan: planned.value,
+    installAgain,
+    bringsDefinition: assigned !== null,
+    isSameAgain: ask?.what === 'apply' && redefinition === null,
+    isUnhealthy: isUnhealthy(parts, app),
+    triedParams: gate === null ? tried : tried.filter((name) => row.triedParams.includes(name)),
+    awaitsWindow: gate?.defersRun === true,
+    awaitsSecret,
+    isLastGood: isGood,
+    isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun),
+    isTakenBack:
+      hasSpread &&
+      (assigned === null
+        ? takesChangeBack(parts, begun, planned.value)
+        : takesDefinitionBack(parts, assigned)),
+  };
+  const window = closed ?? (undo === null ? windowOf(parts, braked, begun, occasion) : null);
+  if (closed === undefined && window?.gate) return consider(parts, row, request, installAgain, window);
   const plain =
     undo ??
     decide(
       { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
-      {
-        ask: ask?.what ?? null,
-        plan: planned.value,
-        installAgain,
-        bringsDefinition: assigned !== null,
-        isSameAgain: ask?.what === 'apply' && redefinition === null,
-        isUnhealthy: isUnhealthy(parts, app),
-        triedParams: isWithheld
-          ? row.triedParams
-          : triedParamsAfter(parts, row, held, planned.value, assignment),
-        awaitsSecret,
-        isLastGood: isGood,
-        isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun.value),
-        isTakenBack:
-          hasSpread &&
-          (assigned === null
-            ? takesChangeBack(parts, begun.value, planned.value)
-            : takesDefinitionBack(parts, assigned)),
-      },
+      occasion,
     );
   const decision = withRestart(braked, plain, isRestart);
   const plan = decision.plan ?? {
@@ -245,7 +256,7 @@ function consider(
   };
   // If the decision takes no values, the assigned definition keeps waiting too.
   const { held: wanted, ...taken } =
-    assigned !== null && decision.plan === null ? asItIs(parts, braked, true) : begun.value;
+    assigned !== null && decision.plan === null ? asItIs(parts, braked, true) : begun;
   const isAssigning = assigned !== null || (row.owed === 'definition' && row.attempts === 0);
   const assignedSeq = isAssigning && assignment !== null && 'seq' in assignment ? assignment.seq : 0;
   const actor =
@@ -256,6 +267,7 @@ function consider(
   const marks = {
     events: [...(brake.value.events ?? []), ...(decision.events ?? [])],
     isRestart,
+    window,
     isRunAsked: asked?.value?.kind === 'run',
     leavesInstall:
       decision.run === 'prepare' && isInstallDue(braked, { ask: ask?.what ?? null, installAgain }),
@@ -411,7 +423,16 @@ function proposalOf(
       decision.run === 'undo' ||
       (operation !== null && isJournalled(definition)),
   };
-  return { write: { row, next: step, change }, stored: (id) => changeMade(parts, decided, operation, id) };
+  const deferred = noteWindow(
+    parts,
+    app,
+    decided.window,
+    decided.isRestart || (isAwaited(decided.assignment) && redefinition === null),
+  );
+  return {
+    write: { row, next: step, change },
+    stored: (id) => changeMade(parts, decided, operation, id, deferred),
+  };
 }
 
 function changeMade(
@@ -419,6 +440,7 @@ function changeMade(
   decided: Decided,
   operation: NewOperation | null,
   id: number | null,
+  deferred: readonly GroveEvent[],
 ): ChangeDone {
   const { row, plan, actor, request, redefinition, decision, hold } = decided;
   const app = row.definition.name;
@@ -434,12 +456,19 @@ function changeMade(
     value: answerOf(decided, operation),
     ...((decided.isRestart || (request !== undefined && leavesWork(decided))) && { leavesWork: true }),
     ...(decided.leavesInstall && { leavesInstall: true }),
-    events: [...ofHold, ...changeEvents(decided, operation !== null || hold !== null, actor), ...started],
+    events: [
+      ...ofHold,
+      ...deferred,
+      ...changeEvents(decided, operation !== null || hold !== null, actor),
+      ...started,
+    ],
   };
 }
 
-function leavesWork({ row, decision, assignment, redefinition }: Decided): boolean {
+function leavesWork({ row, decision, assignment, redefinition, window }: Decided): boolean {
   return (
+    // The request's own value may have been all that closed the gate.
+    Boolean(window?.gate) ||
     (row.isRetryDue === true && decision.isRetryDue !== false) ||
     (row.isRestartDue === true && decision.isRestartDue !== false) ||
     (isAwaited(assignment) && redefinition === null)
@@ -723,7 +752,7 @@ function unusable(
   return failed(detail);
 }
 
-type RemoveNeeds = Needs<'asks' | 'pace' | 'healthRecords' | 'log', 'store' | 'changes'>;
+type RemoveNeeds = Needs<'asks' | 'pace' | 'windows' | 'healthRecords' | 'log', 'store' | 'changes'>;
 
 // g[impl apps.remove]
 /** Takes an app away, with its values, operations and mappings. */
@@ -743,7 +772,7 @@ export function removeAppActor(parts: RemoveNeeds) {
 }
 
 function removeApp(
-  { ports, pace, healthRecords, log }: RemoveNeeds,
+  { ports, pace, windows, healthRecords, log }: RemoveNeeds,
   app: string,
   why: 'asked' | 'withdrawn',
   by: RequestActor | undefined,
@@ -751,6 +780,7 @@ function removeApp(
   const { apps } = ports.store;
   const mappings = apps.mappingsOf(app);
   const { definition } = storedApp(ports, app);
+  windows.noteWait(app, null);
   if (why === 'asked') apps.removeApp(app);
   else apps.assignments.end(app);
   pace.forget(app);

@@ -37,6 +37,8 @@ export interface AppNotes {
   /** When the last run ended. */
   ranMs?: number;
   spreadEndsMs?: number | undefined;
+  /** Set while a change waits for the app's window. */
+  windowMs?: number | undefined;
   /** The values that wait were reported as deferred. */
   isWaiting?: boolean;
   /** Of the definition and the values with which the node's last process ended in an operation. */
@@ -69,14 +71,14 @@ export class ChangePace {
   }
 
   // g[impl change.rest] g[impl change.spread]
-  /** How long a change that no operator asked for still has to wait. Newer values do not prolong the spread. */
-  waitMs(definition: AppDefinition, isSpread: boolean): number {
+  /** How long a change that no operator asked for still has to wait. Newer values do not prolong the spread, and `spreadMsMax` cuts it. */
+  waitMs(definition: AppDefinition, isSpread: boolean, spreadMsMax = Number.POSITIVE_INFINITY): number {
     const { clock, signer } = this.#ports;
     const notes = this.of(definition.name);
     const now = clock.monotonicMs();
-    notes.spreadEndsMs = isSpread
-      ? (notes.spreadEndsMs ?? now + spreadShareMs(definition, signer.fingerprint))
-      : undefined;
+    const spread_ms = Math.min(definition.spread_ms ?? 0, spreadMsMax);
+    const endsMs = now + spreadShareMs({ ...definition, spread_ms }, signer.fingerprint);
+    notes.spreadEndsMs = isSpread ? Math.min(notes.spreadEndsMs ?? endsMs, endsMs) : undefined;
     const rest = restMs(definition);
     if (rest > 0) notes.ranMs ??= now - this.#sinceLastRunMs(definition.name);
     const restEndsMs = rest > 0 ? (notes.ranMs ?? now) + rest : now;

@@ -1,5 +1,6 @@
 /** What a report needs to know about apps beyond the store. */
 import type { AppReason } from '../../src/protocol/index.ts';
+import type { AppWindow } from './app-windows.ts';
 import type { HealthReader } from './health-records.ts';
 
 /** A definition file that was not applied. */
@@ -21,6 +22,7 @@ export interface LiveApps {
   readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
   readonly checks: HealthReader;
+  readonly windows?: ReadonlyMap<string, AppWindow> | undefined;
   /** By the wall clock. */
   readonly nowMs: number;
   /** The params that this member took after the version `seq` and before a time of the wall clock, and that it has kept since. */

@@ -42,7 +42,7 @@ type Handled = {
 };
 
 type RegistryNeeds = Needs<
-  'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'log',
+  'asks' | 'files' | 'health' | 'reporter' | 'pace' | 'windows' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'
 >;
 
@@ -105,6 +105,8 @@ export function appRegistryActor(parts: RegistryNeeds) {
               sendFrom(self, actorOfApp(self.system, definition.name), finding),
             stateChanged: report,
           });
+          parts.windows.start(inbox, report);
+          for (const { app } of parts.ports.store.notes().windowWaits ?? []) wakeApp(app);
           parts.health.begin(
             {
               ownTrial: () => parts.reporter.ownTrial(),
@@ -128,6 +130,7 @@ export function appRegistryActor(parts: RegistryNeeds) {
       switch (event.type) {
         case 'pending.find':
           findAssigned();
+          for (const { app } of parts.ports.store.notes().windowWaits ?? []) unwoken.set(app, []);
           for (const app of parts.ports.store.apps.dueRetries()) unwoken.set(app, []);
           for (const app of parts.ports.store.apps.dueRestarts()) unwoken.set(app, []);
           for (const { app, params } of byApp(parts.ports.store.apps.pending())) unwoken.set(app, params);
@@ -256,6 +259,7 @@ function create(
     createdAt: formatTimestamp(clock.now()),
   };
   store.apps.createApp(row);
+  if (definition.window !== undefined) parts.windows.watch();
   if (Object.keys(definition.follow ?? {}).length > 0) store.apps.markMissed();
   // An app that a healing had lost comes back with its earlier state.
   const stored = storedApp(parts.ports, app);

@@ -22,6 +22,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { ReportFacts, Version } from '../../src/protocol/types.ts';
 import { type AppsSummary, reportedApps, withoutApps } from '../apps/app-summary.ts';
+import type { AppWindows } from '../apps/app-windows.ts';
 import type { HealthReader } from '../apps/health-records.ts';
 import type { RefusedFile } from '../apps/live-apps.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
@@ -35,6 +36,7 @@ export interface ReporterSources {
   readonly ports: Pick<NodePorts, 'clock' | 'store' | 'signer' | 'verifier' | 'host'>;
   readonly healthRecords: HealthReader;
   readonly sealReason: SealReason;
+  readonly windows?: Pick<AppWindows, 'all'>;
   readonly leftFiles: () => readonly LeftFile[];
   readonly shelf: PayloadShelf;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
@@ -165,6 +167,11 @@ export class Reporter {
     return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
   }
 
+  /** The maintenance windows of this node's apps. */
+  windows(): ReturnType<AppWindows['all']> {
+    return this.#sources.windows?.all() ?? new Map();
+  }
+
   /** The number of the version that this node holds; 0 outside a grove. */
   heldSeq(): number {
     return this.#standing?.version.seq ?? 0;
@@ -210,6 +217,7 @@ export class Reporter {
       tried: trial?.apps,
       refusedFiles: this.refusedFiles ?? [],
       checks: healthRecords,
+      windows: this.windows(),
       nowMs: ports.clock.now(),
       takenBetween: (after, untilMs) => this.#takenBetween(after, untilMs - this.wallOffsetMs),
       seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),

@@ -7,12 +7,13 @@ import { type AppSigns, appStatus, recentFailures, storedSigns } from '../../src
 import type { CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { setbacksMax, type TriedApps } from '../../src/protocol/index.ts';
 import { failedApps, lacksOwnValue, paramsByApp, refusalOf } from '../apps/app-signs.ts';
+import { windowSigns } from '../apps/app-windows.ts';
 import { isAwaited } from '../apps/assigned-change.ts';
 import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs } from '../node-resources.ts';
 import { isAtRest, isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
 
-type TriedNeeds = Needs<'health' | 'bystanders', 'store' | 'signer'>;
+type TriedNeeds = Needs<'health' | 'bystanders' | 'windows', 'store' | 'signer'>;
 
 /** Other codes of waiting apps need an operator of the member, and come first so that the leader hears of them. */
 const passingCodes: readonly string[] = ['changing', 'on-probation', 'health-awaited'];
@@ -23,21 +24,33 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const failures = new Map(failedApps(apps, apps.safety()).map(({ app, ...failure }) => [app, failure]));
   const mappings = triedMappings(apps, trial);
   const retried = needs.health.retriedIn(trial.id);
+  const windows = needs.windows.all();
   const tried = [...mappings].flatMap(([app, ofApp]) => {
     const seen = { app, mappings: ofApp, failure: failures.get(app) };
     const signs =
       (trial.apps?.includes(app) ? definitionSigns(apps, seen) : null) ?? valueSigns(needs, trial, seen);
     const setbacks = retried.filter((one) => one.app === app).length;
-    return signs === null ? [] : [triedStatusOf(app, withSetback(apps, app, signs, setbacks))];
+    if (signs === null) return [];
+    const window = windows.get(app);
+    const waits =
+      signs.isUndelivered || signs.failure
+        ? window?.wait && { setback: undefined, ...windowSigns(window) }
+        : {};
+    return [triedStatusOf(app, { ...withSetback(apps, app, signs, setbacks), ...waits })];
   });
   // g[impl trial.bystanders]
-  const bystanders = (tried.length === 0 ? [] : (needs.bystanders.of(trial) ?? []))
+  const bystanders = (
+    tried.every(({ trouble }) => trouble?.code === 'window-closed') ? [] : (needs.bystanders.of(trial) ?? [])
+  )
     .filter((app) => !mappings.has(app))
     .map((app) => triedStatusOf(app, bystanderSigns(needs, trial, app)));
   const troublesOf = (word: string) =>
     [...tried, ...bystanders].flatMap(({ is, trouble }) => (is === word && trouble ? [trouble] : []));
   const [failing, waiting] = [troublesOf('failing'), troublesOf('waiting')];
-  const trouble = failing[0] ?? waiting.find(({ code }) => !passingCodes.includes(code)) ?? waiting[0];
+  // A closed window comes last, so the leader knows that the member waits for nothing else.
+  const busy = waiting.filter(({ code }) => code !== 'window-closed');
+  const trouble =
+    failing[0] ?? busy.find(({ code }) => !passingCodes.includes(code)) ?? busy[0] ?? waiting[0];
   const failedChecks = needs.health.failuresIn(trial.id);
   const failedPrepares = retried.filter(({ step }) => step === 'prepare').length;
   const deferrals = retried.length - failedPrepares;

@@ -19,5 +19,6 @@ if seedling-ctl apply settings.yaml --prune --dry-run --exit-code >/dev/null 2>&
 	seedling-ctl rollout
 	exit 0
 fi
+# Exit code 6 is no failure: members wait for their maintenance windows, and the leader goes on by itself.
 seedling-ctl apply settings.yaml --prune --try-on 2 --bake "${BAKE:-10m}" --promote --wait \
-	--message "$(git log -1 --format=%s 2>/dev/null)"
+	--message "$(git log -1 --format=%s 2>/dev/null)" || { code=$?; [ $code = 6 ] || exit $code; }

@@ -42,6 +42,8 @@ export interface TimedPhase {
   readonly holdMs?: number | null;
   /** A failed undo, or an undone change, is due for another try. */
   readonly isRetried?: true;
+  /** A change waits for the app's maintenance window, and the wall clock is read again after this time. */
+  readonly windowMs?: number;
 }
 
 /** The state of an app when its machine starts. */

@@ -46,6 +46,7 @@ const base = setup({
     hasWork: ({ context }) => steps.hasWork(context),
     hasPause: ({ context }) => steps.pauseMs(context) !== null,
     isPromoted: ({ context }) => context.timedPhase?.phase === 'promoted',
+    awaitsWindow: ({ context }) => context.timedPhase?.windowMs !== undefined,
     awaitsVerdict: ({ context: { timedPhase } }) =>
       steps.isProbing(timedPhase) || steps.activePhase(timedPhase) === 'baking',
     isGuarded: ({ event }) => event.type === 'change.made' && event.operation?.isGuarded === true,
@@ -61,7 +62,11 @@ const base = setup({
       operation?.isPrepare === true &&
       request === null,
   },
-  delays: { storeRetry: appDelays.storeRetry, pause: ({ context }) => steps.pauseMs(context) ?? 0 },
+  delays: {
+    storeRetry: appDelays.storeRetry,
+    pause: ({ context }) => steps.pauseMs(context) ?? 0,
+    windowLook: ({ context }) => context.timedPhase?.windowMs ?? 0,
+  },
 });
 
 const { on, take } = interpreter(base).sendingTo<AppToActuator>(actorOfNode(actuatorName));
@@ -167,10 +172,13 @@ export const workerMachine = base
               { guard: 'hasWork', target: '#worker.deciding' },
               { guard: 'hasPause', target: 'waiting' },
               { guard: 'isPromoted', target: '#worker.judging', actions: 'judgeGood' },
+              { guard: 'awaitsWindow', target: 'awaitingWindow' },
             ],
           },
           // For a back-off, for `rest` and `spread`, or for the end of a hold.
           waiting: { after: { pause: '#worker.deciding' } },
+          // g[impl window.waits]
+          awaitingWindow: { after: { windowLook: '#worker.deciding' } },
         },
       },
       deciding: {

@@ -260,6 +260,13 @@ export class Machine {
     await this.boot();
   }
 
+  /** Boots the machine again once it has rebooted by itself, at which `systemd-nspawn --keep-unit` ends with 133. */
+  async followReboot() {
+    await until(`${this.name} reboots`, async () => this.#nspawn?.exitCode === 133, commandMsMax / 2);
+    await this.cutPower();
+    await this.boot();
+  }
+
   async cutPower() {
     const nspawn = this.#nspawn;
     if (nspawn === null) return;

@@ -180,7 +180,7 @@ async function tryPowerCutInPrepare(pair) {
 /**
  * Signs a definition and publishes it for the member. Returns what `apps sign` printed.
  *
- * @param {Pair} pair
+ * @param {Pick<Pair, 'leader'>} pair
  * @param {string} app
  * @param {string} text
  */

@@ -27,10 +27,12 @@ export function assignedDefinition(value: string): DefinitionFile {
   return file;
 }
 
-/** The grove params that an app follows. A definition with mistakes follows none. */
+/** The grove params that an app follows, with its window. A definition with mistakes follows none. */
 export function followedBy(value: string): readonly string[] {
   const file = assignedDefinition(value);
-  return file.ok ? Object.values(file.definition.follow ?? {}) : [];
+  if (!file.ok) return [];
+  const { follow = {}, window } = file.definition;
+  return Object.values(follow).concat(window ?? []);
 }
 
 function textOf(value: string): string {

@@ -66,6 +66,11 @@ export const flag = z.preprocess(truthIn, z.boolean('must be true or false'));
 
 export const nameField = text.refine(isName, showingValue(`must be ${nameRule}`));
 
+export const windowField = text.refine(
+  (name) => isName(name) && name !== 'always',
+  showingValue('must name a param of the grove that has the hours, such as quiet-hours'),
+);
+
 export const kindField = z.preprocess(
   lowerCase,
   z.enum(paramKinds, {

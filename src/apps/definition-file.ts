@@ -77,6 +77,8 @@ function withNames(given: Json): Json {
       ? params.map((param) => (isObject(param) ? { ...param, name: named(param.name) } : param))
       : params,
     follow: isObject(follow) ? Object.fromEntries(follows) : follow,
+    // Hours in place of a name stay as they are, and are refused.
+    ...(/^\w+$/.test(String(given.window ?? '')) && { window: named(given.window) }),
   };
 }
 

@@ -21,6 +21,7 @@ import {
   signalField,
   text,
   userField,
+  windowField,
 } from './definition-fields.ts';
 import type { AppDefinition, AppParam } from './rules/app-types.ts';
 import {
@@ -106,12 +107,13 @@ const filledSchema = z
       confirm: confirmField.optional(),
       rest: durationField.optional(),
       spread: durationField.optional(),
+      window: windowField.optional(),
       tell_leader: flag.optional(),
       only_with: onlyWithField.optional(),
       ...fieldsIgnored(appStateFields),
     },
     shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, diagnose, check, confirm, rest, spread, tell_leader and only_with',
+      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, prepare, on_first_undo, diagnose, check, confirm, rest, spread, window, tell_leader and only_with',
     ),
   )
   .transform(
@@ -133,6 +135,7 @@ const filledSchema = z
       confirm,
       rest,
       spread,
+      window,
       tell_leader,
       only_with,
     }): AppDefinition => ({
@@ -153,6 +156,7 @@ const filledSchema = z
       ...(confirm === undefined ? {} : { confirm }),
       ...(rest === undefined ? {} : { rest_ms: rest }),
       ...(spread === undefined ? {} : { spread_ms: spread }),
+      ...(window === undefined ? {} : { window }),
       ...(tell_leader === true && { tell_leader }),
       ...(only_with === undefined ? {} : { only_with }),
     }),
@@ -191,6 +195,7 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
     ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
     ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),
     ...(spread_ms === undefined ? {} : { spread: durationText(spread_ms) }),
+    ...(definition.window !== undefined && { window: definition.window }),
     ...(definition.tell_leader && { tell_leader: true }),
     ...(only_with === undefined ? {} : { only_with }),
   };

@@ -36,7 +36,7 @@ export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { comparedTexts } from './render-file.ts';
 export { ownFiles, type TargetFiles, type WantedFile } from './replace-file.ts';
-export { type ResolvedApp, resolveApp } from './resolve-app.ts';
+export { type ResolvedApp, resolveApp, windowProblems } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { isSealedWith, openSecretBox, readSecretKey, secretKeyFileName } from './secret-box.ts';
 export {

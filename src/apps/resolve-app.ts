@@ -2,7 +2,7 @@
 import { isSealed, memberLabelName } from '../protocol/index.ts';
 import type { SealedValue, Value } from '../protocol/types.ts';
 import type { AppDefinition, AppParam, AppValues } from './rules/app-types.ts';
-import { boundValueProblem, type Finding, secretMark } from './rules/index.ts';
+import { boundValueProblem, type Finding, readWindow, secretMark } from './rules/index.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';
@@ -52,8 +52,23 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
   return {
     definition,
     params,
-    problems: problems.length > 0 ? problems : templateProblems(definition, params),
+    problems: [
+      ...(problems.length > 0 ? problems : templateProblems(definition, params)),
+      ...windowProblems(definition.window, member.values),
+    ],
   };
+}
+
+// i[impl window.checked]
+export function windowProblems(
+  name: string | undefined,
+  values: MemberValues['values'],
+): readonly AppProblem[] {
+  if (name === undefined) return [];
+  const hours = readWindow(values.get(name) ?? null);
+  if (hours.ok) return [];
+  const text = `its window ${name} ${hours.reason}, so its changes wait. Set hours such as "Mon-Fri 19:00-06:00", or "always"`;
+  return [{ code: 'window', name, text }];
 }
 
 function resolveParam(

@@ -13,6 +13,8 @@ export const exitCodes = {
   unfollowed: 4,
   /** No failure: `grove apply --dry-run --exit-code` found something to publish. */
   differs: 5,
+  /** No failure: published, and only members that wait for their maintenance windows are left. */
+  awaitsWindow: 6,
 } as const;
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];

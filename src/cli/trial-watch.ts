@@ -16,6 +16,7 @@ import {
   table,
   terminalText,
 } from './output.ts';
+import { windowError, windowWaits } from './window-wait.ts';
 
 const lookEveryMs = 250;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
@@ -67,6 +68,10 @@ export async function awaitTrial(
         return unfinished(`trial ${id} is no longer the newest: \`history\` shows how it ended`);
       seen = { trial, status: trial };
       if (hasEnded(trial)) return { ...seen, failure: failureOf(trial) };
+      const windows = windowWaits(
+        trial.members.filter(({ state }) => state !== 'confirmed' && state !== 'no-evidence'),
+      );
+      if (windows) return { ...seen, failure: windowError(`trial ${id} goes on`, windows, { trial: id }) };
       progress.show(trial);
       const now = performance.now();
       if (now >= deadline)

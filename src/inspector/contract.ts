@@ -360,7 +360,7 @@ export type PageQuery =
   | '/page/links'
   | '/page/former';
 
-/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` applying, `follows` up to date. */
+/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
 export const stands = [
   'lost',
   'undid',
@@ -370,6 +370,7 @@ export const stands = [
   'silent',
   'probation',
   'applying',
+  'window',
   'invited',
   'unknown',
   'follows',
@@ -388,6 +389,7 @@ export const standWords: { readonly [stand in Stand]: readonly [one: string, man
   silent: ['silent', 'silent'],
   probation: ['on probation', 'on probation'],
   applying: ['applying it', 'applying it'],
+  window: ['waits for its window', 'wait for their windows'],
   invited: ['invited', 'invited'],
   unknown: ['not known', 'not known'],
   follows: ['up to date', 'up to date'],

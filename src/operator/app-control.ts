@@ -7,7 +7,7 @@ import type { ValueSource } from './settings/types.ts';
 
 /**
  * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
- * the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again.
+ * the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again. `waiting`: for its maintenance window.
  */
 export type AppState =
   | 'not-installed'
@@ -15,6 +15,7 @@ export type AppState =
   | 'idle'
   | 'operating'
   | 'retrying'
+  | 'waiting'
   | 'held'
   | 'probation'
   | 'undoing'
@@ -93,6 +94,8 @@ export interface AppView {
   readonly health?: AppHealth;
   /** When that verdict began, at the earliest with the node's start. Absent for an app that is not watched. */
   readonly health_since?: string;
+  /** While the app's maintenance window is closed. */
+  readonly window_opens_at?: string;
   readonly generation: number;
   readonly created_at: string;
   /** Operations begun since the last one that succeeded. */

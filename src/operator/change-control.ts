@@ -1,4 +1,6 @@
 /** What the members' reports and the history say about single changes. The daemon implements it. */
+
+import type { Finding } from '../apps/rules/index.ts';
 import type { ChangeProgress } from '../protocol/gossip/change-progress.ts';
 import type { Concern } from '../protocol/gossip/concerned-members.ts';
 import type { HistoryChange, Payload, Place, Refusal, RetryScope, Verdict } from '../protocol/types.ts';
@@ -46,6 +48,10 @@ export interface ChangeControl {
   unfollowed(names: readonly string[]): readonly UnfollowedName[];
   /** A warning for each of these params that is empty in `payload` for a member that requires it. */
   emptyRequired?(payload: Payload, names: readonly string[]): readonly string[];
+  /** Which members will wait for their maintenance windows with a change that is taken back, and how to hurry them. */
+  windowNotes?(before: Payload, after: Payload): readonly string[];
+  /** The local apps of members for which one of these params is a window that cannot be read. */
+  windowFindings?(payload: Payload, names: readonly string[]): readonly Finding[];
   /** The version with the change that fails on this member; null when no stored version is to blame. */
   failedOn(fingerprint: string): Promise<number | null>;
   /** The labels and the fingerprints of revoked members. */

@@ -210,6 +210,8 @@ export interface MemberStanding extends NextSteps {
   /** With the newest version, an app of the member is on probation, or has undone a change. */
   readonly is_on_probation?: true;
   readonly has_undone?: true;
+  /** The member only waits for maintenance windows, the last of which opens then. With the offset of its local time. */
+  readonly window_opens_at?: string;
   /** The member's last healing of a damaged database. `lost` names the first local apps and values of the site that are gone. */
   readonly healed?: {
     readonly at: string;

@@ -287,6 +287,8 @@ export interface AppStore {
   dueRetries?(): readonly string[];
   /** The same for `isRestartDue`. */
   dueRestarts?(): readonly string[];
+  /** The apps whose definition has a `window`, ascending. */
+  windowParams?(): readonly { readonly app: string; readonly param: string }[];
 
   /** Apps with a file that differs from its declaration, and without a planned repair. */
   differingCount(): number;

@@ -27,6 +27,12 @@ export interface GroveNotes extends HealingNotes {
   readonly trials?: TrialNotes;
   /** On a member of a trial: the apps that were healthy when that trial reached it. */
   readonly healthyBeforeTrial?: { readonly trial: number; readonly apps: readonly string[] };
+  /** The apps with a change that waits for the window `param`. `sinceMs` is by the wall clock. */
+  readonly windowWaits?: readonly {
+    readonly app: string;
+    readonly param: string;
+    readonly sinceMs: number;
+  }[];
   readonly removedLeader?: RemovedLeader | null;
   readonly recoveryKeyOrigin?: RecoveryKeyOrigin | null;
   readonly recoveryKeyPlace?: RecoveryKeyPlace | null;

@@ -6,4 +6,6 @@ export interface Host {
   name?(): string | null;
   /** Where the node listens, for reports. */
   addresses?(): readonly string[];
+  /** The time zone as it is set now: how many milliseconds local time is ahead of UTC at a moment. Default: UTC. */
+  timeZone?(): (atMs: number) => number;
 }

@@ -42,6 +42,7 @@ export * from './gossip/report-reasons.ts';
 export * from './gossip/report-relay.ts';
 export * from './gossip/retry-progress.ts';
 export * from './gossip/trouble-words.ts';
+export * from './gossip/window-waits.ts';
 export * from './joining/behind-nat.ts';
 export * from './joining/enrolment-token.ts';
 export * from './joining/invite.ts';

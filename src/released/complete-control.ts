@@ -49,6 +49,8 @@ export function completeControl(control: NodeControl): CompleteControl {
     changes: completed(control.changes ?? withoutReports, {
       emptyRequired: () => [],
       restarted: async () => refusalOf('no-reports'),
+      windowNotes: () => [],
+      windowFindings: () => [],
     }),
   });
 }

@@ -50,7 +50,11 @@ export function completePorts(ports: GrovePorts): NodePorts {
     {},
     {
       store: completeStore(store),
-      host: completed(host, { name: (): string | null => null, addresses: (): readonly string[] => [] }),
+      host: completed(host, {
+        name: (): string | null => null,
+        addresses: (): readonly string[] => [],
+        timeZone: () => (_atMs: number) => 0,
+      }),
       changes: completed(changes, {
         prepare: cannotRun('prepare', 'prepare'),
         diagnose: cannotRun('diagnose', 'check'),
@@ -120,6 +124,12 @@ function completeApps(store: GroveStore): CompleteAppStore {
     rewriteValue: nothing,
     dueRetries: () => [],
     dueRestarts: () => [],
+    windowParams: () =>
+      apps
+        .apps()
+        .flatMap(({ definition: { name: app, window: param } }) =>
+          param === undefined ? [] : [{ app, param }],
+        ),
     checkedParams: () => followedBy(({ confirm }) => Boolean(confirm?.command)),
     requiredParams: () =>
       followedBy(({ params }, appParam) =>

@@ -64,6 +64,7 @@ type AppReads =
   | 'untoldApps'
   | 'dueRetries'
   | 'dueRestarts'
+  | 'windowParams'
   | 'differingCount'
   | 'differingApps'
   | 'followingCount'
@@ -174,6 +175,11 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const restarts = connection.prepare<{ readonly name: string }>(
     'SELECT name FROM apps WHERE is_restart_due ORDER BY name',
   );
+  // `instr` spares most definitions the parsing.
+  const windows = connection.prepare<{ readonly app: string; readonly param: string }>(
+    `SELECT name AS app, definition_json ->> 'window' AS param FROM apps
+     WHERE instr(definition_json, '"window":') AND param IS NOT NULL ORDER BY name`,
+  );
   const differing = connection.prepare<{ readonly name: string }>(
     `SELECT name FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL ORDER BY name`,
   );
@@ -212,6 +218,7 @@ function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
     appsCount: () => count.get()?.apps ?? 0,
     values: (app) => values.all(app),
     untoldApps: () => undelivered.all().map(({ name }) => name),
+    windowParams: () => windows.all(),
     dueRetries: () => due.all().map(({ name }) => name),
     dueRestarts: () => restarts.all().map(({ name }) => name),
     differingCount: () => differing.all().length,

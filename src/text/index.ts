@@ -22,7 +22,7 @@ export {
   unfollowedText,
   withHint,
 } from './misspellings.ts';
-export { isTimeZone, momentText, spanText } from './moments.ts';
+export { isTimeZone, momentText, spanText, utcOffsetMs } from './moments.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';

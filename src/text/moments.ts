@@ -11,7 +11,16 @@ export function momentText(atMs: number, nowMs: number, timeZone?: string): stri
   return atMs <= nowMs && nowMs - atMs < 6 * dayMs ? `${weekday} ${time}` : `${day} ${time}`;
 }
 
+/** How far the local time of a zone is ahead of UTC at a moment. */
+export function utcOffsetMs(atMs: number, timeZone: string): number {
+  const [, sign = '+', hours = 0, minutes = 0] =
+    /([+-])(\d\d):(\d\d)/.exec(partsOf(atMs, timeZone).offset) ?? [];
+  return (sign === '+' ? 1 : -1) * (Number(hours) * hourMs + Number(minutes) * minuteMs);
+}
+
 interface MomentParts {
+  /** `GMT+05:45`. */
+  readonly offset: string;
   readonly time: string;
   readonly day: string;
   readonly weekday: string;
@@ -39,6 +48,7 @@ function zoneOf(timeZone: string | undefined): Zone {
     hour: '2-digit',
     minute: '2-digit',
     hourCycle: 'h23',
+    timeZoneName: 'longOffset',
     timeZone,
   });
   const zone = { format, minutes: new Map() };
@@ -58,6 +68,7 @@ function partsOf(ms: number, timeZone: string | undefined): MomentParts {
     time: `${part('hour')}:${part('minute')}`,
     day: `${part('day')} ${part('month')}`,
     weekday: part('weekday'),
+    offset: part('timeZoneName'),
   };
   if (minutes.size >= minutesMax) minutes.clear();
   minutes.set(minute, parts);

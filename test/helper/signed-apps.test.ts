@@ -484,6 +484,34 @@ describe('a signed app', () => {
     expect([...new Set(runs())]).toEqual(['one 1', 'two 2']);
   });
 
+  // g[verify window.waits] g[verify window.never-waits]
+  it('waits for its window with a new definition, but not with a repair, an abort or its removal', async () => {
+    const { assign, followed, run, attempt, row, node } = await start();
+    const closed = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3);
+    const window = 'quiet-hours';
+    await assign(signed('one', { window }), { size: '1', [window]: closed });
+    await followed();
+    await assign(signed('two', { window }), { size: '2' }, '--try-on', node.fingerprint);
+    expect((await attempt('trial', '--wait')).exitCode).toBe(6);
+    expect(await run('apps', 'show', 'web')).toMatch(/state +waiting.*window opens/s);
+    writeFileSync(path('web.conf'), 'edited');
+    await soon(runs).toEqual(['one 1', 'one 1']);
+    await run('set', window, 'always');
+    await soon(() => row()?.phase.is).toBe('baking');
+    await run('set', window, closed);
+    await run('trial', 'abort');
+    await followed();
+    await assign(signed('three', { window }));
+    expect((await attempt('rollout', '--wait')).exitCode).toBe(6);
+    expect(await run('undo', '--wait')).not.toContain('will wait');
+    expect((await attempt('set', window, 'nights')).stderr).toContain(
+      'its window quiet-hours cannot be read',
+    );
+    await assign(signed('four', { window }));
+    await assign('', {}, '--wait');
+    expect([row(), runs()]).toEqual([null, ['one 1', 'one 1', 'two 2', 'one 1']]);
+  });
+
   it('does not wait for its spread when the leader undoes a definition', async () => {
     const { assign, followed, run } = await start();
     for (const value of [signed('one', { spread: '1d' }), signed('two')]) {

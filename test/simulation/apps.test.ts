@@ -138,6 +138,14 @@ describe('what goes wrong with apps is found', () => {
     expect(found(run)).toContain('phases-follow-arrows');
   });
 
+  it('when a node reads its window in another time zone', () => {
+    expect(found(played('apps-windows', {}))).toEqual([]);
+    const run = played('apps-windows', {
+      ports: (ports) => ({ ...ports, host: { ...ports.host, timeZone: () => () => -4 * 60_000 } }),
+    });
+    expect(found(run)).toContain('changes-in-window');
+  });
+
   it('when what a killed node left running is not stopped', () => {
     const run = played('crash-apps-at-every-step', {
       seed: 3,

@@ -82,6 +82,8 @@ export interface Occasion {
   readonly isUnhealthy?: boolean;
   /** The app follows a secret that is meant for this member, whose key has yet to come. */
   readonly awaitsSecret?: boolean;
+  /** The wanted state must not run before the app's window opens: see `window-gate.ts`. */
+  readonly awaitsWindow?: boolean;
 }
 
 export interface Decision
@@ -211,6 +213,7 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
 function nextWantedRun(app: AppFacts, occasion: Occasion): AppRunKind | null {
   const { ask, plan } = occasion;
   if (ask === 'install') return 'install';
+  if (occasion.awaitsWindow === true) return null;
   const phase = resumed(app.phase);
   const isOpen = insists(ask) || isRetryBeforeUndo(app) || !isKnown(phase, subjectOf(app, plan));
   if (needsPrepare(app) && isOpen) return 'prepare';
@@ -318,12 +321,12 @@ function isAsked({ ask, isSameAgain = false }: Occasion): boolean {
   return ask !== null && !isSameAgain;
 }
 
-function bringsNews({ plan, bringsDefinition = false }: Occasion): boolean {
+export function bringsNews({ plan, bringsDefinition = false }: Occasion): boolean {
   return bringsDefinition || plan.values.length > 0;
 }
 
 /** No payload names an abort: a member sees its tried value give way to another. */
-function replacesTried({ triedParams }: AppFacts, { plan, bringsDefinition }: Occasion): boolean {
+export function replacesTried({ triedParams }: AppFacts, { plan, bringsDefinition }: Occasion): boolean {
   if (bringsDefinition && triedParams.includes(definitionParam)) return true;
   return plan.values.some(({ name }) => triedParams.includes(name));
 }

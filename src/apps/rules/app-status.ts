@@ -37,6 +37,10 @@ export interface AppSigns {
   readonly lacksValue?: boolean;
   /** Values or a definition wait, and the app has not run with them. */
   readonly isUndelivered?: boolean;
+  /** A change waits for the app's maintenance window, or has done so for too long. */
+  readonly closedWindow?: Details | undefined;
+  readonly overdueWindow?: Details | undefined;
+  readonly unreadableWindow?: Details | undefined;
   /** Default: `unwatched`. */
   readonly health?: AppHealth;
   /** Of an unhealthy app: the params that may have made it so. */
@@ -58,6 +62,7 @@ const vocabularies = {
     'rolled-back',
     'not-installed',
     'retrying',
+    'waiting',
     'idle',
   ],
   /** For a mapping whose value the app has not run with yet. */
@@ -102,6 +107,8 @@ const conditions: readonly Condition[] = [
   { when: failed('install-failed'),           show: 'not-installed', mapping: 'failed',      count: 'failing', tried: 'failing', listed: 'failing', fleet: 'failing',   code: 'install-failed' },
   { when: failed('app-failing'),              show: 'retrying',      mapping: 'failed',      count: 'failing', tried: 'failing', listed: 'failing', fleet: 'failing',   code: 'app-failing' },
   { when: (s) => s.misfit,                                                                   count: 'failing', tried: 'failing', listed: 'failing', fleet: 'failing',   code: 'mapping-incompatible' },
+  { when: (s) => s.unreadableWindow,          show: 'waiting',                               count: 'failing', tried: 'waiting', listed: 'failing', fleet: 'failing',   code: 'window-unreadable' },
+  { when: (s) => s.overdueWindow,             show: 'waiting',                               count: 'failing', tried: 'waiting', listed: 'failing', fleet: 'failing',   code: 'window-overdue' },
   { when: (s) => s.health === 'unhealthy' && (s.suspects ?? true),                           count: 'failing', tried: 'failing', listed: 'running', fleet: 'unhealthy', code: 'app-unhealthy' },
   { when: (s) => s.filesDiffer,                                                                                                  listed: 'failing', fleet: 'failing',   code: 'file-differs', problem: 'file-differs' },
   { when: (s) => s.keyless,                                                                  count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'key-awaited' },
@@ -109,6 +116,7 @@ const conditions: readonly Condition[] = [
   { when: (s) => s.lacksValue,                                                               count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'value-missing' },
   { when: (s) => s.setback,                                                                                    tried: 'waiting',                                        code: 'app-failing' },
   { when: (s) => s.isOnProbation,             show: 'probation',                             count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'on-probation' },
+  { when: (s) => s.closedWindow,              show: 'waiting',                               count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'window-closed' },
   { when: (s) => s.isUndelivered,                                                                 count: 'waiting', tried: 'waiting', listed: 'waiting', fleet: 'waiting',   code: 'changing' },
   { when: (s) => s.failedCheck,                                                                                tried: 'waiting',                                        code: 'health-failing' },
   { when: (s) => s.health === 'unchecked',                                                   count: 'waiting', tried: 'waiting', listed: 'running', fleet: 'waiting',   code: 'health-awaited' },

@@ -109,6 +109,8 @@ export interface AppDefinition {
   readonly rest_ms?: number;
   /** The members of a grove take a new value at different moments within this time. */
   readonly spread_ms?: number;
+  /** The grove param with the hours in which a change may begin. */
+  readonly window?: string;
   /** Reports carry the end of a failed command's output, sealed for the leader. */
   readonly tell_leader?: true;
   /** A machine takes the signed definition only when root has made this file. */

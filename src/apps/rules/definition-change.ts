@@ -106,6 +106,7 @@ const fieldsInOrder = [
   'confirm',
   'rest_ms',
   'spread_ms',
+  'window',
   'tell_leader',
   'only_with',
   'signed',

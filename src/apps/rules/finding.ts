@@ -11,6 +11,7 @@ export interface Finding {
     | 'unfollowed'
     | 'refused-value'
     | 'template'
+    | 'window'
     | 'false-section'
     | 'shared-file'
     | 'definition'

@@ -21,3 +21,5 @@ export * from './operation-steps.ts';
 export * from './shared-targets.ts';
 export * from './state-fields.ts';
 export * from './template-helpers.ts';
+export * from './window-gate.ts';
+export * from './window-hours.ts';

@@ -19,7 +19,9 @@ export interface Remarks {
 export function unfollowedValues(grove: FileGrove, known: readonly Finding[]): Remarks {
   const { payload } = grove;
   const definitions = definitionsIn(payload);
-  const followed = definitions.flatMap(({ follow = {} }) => Object.values(follow));
+  const followed = definitions.flatMap(({ follow = {}, window = [] }) =>
+    Object.values(follow).concat(window),
+  );
   const namedBy = (wanted: Finding['code']) =>
     known.flatMap(({ code, name = '' }) => (code === wanted ? [name] : []));
   const values = allValues(payload).filter(({ kind }) => kind !== 'app');

@@ -260,6 +260,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
       ...(app.since === undefined ? [] : [['state since', app.since] as const]),
       ...(app.health_since === undefined ? [] : [['health since', app.health_since] as const]),
+      ...(app.window_opens_at === undefined ? [] : [['window opens', app.window_opens_at] as const]),
     ]),
   );
   if (app.params.length > 0) {

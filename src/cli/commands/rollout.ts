@@ -25,6 +25,7 @@ import {
 } from '../output.ts';
 import { RetriedApps } from '../retried-apps.ts';
 import { awaitTrial, showTrial } from '../trial-watch.ts';
+import { type WindowWait, windowError, windowWaits } from '../window-wait.ts';
 
 type AwaitedChange = RequestOf<'/grove/rollout/change'>;
 
@@ -48,7 +49,7 @@ export function addWaitOptions(command: Command): Command {
   return command
     .option(
       '--wait',
-      'wait until the members that the change concerns are up to date, or a trial has passed; exit code 4 when not',
+      'wait until the members that the change concerns are up to date, or a trial has passed; exit code 4 when not, 6 when the rest wait for their windows',
     )
     .addOption(
       new Option(
@@ -172,6 +173,8 @@ export interface EndedRollout {
   readonly away?: readonly string[];
   /** Params whose new value a later version has replaced. */
   readonly overtaken?: readonly string[];
+  /** Present when all of `missing` only wait for their maintenance windows. */
+  readonly windows?: readonly WindowWait[] | undefined;
   readonly seq: number | null;
 }
 
@@ -215,7 +218,8 @@ export async function awaitRollout(
     if (wanted === 0) wanted = answer.seq ?? 0;
     const { awaited, ...judged } = judgeWait(answer, progress, { seq: wanted, all: all === true, excused });
     const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
-    ended = { ...judged, answer, missing: labelsOf(awaited), lost: labelsOf(lost) };
+    const windows = windowWaits(all === true ? awaited : withWindowsOf(progress, awaited));
+    ended = { ...judged, answer, windows, missing: labelsOf(awaited), lost: labelsOf(lost) };
     for (const { takes_seconds = 0 } of awaited) appsSeconds = Math.max(appsSeconds, takes_seconds);
     const isOver = performance.now() - began >= (timeout ?? timeoutDefaultSeconds + appsSeconds) * 1_000;
     const isUndone =
@@ -224,7 +228,14 @@ export async function awaitRollout(
         : awaited.length > 0 && awaited.every((member) => hasUndone(member, wanted));
     const isHopeless = retried.isHopeless(awaited, isUndone);
     // The caller prints the last answer.
-    if (ended.isThrough || progress?.state === 'overtaken' || isOver || isHopeless || isInterrupted())
+    if (
+      ended.isThrough ||
+      progress?.state === 'overtaken' ||
+      isOver ||
+      isHopeless ||
+      windows ||
+      isInterrupted()
+    )
       return ended;
     const headline = answer.sentences[0]?.text ?? '';
     if (headline !== shown && output.progress === undefined) output.note(safe(headline, 2_000));
@@ -237,6 +248,14 @@ export async function awaitRollout(
     output.progress?.(safe(headline, 2_000));
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
+}
+
+/** For one change, only the windows of the apps that follow it count. */
+function withWindowsOf(progress: ChangeProgress | null, awaited: readonly RolloutMember[]) {
+  const times = new Map(progress?.awaited.map((fp, index) => [fp, progress.windows_open_at?.[index]]));
+  return progress === null
+    ? awaited
+    : awaited.map(({ label, fingerprint }) => ({ label, window_opens_at: times.get(fingerprint) }));
 }
 
 /** While a member takes the awaited change, its first trouble may be that of an earlier one. */
@@ -369,15 +388,16 @@ export async function finishPublish(
   const awaitsVersion = options.wait === true && (trial === null || isBesideTrial(answer as PublishedAnswer));
   const ended = awaitsVersion ? await awaitRollout(context, seq, options, null, change) : null;
   const ofWait = waitWarnings(ended, 'this version');
-  if (trial !== null && options.wait === true && ended?.isThrough !== false) {
+  if (trial !== null && options.wait === true && (ended?.isThrough !== false || ended.windows)) {
     showWarnings(output, ofWait);
-    return finishTrial(context, trial, optionsNow(), (status, rollout, ofRollout) =>
+    await finishTrial(context, trial, optionsNow(), (status, rollout, ofRollout) =>
       withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [
         ...warnings,
         ...ofWait,
         ...ofRollout,
       ]),
     );
+    return failUnlessThrough(ended);
   }
   if (trial !== null)
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`);
@@ -464,7 +484,7 @@ export async function finishTrial(
   failUnlessThrough(ended);
 }
 
-/** Ends the command with exit code 4 unless the wait succeeded. */
+/** Ends the command with exit code 4 or 6 unless the wait succeeded. */
 export function failUnlessThrough(ended: EndedRollout | null): void {
   if (ended === null || ended.isThrough) return;
   const { missing, lost, seq, overtaken = [] } = ended;
@@ -474,6 +494,7 @@ export function failUnlessThrough(ended: EndedRollout | null): void {
       details: { seq, members: missing, lost, overtaken },
     });
   }
+  if (ended.windows) throw windowError(`version ${seq} is published`, ended.windows, { seq });
   // A leader of version 0.2.0 sends no `cause_seq`, and takes the version for the cause of every such loss.
   const blamed = labelsOf(
     ended.answer.members.filter(

@@ -1,7 +1,7 @@
 /** Answers operator requests about apps: reads from the store, and passes changes to the actors. */
 
 import { nanoid } from 'nanoid';
-import type { NodeSystem, SettledRequest } from '../../../actors/index.ts';
+import { type AppWindow, type NodeSystem, type SettledRequest, windowSigns } from '../../../actors/index.ts';
 import { type KeptFiles, markOf } from '../../apps/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
 import {
@@ -108,9 +108,17 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       const bound = new Map<string, number>();
       for (const { app } of apps.mappings()) bound.set(app, (bound.get(app) ?? 0) + 1);
       const running = apps.running();
+      const windows = system.reporter.windows();
       return apps
         .apps()
-        .map((row) => summaryOf(row, running.get(row.definition.name), bound.get(row.definition.name) ?? 0))
+        .map((row) =>
+          summaryOf(
+            row,
+            running.get(row.definition.name),
+            bound.get(row.definition.name) ?? 0,
+            windows.get(row.definition.name),
+          ),
+        )
         .map((summary) => ({ ...summary, ...healthOf(summary.app) }));
     },
     show: (app) => {
@@ -120,7 +128,13 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
         : {
             ok: true,
             value: {
-              ...viewOf(store, row, ownSources(parts), system.survey.runsWith(row)),
+              ...viewOf(
+                store,
+                row,
+                ownSources(parts),
+                system.survey.runsWith(row),
+                system.reporter.windows().get(app),
+              ),
               ...healthOf(app),
               ...healthSince(system.healthRecords.recordOf(app)),
             },
@@ -163,11 +177,16 @@ function summaryOfAsk(app: string, ask: AppAsk): string {
   }
 }
 
-function summaryOf(row: AppRow, running: OperationKind | undefined, bound_count: number): AppSummary {
+function summaryOf(
+  row: AppRow,
+  running: OperationKind | undefined,
+  bound_count: number,
+  window?: AppWindow,
+): AppSummary {
   const { definition, generation, lastError } = row;
   return {
     app: definition.name,
-    state: appStatus(storedSigns(row, running)).show,
+    state: appStatus({ ...storedSigns(row, running), ...windowSigns(window) }).show,
     generation,
     params_count: definition.params.length,
     bound_count,
@@ -175,14 +194,20 @@ function summaryOf(row: AppRow, running: OperationKind | undefined, bound_count:
   };
 }
 
-function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith: AppValues): AppView {
+function viewOf(
+  { apps }: CompleteStore,
+  row: AppRow,
+  sources: Sources,
+  runsWith: AppValues,
+  window?: AppWindow,
+): AppView {
   const { definition, generation, attempts, lastError, difference, createdAt } = row;
   const app = definition.name;
   const values = new Map(apps.values(app).map(({ name, value }) => [name, value]));
   const bound = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const operations = apps.operations(app, operationsMax);
   const running = operations[0]?.state === 'running' ? operations[0].kind : undefined;
-  const state = appStatus(storedSigns(row, running)).show;
+  const state = appStatus({ ...storedSigns(row, running), ...windowSigns(window) }).show;
   const since = sinceOf(state, row, operations);
   return {
     definition,
@@ -200,6 +225,7 @@ function viewOf({ apps }: CompleteStore, row: AppRow, sources: Sources, runsWith
     }),
     state,
     ...(since !== undefined && { since }),
+    ...(window?.state.is === 'closed' && { window_opens_at: window.state.opensAt }),
     generation,
     created_at: createdAt,
     failures: attempts,
@@ -217,6 +243,7 @@ function sinceOf(
   { hold, attempts, createdAt }: AppRow,
   operations: readonly OperationRow[],
 ): string | undefined {
+  if (state === 'waiting') return undefined;
   if (state === 'held' && hold !== null) return hold.since;
   const operation = state === 'retrying' ? operations.slice(0, attempts || 1).at(-1) : operations[0];
   return operation === undefined ? createdAt : (operation.finishedAt ?? operation.startedAt);

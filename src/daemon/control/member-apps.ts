@@ -12,6 +12,7 @@ import {
   keepsOutput,
   type ListedApp,
   listedAppsOf,
+  openingText,
   readSignedApp,
   troubleReason,
   withOwnReason,
@@ -115,12 +116,14 @@ const plainReasons: { readonly [State in FleetState]: string | null } = {
 };
 
 function reasonOf(
-  { health, digest, isReasonCut }: ListedApp,
+  { health, digest, isReasonCut, awaitsWindow, window }: ListedApp,
   state: FleetState,
   troubles: readonly AppTrouble[],
   own: string,
 ): string | null {
-  const plain = plainReasons[state];
+  const opensAt = state === 'waiting' && awaitsWindow ? window?.opensAt : undefined;
+  const plain =
+    opensAt === undefined ? plainReasons[state] : `it waits for its window (opens ${openingText(opensAt)})`;
   if (plain === null || state === 'not-heard') return plain;
   const [first = plain, ...others] = troubles.map((trouble) => troubleReason(trouble).reason);
   const lacksHealthReason =

@@ -81,7 +81,14 @@ function headline(members: readonly MemberStanding[]): RolloutSentence {
   if (upToDate === members.length)
     return { text: `All ${upToDate} members are up to date.`, mood: 'good', ...about };
   const text = `${upToDate} of ${members.length} members ${upToDate === 1 ? 'is' : 'are'} up to date.`;
-  const working = `${applying} ${applying === 1 ? 'is' : 'are'} applying the new version.`;
+  const waiting = members.filter(({ window_opens_at }) => window_opens_at !== undefined).length;
+  const busy = applying - waiting;
+  const working = [
+    ...(busy > 0 ? [`${busy} ${busy === 1 ? 'is' : 'are'} applying the new version.`] : []),
+    ...(waiting > 0
+      ? [`${waiting} ${waiting === 1 ? 'waits for its window' : 'wait for their windows'}.`]
+      : []),
+  ].join(' ');
   return {
     ...(applying === 0 ? { text } : { text: `${text} ${working}`, heading: text }),
     mood: upToDate + applying === members.length ? 'working' : 'bad',

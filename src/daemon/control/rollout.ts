@@ -26,6 +26,7 @@ import {
   say,
   suspectsMax,
   troubleWords,
+  windowOfMember,
 } from '../../protocol/index.ts';
 import { momentText } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -225,6 +226,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const current = heard?.report.hash === newest.hash ? troubles : [];
   const groups = scene.groups.get(fingerprint);
   const healing = heard === null ? null : healingOf(heard.report);
+  const opensAt = windowOfMember(member, newest.hash);
   const words = describeMember({
     healing,
     state,
@@ -273,6 +275,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ...(scene.trialMembers.has(fingerprint) && { is_in_trial: true }),
     ...(current.some(({ code }) => code === 'on-probation') && { is_on_probation: true }),
     ...(heard?.report.hash === newest.hash && problems.includes('app-rolled-back') && { has_undone: true }),
+    ...(opensAt !== null && { window_opens_at: opensAt }),
     ...(healing !== null && {
       healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
     }),

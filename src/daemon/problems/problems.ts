@@ -118,9 +118,20 @@ function appProblems(parts: ControlSources): readonly Problem[] {
   const unhealthy = parts.system.healthRecords
     .unhealthy()
     .map(({ app, message }) => problemOf('app-unhealthy', { app, error: message }));
-  return [refused, failing, unhealthy, holds, misfits, differing(rows), shared(rows, parts.system)].flatMap(
-    (some) => some.slice(0, appProblemsMax),
-  );
+  const windows = [...parts.system.reporter.windows()].flatMap(([app, { param, state, wait }]): Problem[] => {
+    if (state.is === 'unreadable') return [problemOf('window-unreadable', app, param, state.reason)];
+    return wait === 'overdue' ? [problemOf('window-overdue', app, param)] : [];
+  });
+  return [
+    refused,
+    failing,
+    unhealthy,
+    holds,
+    windows,
+    misfits,
+    differing(rows),
+    shared(rows, parts.system),
+  ].flatMap((some) => some.slice(0, appProblemsMax));
 }
 
 function isUnreadableSecret(parts: ControlSources, name: string): boolean {

@@ -2,10 +2,17 @@
 import type { MemberStanding } from '../../operator/index.ts';
 import { type MemberRow, olderProgram, type Stand, type StandCounts } from '../contract.ts';
 
-export function standOf({ state, lost, has_undone, is_on_probation }: MemberStanding): Stand {
+export function standOf({
+  state,
+  lost,
+  has_undone,
+  is_on_probation,
+  window_opens_at,
+}: MemberStanding): Stand {
   if (lost === true) return 'lost';
   if (state === 'failing' && has_undone === true) return 'undid';
   if (state === 'applying' && is_on_probation === true) return 'probation';
+  if (window_opens_at !== undefined) return 'window';
   return state === 'up-to-date' ? 'follows' : state;
 }
 

@@ -51,6 +51,10 @@ export function findingsOf(call: Caller, wanted: Change, changed: Changed): Pick
   const findings = [
     ...emptyGroups(call, changed),
     ...doubtsOf(edit),
+    ...call.control.changes.windowFindings(
+      changed.after,
+      changed.changes.flatMap((one) => ('name' in one ? [one.name] : [])),
+    ),
     ...(usesApps(changed.after) ? appFindings(call, edit, changed) : []),
   ];
   return findings.length === 0 ? {} : { findings: findings.slice(0, findingsMax) };

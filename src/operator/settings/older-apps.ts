@@ -41,7 +41,7 @@ export function refuseOlderApps(
 }
 
 /** The fields of a definition that came with the feature `site`. */
-const newFields = ['diagnose'] as const;
+const newFields = ['window', 'diagnose'] as const;
 
 type Feature = 'records' | 'site';
 /** A member is listed once for each feature that its program lacks. */

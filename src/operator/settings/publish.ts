@@ -268,6 +268,9 @@ function describe(
     ...(readers.notes ?? []),
     ...lowRoomNotes(before, after),
     ...publishedListNotes(control, wanted),
+    ...(wanted.kind === 'settings' && wanted.derivedFrom === 'history'
+      ? control.changes.windowNotes(before, after)
+      : []),
     ...(refusal?.message.split('\n') ?? []).map((line) => `This change would be refused: ${line}.`),
   ];
   const concerns = control.changes.concerns(before, after, changes);

@@ -19,11 +19,12 @@ import { isFingerprint } from '../payload/names.ts';
 import { paramOfApp } from '../payload/signed-app.ts';
 import type { Payload, Place, ReportFacts, Value, Version } from '../types.ts';
 import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
-import type { JudgedMember } from './grove-verdicts.ts';
+import { type JudgedMember, windowOfMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
 import { isInTrouble, listedAppsOf } from './report-apps.ts';
 import { detailsOf, failsApartFrom, type ReportDetails } from './report-details.ts';
 import { listsName } from './report-params.ts';
+import { awaitedWindow } from './window-waits.ts';
 
 export interface AwaitedChange {
   readonly before: Payload;
@@ -59,6 +60,8 @@ export interface ChangeProgress {
   readonly overtaken: readonly string[];
   /** Params of the change with which apps of awaited members fail. Absent when there are none. */
   readonly failed_params?: readonly string[];
+  /** Present when all of `awaited` only wait for their maintenance windows: when each opens, in the same order. */
+  readonly windows_open_at?: readonly string[];
 }
 
 export const failedParamsMax = 32;
@@ -120,10 +123,12 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     holding.length > 0 && holding.every(({ member, names }) => hasRolledBack(member, names));
   const unconfirmed = isRolledBack ? 'rolled-back' : 'waiting';
   const isAway = ({ verdict, evidence }: JudgedMember) =>
-    awayStates.includes(verdict.state) && (evidence.heard?.report.seq ?? 0) < seq;
+    awayStates.includes(verdict.state) &&
+    ((evidence.heard?.report.seq ?? 0) < seq || awaitedWindow(evidence.heard?.report) !== null);
   const unawaited = (members: readonly JudgedMember[]) =>
     members.filter((member) => !awaited.has(member)).map(({ fp }) => fp);
   const failed = new Set(holding.flatMap(({ member, names }) => blamedAmong(member, names)));
+  const windows = holding.flatMap(({ member, names }) => windowOfMember(member, now.hash, names) ?? []);
   return {
     state: overtaken.size > 0 ? 'overtaken' : awaited.size > 0 ? unconfirmed : 'confirmed',
     awaited: [...awaited].map(({ fp }) => fp),
@@ -133,6 +138,7 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     failing_otherwise: unawaited(now.members.filter(({ verdict }) => verdict.state === 'failing')),
     overtaken: [...overtaken],
     ...(failed.size > 0 && { failed_params: [...failed].slice(0, failedParamsMax) }),
+    ...(windows.length > 0 && windows.length === holding.length && { windows_open_at: windows }),
   };
 }
 
@@ -340,7 +346,9 @@ function hasRolledBack({ verdict, evidence }: JudgedMember, names: readonly stri
   if (heard === null || verdict.state !== 'failing') return false;
   // A secret whose key is on its way does not fit either, for a moment.
   const isFinal = (code: string) =>
-    code === 'app-rolled-back' || (code === 'mapping-incompatible' && !lacksKey);
+    code === 'app-rolled-back' ||
+    code === 'window-unreadable' ||
+    (code === 'mapping-incompatible' && !lacksKey);
   return detailsOf(heard.report).troubles.some(
     ({ code, params = [] }) => isFinal(code) && params.some((name) => names.includes(name)),
   );

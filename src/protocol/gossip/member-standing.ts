@@ -17,6 +17,7 @@ import { appObstacle } from './app-readiness.ts';
 import { type Loss, timestampStepMs } from './member-losses.ts';
 import { detailsOf, knowsLevels, lacksCapacity } from './report-details.ts';
 import { isFailing, type ReportHistory } from './report-history.ts';
+import { awaitedWindow } from './window-waits.ts';
 
 export { type HeardReport, travelMsMax } from './member-losses.ts';
 
@@ -258,7 +259,8 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
 /** A higher number alone confirms nothing: it may be that of a losing line. */
 function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted): boolean {
   const isOfLine = versions.some((version) => version.seq >= seq && version.hash === report.hash);
-  return isOfLine && stateOfApps(report) === 'up-to-date';
+  // A change that waits for its window has not run, and so has cut nobody off.
+  return isOfLine && (stateOfApps(report) === 'up-to-date' || awaitedWindow(report) !== null);
 }
 
 /** Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that publish. */

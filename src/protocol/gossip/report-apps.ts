@@ -3,7 +3,8 @@
  *
  * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
  * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
- * first params, the start of its signed definition's digest, and the digests of its other params. The version is empty when it is that of the report.
+ * first params, the start of its signed definition's digest, the digests of its other params, and its place in the field `windows`.
+ * The version is empty when it is that of the report.
  * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
@@ -51,6 +52,10 @@ export interface ListedApp {
   /** One of the last ten health checks has failed, or else an earlier one of the last day. */
   readonly failsChecks?: true;
   readonly failedChecks?: true;
+  /** `opensAt`: RFC 3339 with the member's offset, while the window is closed. */
+  readonly window?: { readonly param: string; readonly opensAt?: string };
+  /** A change waits for the window, and the app has no other trouble. */
+  readonly awaitsWindow?: true;
 }
 
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
@@ -74,7 +79,13 @@ const digestDigits = 12;
 const addressesMax = 2;
 const reasonLetter = 'o';
 /** They follow `reasonLetter`, which version 0.3.0 looks for in the third place. */
-const flagLetters = { hasOwnReason: 'g', tellsLeader: 't', failsChecks: 'f', failedChecks: 'e' } as const;
+const flagLetters = {
+  hasOwnReason: 'g',
+  tellsLeader: 't',
+  failsChecks: 'f',
+  failedChecks: 'e',
+  awaitsWindow: 'w',
+} as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */
 const noOthers = '-';
@@ -104,14 +115,16 @@ export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp):
 // g[impl report.app-list]
 /** The list of the first `count` apps. Even with `none`, an app in trouble has its first params, whose values an operator will ask for. */
 export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
+  const windows = [...new Set(own.apps.slice(0, count).flatMap((listed) => windowText(listed) ?? []))];
   const entries = own.apps.slice(0, count).map((listed) => {
     const { alsoFollows: _others, ...first } = listed;
     const shortened = params === 'first' || isInTrouble(listed) ? first : { ...first, follows: '' };
-    return entryOf(params === 'all' ? listed : shortened, own.seq);
+    return entryOf(params === 'all' ? listed : shortened, own.seq, windows);
   });
   return {
     runs: [...entries, ...(params === 'none' ? [withoutParams] : [])].join(),
     runs_cut: own.cutCount + own.apps.length - count || undefined,
+    windows: windows.join() || undefined,
   };
 }
 
@@ -128,7 +141,30 @@ export function hostFields({ hostname, addresses = [] }: ListedApps): ReportFiel
   };
 }
 
-function entryOf(listed: ListedApp, reportSeq: number): string {
+function windowText({ window }: ListedApp): string | undefined {
+  return window && `${window.param} ${window.opensAt ?? ''}`.trim();
+}
+
+/** The windows of a member's apps. Much cheaper than reading its list of apps. */
+export function windowsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): readonly ListedApp['window'][] {
+  const { windows } = stateFieldsOf(report);
+  return typeof windows === 'string' ? windows.split(',', listedAppsMax).map(readWindowText) : [];
+}
+
+function readWindowText(text: string): ListedApp['window'] {
+  const [param = '', opensAt] = text.split(' ');
+  return isName(param) ? { param, ...(isLocalTimestamp(opensAt) && { opensAt }) } : undefined;
+}
+
+export function isLocalTimestamp(value: Json | undefined): value is string {
+  return (
+    typeof value === 'string' &&
+    /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[+-]\d\d:\d\d$/.test(value) &&
+    !Number.isNaN(Date.parse(value))
+  );
+}
+
+function entryOf(listed: ListedApp, reportSeq: number, windows: readonly string[]): string {
   const { app, state, health, seq, follows, alsoFollows, digest = '', sealedReason } = listed;
   const raised = flags.map((flag) => (listed[flag] ? flagLetters[flag] : '')).join('');
   const version = seq === reportSeq ? '' : (seq ?? 0);
@@ -139,6 +175,7 @@ function entryOf(listed: ListedApp, reportSeq: number): string {
     follows,
     digest.slice(0, digestDigits),
     alsoFollows === '' ? noOthers : (alsoFollows ?? ''),
+    windows.indexOf(windowText(listed) ?? '') + 1 || '',
   ];
   return parts.join(':').replace(/:+$/, '');
 }
@@ -175,8 +212,9 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   if (lacksParams) entries.pop();
   const byApp = paramsOfReport(fields).params?.byApp;
   const apps = new Map<string, ListedApp>();
+  const windows = windowsOf(fields);
   for (const [index, entry] of entries.slice(0, listedAppsMax).entries()) {
-    const listed = readEntry(entry, seq, Array.isArray(reasons) ? reasons[index] : '');
+    const listed = readEntry(entry, seq, Array.isArray(reasons) ? reasons[index] : '', windows);
     if (listed === null) continue;
     const digests = byApp?.get(listed.app);
     const cut = lacksParams && !isInTrouble(listed) && ({ areParamsCut: true } as const);
@@ -193,8 +231,15 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
 
 const [states, healths] = [byLetter(stateLetters), byLetter(healthLetters)];
 
-function readEntry(entry: string, reportSeq: number, sealedReason: Json | undefined): ListedApp | null {
-  const [app = '', letters = '', version = '', follows = '', digest = '', others = ''] = entry.split(':');
+function readEntry(
+  entry: string,
+  reportSeq: number,
+  sealedReason: Json | undefined,
+  windows: readonly ListedApp['window'][],
+): ListedApp | null {
+  const [app = '', letters = '', version = '', follows = '', digest = '', others = '', place] =
+    entry.split(':');
+  const window = windows[Number(place) - 1];
   const [state, health] = [states.get(letters.charAt(0)), healths.get(letters.charAt(1))];
   if (!isName(app) || state === undefined || health === undefined || !/^\d{0,15}$/.test(version)) return null;
   const hasReason = typeof sealedReason === 'string' && sealedReason !== '';
@@ -209,6 +254,7 @@ function readEntry(entry: string, reportSeq: number, sealedReason: Json | undefi
       flags.flatMap((flag) => (letters.includes(flagLetters[flag], 2) ? [[flag, true]] : [])),
     ),
     ...(/^[0-9a-f]{12}$/.test(digest) && { digest }),
+    ...(window && { window }),
     ...(hasReason && { sealedReason }),
     ...(!hasReason && letters.charAt(2) === reasonLetter && { isReasonCut: true }),
   };

@@ -8,7 +8,7 @@ import { type RecoveryKeyPlace, readRecoveryKeyPlace } from '../leaders/recovery
 import { isFingerprint, isName } from '../payload/names.ts';
 import { type ReportedSigners, readReportedSigners } from '../signers/reported-signers.ts';
 import type { Json, ReportFacts } from '../types.ts';
-import { type OwnApps, stateFieldsOf } from './report-apps.ts';
+import { isLocalTimestamp, type OwnApps, stateFieldsOf } from './report-apps.ts';
 import type { ReportFields } from './report-attachments.ts';
 import { type AssignedParams, expandedList, paramsOfReport } from './report-derived.ts';
 import type { Healing } from './report-healing.ts';
@@ -40,6 +40,9 @@ export interface AppTrouble {
   readonly count?: number;
   /** Names of the params concerned. */
   readonly params?: readonly string[];
+  /** The param of the window that the app waits for, and when that opens: RFC 3339 with the member's offset. */
+  readonly window?: string;
+  readonly opens_at?: string;
 }
 
 /** The apps of a trial's member that follow a param which the trial changes. */
@@ -240,7 +243,7 @@ function readUpstream(value: Json | undefined): Pick<ReportDetails, 'upstream'> 
 
 function readTrouble(value: Json): AppTrouble[] {
   if (!isObject(value)) return [];
-  const { app, code, step, exit, count } = value;
+  const { app, code, step, exit, count, window, opens_at } = value;
   if (!isText(app) || !isName(app) || !isWord(code)) return [];
   const params = listOf(value.params, troubleParamsMax).filter(isText).filter(isName);
   return [
@@ -251,6 +254,7 @@ function readTrouble(value: Json): AppTrouble[] {
       ...(isCount(exit) ? { exit } : {}),
       ...(isCount(count) ? { count } : {}),
       ...(params.length > 0 ? { params } : {}),
+      ...(isText(window) && isName(window) && isLocalTimestamp(opens_at) && { window, opens_at }),
     },
   ];
 }

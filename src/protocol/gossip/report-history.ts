@@ -69,7 +69,14 @@ function goesOn(one: Report, other: Report): boolean {
     return later.some(({ app, code }) => app === earlier.app && code === earlier.code);
   }
   const hasSameApps = one.apps.failing === other.apps.failing && one.apps.waiting === other.apps.waiting;
-  return one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
+  const isSame = one.hash === other.hash && hasSameApps && one.problems.join() === other.problems.join();
+  // A trial's patience begins when the window opens.
+  return isSame && windowWaitsOf(one) === windowWaitsOf(other);
+}
+
+function windowWaitsOf(report: Report): number {
+  const listed = report.apps.waiting === 0 ? null : listedAppsOf(report);
+  return listed?.apps.filter(({ awaitsWindow }) => awaitsWindow).length ?? 0;
 }
 
 export function hasPassed(report: Pick<ReportFacts, 'seq' | 'apps' | 'problems'>): boolean {

@@ -9,7 +9,7 @@ import { paramOfApp } from '../payload/signed-app.ts';
 import type { ReportFacts, Retry } from '../types.ts';
 import { cannotRunAny } from './app-readiness.ts';
 import type { ChangeProgress, GroveNow } from './change-progress.ts';
-import type { JudgedMember } from './grove-verdicts.ts';
+import { type JudgedMember, windowOfMember } from './grove-verdicts.ts';
 import { holdsUpWait } from './member-standing.ts';
 import { isInTrouble, listedApp, listedAppsOf } from './report-apps.ts';
 import { type AppTrouble, detailsOf, failsApartFrom, troubleParamsMax } from './report-details.ts';
@@ -53,16 +53,20 @@ export function judgeRetry(retry: Retry, now: Omit<GroveNow, 'payloadOf'>): Chan
   const isAsked = askedBy(retry, now.payload);
   const asked = now.members
     .filter(({ fp }) => isAsked(fp))
-    .map((member) => ({ fp: member.fp, outcome: outcomeOf(member, retry, now.hash) }));
+    .map((member) => ({ fp: member.fp, member, outcome: outcomeOf(member, retry, now.hash) }));
   const having = (...outcomes: readonly Outcome[]) =>
     asked.filter(({ outcome }) => outcomes.includes(outcome)).map(({ fp }) => fp);
   const awaited = having('open', 'failed');
+  const windows = asked.flatMap(
+    ({ member, outcome }) => (outcome === 'open' && windowOfMember(member, now.hash)) || [],
+  );
   return {
     state: awaited.length === 0 ? 'confirmed' : having('open').length > 0 ? 'waiting' : 'rolled-back',
     awaited,
     away: having('away'),
     failing_otherwise: having('fails-otherwise'),
     overtaken: [],
+    ...(windows.length > 0 && windows.length === awaited.length && { windows_open_at: windows }),
   };
 }
 
@@ -86,7 +90,9 @@ function outcomeOf(member: JudgedMember, { app, on, seq, restart }: Retry, hash:
     // An older program reports no trouble for a signed app that it lacks.
     const signed = app === undefined ? (evidence.assigned ?? []) : [paramOfApp(app)];
     if (cannotRetry(member) && cannotRunAny(evidence, signed)) return 'failed';
-    if (codes.length === 0) return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
+    // A restart takes no change that waits for a window.
+    if (codes.length === 0 || (restart && listedApp(report, app)?.awaitsWindow))
+      return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
     const isLasting = codes.every((code) => lastingCodes.includes(code));
     return isLasting || (cannotRetry(member) && verdict.state === 'failing') ? 'failed' : 'open';
   }

@@ -5,6 +5,7 @@ import type { MemberReason, ProblemEntry } from '../problems/problem-table.ts';
 import { at, ctlStep, type Machine, runOn, say, type Wording } from '../problems/wording.ts';
 import type { ListedApp } from './report-apps.ts';
 import type { AppTrouble } from './report-details.ts';
+import { openingText } from './window-waits.ts';
 
 /** Why an app waits, where that is no problem of its node. `problemTable` has the words of the other codes. */
 const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
@@ -14,6 +15,7 @@ const waits: { readonly [code: string]: ProblemEntry['ofApp'] } = {
   }),
   'on-probation': ({ app }) => ({ reason: `${app} has the new values, and is on probation`, next: null }),
   changing: ({ app }) => ({ reason: `${app} is taking the new values`, next: null }),
+  'window-closed': ({ app, window }) => ({ reason: `${app} waits for its window${window}`, next: null }),
   'key-awaited': ({ app, names }) => ({ reason: `${app} waits for the key of ${names}`, next: null }),
   'health-awaited': ({ app }) => ({
     reason: `the health check of ${app} has to pass again`,
@@ -44,12 +46,13 @@ export function troubleReason(
   trouble: AppTrouble,
   member: Machine = { on: 'member' },
 ): Required<MemberReason> {
-  const { app, code, count = 1, params = [] } = trouble;
+  const { app, code, count = 1, params = [], opens_at } = trouble;
+  const window = opens_at === undefined ? '' : ` ${trouble.window} (opens ${openingText(opens_at)})`;
   const words = Object.hasOwn(waits, code) ? waits[code] : problemEntry(code)?.ofApp;
   if (words === undefined) return { form: 'app', reason: `${app} reports ${code}`, next: seeFleet(app) };
   return {
     form: 'app',
-    ...words({ app, count, names: params.join(', '), failure: failedStep(trouble) }, member),
+    ...words({ app, count, window, names: params.join(', '), failure: failedStep(trouble) }, member),
   };
 }
 

@@ -60,6 +60,8 @@ export interface ReportedApp {
   readonly count: number;
   /** "on_change exited with 3". */
   readonly failure: string | null;
+  /** To follow the word "window": its name, and when it opens. */
+  readonly window: string;
 }
 
 type AppFailure = { readonly app: string; readonly error: string };
@@ -68,6 +70,7 @@ type Following = { readonly app: string; readonly appParam: string };
 /** Names of one kind in a message. */
 const namedMax = 10;
 const emptyDefault = 'An app param that needs no value gets default_value: "" in its definition';
+const windowExamples = 'hours such as "Mon-Fri 19:00-06:00", or "always"';
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
 /** The entry for one reason why a member does not take a signed definition. */
@@ -352,6 +355,28 @@ export const problemTable = {
     ofApp: ({ app, names }) => ({
       reason: `${app} follows ${names}, which the grove does not have for this member`,
       next: say`set the param on the leader, correct the name that ${app} follows, or give an optional app param default_value: ""`,
+    }),
+  },
+  'window-unreadable': {
+    gravity: 'warning',
+    title: 'A maintenance window cannot be read',
+    words: (app: string, param: string, reason: string) =>
+      say`changes of ${app} wait, because its window ${param} ${reason}. A window is a param of the grove with ${windowExamples}`,
+    memberIs: 'failing',
+    ofApp: ({ app, names }) => ({
+      reason: `${app} takes no change without its window ${names}`,
+      next: say`set ${names} to ${windowExamples}`,
+    }),
+  },
+  'window-overdue': {
+    gravity: 'warning',
+    title: 'A change has waited eight days for its window',
+    words: (app: string, param: string) =>
+      say`a change of ${app} has waited eight days for the window ${param}. On the leader, set ${param} to hours in which this machine is on`,
+    memberIs: 'failing',
+    ofApp: ({ app, window }) => ({
+      reason: `${app} has waited eight days for its window${window}`,
+      next: say`set that window to hours in which the machine is on`,
     }),
   },
   'file-shared': {

@@ -97,7 +97,8 @@ export function advanceBake(
       isNew: isNew(fingerprint),
       hasRun: isWell || before?.hasRun === true,
       mayRestart:
-        !isWell && (before === undefined || (before.mayRestart && !isRestart(before.process, process))),
+        !isWell &&
+        (before === undefined || tries === '' || (before.mayRestart && !isRestart(before.process, process))),
     };
   };
   return {

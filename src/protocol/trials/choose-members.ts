@@ -3,6 +3,7 @@ import type { JudgedMember } from '../gossip/grove-verdicts.ts';
 import { listedAppsOf } from '../gossip/report-apps.ts';
 import { detailsOf, knowsLevels } from '../gossip/report-details.ts';
 import { listsName } from '../gossip/report-params.ts';
+import { appsWithClosedWindow } from '../gossip/window-waits.ts';
 import type { Payload, Place, Wave, Widening } from '../types.ts';
 import {
   appsFollowing,
@@ -31,7 +32,13 @@ export interface FirstWave extends Coverage {
 }
 
 /** Codes with which an app waits for the operator of its machine. */
-export const needsOperator: readonly string[] = ['on-hold', 'not-installed', 'value-missing'];
+export const needsOperator: readonly string[] = [
+  'on-hold',
+  'not-installed',
+  'value-missing',
+  'window-unreadable',
+  'window-overdue',
+];
 
 // g[impl trial.choice]
 /** `wanted`: fingerprints, or how many members are to try each changed place. */
@@ -147,6 +154,11 @@ function drawbacksOf(
     details?.troubles.some(({ code }) => needsOperator.includes(code)) === true,
     !places.some(({ name }) => listsName(details?.checked ?? '', name)),
     unsteady.some(({ app }) => tried.has(app)),
+    // g[impl window.trial]
+    appsWithClosedWindow(
+      evidence.heard?.report,
+      places.map(({ name }) => name),
+    ).length > 0,
     unsteady.length > 0,
     payload.standby?.some(({ leader_fp }) => leader_fp === fp) === true,
     verdict.state === 'failing',

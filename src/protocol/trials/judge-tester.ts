@@ -16,10 +16,12 @@ export interface TrialMember {
   readonly state: TrialMemberState;
   /** The state in words, without the label. */
   readonly text: string;
+  /** The member only waits for its maintenance window, which opens then. */
+  readonly window_opens_at?: string;
 }
 
 /** `isDoubt`: waiting longer will not do, and an operator has to decide. `isOfApp`: the member is not the subject of `text`. */
-type Finding = Pick<TrialMember, 'state' | 'text'> & {
+type Finding = Pick<TrialMember, 'state' | 'text' | 'window_opens_at'> & {
   readonly isDoubt?: boolean;
   readonly isOfApp?: boolean;
 };
@@ -113,10 +115,15 @@ function judgeOne(
     text,
     isDoubt: waitedMs >= patienceMs,
   });
-  if (verdict.cause === 'restarted') return waits('has started again, and has not reported since');
+  if (verdict.cause === 'restarted' && apps?.trouble?.code !== 'window-closed')
+    return waits('has started again, and has not reported since');
   if (apps === null) return waits('cannot say how its apps stand', trialAnswerMs);
   if (apps.waiting > 0) {
     const { text, isOfApp } = appsWords(apps, 'an app is taking the new values');
+    // g[impl window.trial]
+    // The member bounds this wait itself, with `window-overdue`.
+    if (apps.trouble?.code === 'window-closed' && apps.trouble.opens_at !== undefined)
+      return { state: 'waiting', text, isOfApp, window_opens_at: apps.trouble.opens_at };
     const patienceMs = needsOperator.includes(apps.trouble?.code ?? '') ? trialAnswerMs : undefined;
     return { ...waits(text, patienceMs), isOfApp };
   }

@@ -233,7 +233,11 @@ function sightingOf(tester: Tester, changed: ChangedPlaces): Sighting {
     fingerprint,
     isWell: isWell(tester),
     isSilent: state === 'silent',
-    tries: followedPlaces(tester, changed).map(placeKey).join(),
+    // Before its window opens, a member's restarts and failed checks say nothing about the tried values.
+    tries:
+      apps?.trouble?.code === 'window-closed' && apps.followed === 0
+        ? ''
+        : followedPlaces(tester, changed).map(placeKey).join(),
     process:
       report === null || apps === null
         ? null
@@ -286,6 +290,12 @@ function asJudgement(trial: Trial, testers: readonly Tester[], outcome: Outcome)
     question: questionOf(trial),
     ...outcome,
     reason: outcome.reason?.slice(0, reasonCharactersMax) ?? null,
-    members: testers.map(({ fp: fingerprint, label, state, text }) => ({ fingerprint, label, state, text })),
+    members: testers.map(({ fp: fingerprint, label, state, text, window_opens_at }) => ({
+      fingerprint,
+      label,
+      state,
+      text,
+      ...(window_opens_at !== undefined && { window_opens_at }),
+    })),
   };
 }

@@ -3,6 +3,7 @@
 import type { Check } from '../world/world.ts';
 import { appliedIsVerified } from './applied-is-verified.ts';
 import { boundParamsFollow } from './bound-params-follow.ts';
+import { changesInWindow } from './changes-in-window.ts';
 import { claimsAreStored } from './claims-are-stored.ts';
 import { endedTokensStayEnded } from './ended-tokens-stay-ended.ts';
 import { everybodyCurrent } from './everybody-current.ts';
@@ -57,6 +58,7 @@ export function standardChecks(): readonly Check[] {
     promotedAfterBake(),
     oneCommandAnApp(),
     phasesFollowArrows(),
+    changesInWindow(),
     filesAreGood(),
     healedWaits(),
     serviceRunsWhatWorked(),

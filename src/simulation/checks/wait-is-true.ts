@@ -3,7 +3,14 @@
  * change of a plain value as the command does, and compares a success with the commands that ran on the machines.
  */
 import { verdictsOf } from '../../../actors/index.ts';
-import { type AwaitedChange, detailsOf, isSealed, judgeChange, listsName } from '../../protocol/index.ts';
+import {
+  type AwaitedChange,
+  detailsOf,
+  isSealed,
+  judgeChange,
+  listsName,
+  windowsOf,
+} from '../../protocol/index.ts';
 import type { Payload, Value } from '../../protocol/types.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -99,5 +106,7 @@ function gets({ fingerprint }: SimulatedNode, value: Value, { before, after }: A
 function isKnownFollower(leader: SimulatedNode, node: SimulatedNode, name: string): boolean {
   if (node === leader) return node.store.apps.followedParams().includes(name);
   const report = knownReports(leader).get(node.fingerprint)?.report;
-  return report !== undefined && listsName(detailsOf(report).follows, name);
+  // No command gets the hours of a window.
+  if (report === undefined || windowsOf(report).some((window) => window?.param === name)) return false;
+  return listsName(detailsOf(report).follows, name);
 }

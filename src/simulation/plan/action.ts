@@ -157,6 +157,7 @@ export type AppDeed =
       readonly secrets?: readonly string[];
       readonly installs?: boolean;
       readonly confirms?: boolean;
+      readonly window?: string;
     })
   /** The node is killed or loses power after so many steps of changes and undos, and starts again half a second later. */
   | (OfApp<'crash-in-change'> & { readonly after: number; readonly power: boolean })

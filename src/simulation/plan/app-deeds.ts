@@ -126,6 +126,7 @@ function definitionOf(deed: Extract<AppDeed, { do: 'create-app' }>): AppDefiniti
     render: [],
     signal: null,
     restart: null,
+    ...(deed.window !== undefined && { window: deed.window }),
   };
 }
 

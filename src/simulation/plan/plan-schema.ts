@@ -115,6 +115,7 @@ const actionSchema = z.discriminatedUnion('do', [
     secrets: z.array(name).max(paramsMax).optional(),
     installs: z.boolean().optional(),
     confirms: z.boolean().optional(),
+    window: z.string().optional(),
   }),
   ofApp('crash-in-change', { after: z.int().min(0).max(actionsMax), power: z.boolean() }),
   ofApp('install-app', {}),

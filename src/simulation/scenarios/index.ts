@@ -45,6 +45,7 @@ import { secondFaults, unwellServices } from './services.ts';
 import { signedApps } from './signed-apps.ts';
 import { tokensEnd } from './tokens.ts';
 import { groupsAndTrials, trialEvidence } from './trials.ts';
+import { maintenanceWindows } from './windows.ts';
 
 export type { ExpectedFailure, Scenario, Script } from './scenario.ts';
 
@@ -94,6 +95,7 @@ export const scenarios: readonly Scenario[] = [
   secondFaults,
   unwellServices,
   modelledMachines,
+  maintenanceWindows,
   fullDisks,
   slowDisks,
   ...leaderChanges,

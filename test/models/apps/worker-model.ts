@@ -151,6 +151,7 @@ const timedPhases: { readonly [label: string]: TimedPhase } = {
   promoted: { phase: 'promoted' },
   'rolled back': { phase: 'undone' },
   held: { phase: 'stopped', holdMs: null },
+  'outside its window': { phase: 'settled', windowMs: 60_000 },
   'held for an hour': { phase: 'settled', holdMs: 3_600_000 },
 };
 
@@ -269,6 +270,7 @@ const doing: { readonly [state: string]: AppMemory['doing'] } = {
   recovering: 'stopping leftovers',
   'free.idle': 'nothing',
   'free.waiting': 'nothing',
+  'free.awaitingWindow': 'nothing',
   deciding: 'changing',
   'judging.recording': 'judging',
   'judging.unrecorded': 'to be judged',

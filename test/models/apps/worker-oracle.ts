@@ -367,6 +367,8 @@ function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], af
   const again = (failed || installAgain) && timedPhase?.probationMs === undefined;
   const pauseMs = waitMs ?? (again ? waitAfter(tries) : (timedPhase?.holdMs ?? null));
   judgeWait('pause', doing === 'nothing' ? pauseMs : null, { begins, rows, after });
+  const windowMs = doing === 'nothing' && pauseMs === null ? (timedPhase?.windowMs ?? null) : null;
+  judgeWait('windowLook', windowMs, { begins, rows, after });
   judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
 }
 

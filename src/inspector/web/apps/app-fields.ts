@@ -7,6 +7,7 @@ const states: { readonly [State in App['state']]: { readonly word: string; reado
   idle: { word: 'ready', tone: 'good' },
   operating: { word: 'runs a command', tone: 'busy' },
   retrying: { word: 'failed, tries again', tone: 'bad' },
+  waiting: { word: 'waits for its window', tone: 'quiet' },
   held: { word: 'on hold', tone: 'bad' },
   probation: { word: 'on probation', tone: 'busy' },
   undoing: { word: 'undoes a change', tone: 'busy' },

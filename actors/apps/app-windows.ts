@@ -1,0 +1,127 @@
+/** The maintenance windows of this node's apps by its wall clock, and since when a change has waited for each. */
+import { type AppSigns, localTimestamp, readWindow, windowAt } from '../../src/apps/rules/index.ts';
+import { parseTimestamp } from '../../src/protocol/index.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import type { Inbox } from '../inbox.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import type { Timer } from '../timers.ts';
+
+export type WindowState =
+  | { readonly is: 'open'; readonly untilMs: number }
+  | { readonly is: 'closed'; readonly untilMs: number; readonly opensAt: string }
+  /** `reason` ends a sentence that begins with the param's name. */
+  | { readonly is: 'unreadable'; readonly reason: string };
+
+export interface AppWindow {
+  readonly param: string;
+  readonly state: WindowState;
+  /** Of a change; null when none waits. */
+  readonly wait: 'waiting' | 'overdue' | null;
+}
+
+/** No timer notices that the clock or the time zone was set, so the wall clock is read this often. */
+export const windowLookMs = 60_000;
+const dayMs = 24 * 60 * 60_000;
+/** Every window opens within a week. */
+const overdueMs = 8 * dayMs;
+
+export class AppWindows {
+  readonly #ports: Pick<NodePorts, 'store' | 'clock' | 'host'>;
+  readonly #log: GroveLog;
+  #owner: { readonly timer: Timer; readonly changed: () => void } | null = null;
+  #seen = '[]';
+
+  constructor(ports: Pick<NodePorts, 'store' | 'clock' | 'host'>, log: GroveLog) {
+    this.#ports = ports;
+    this.#log = log;
+  }
+
+  // g[impl window.clock] g[impl window.unreadable]
+  stateOf(param: string): WindowState {
+    const { store, clock, host } = this.#ports;
+    const hours = readWindow(store.apps.groveParam(param));
+    if (!hours.ok) return { is: 'unreadable', reason: hours.reason };
+    if (clock.now() < this.#publishedMs() - dayMs)
+      return { is: 'unreadable', reason: "cannot be used until the machine's clock is set" };
+    const offsetAt = host.timeZone();
+    const { isOpen, untilMs } = windowAt(hours.value, clock.now(), offsetAt);
+    return isOpen
+      ? { is: 'open', untilMs }
+      : { is: 'closed', untilMs, opensAt: localTimestamp(untilMs, offsetAt) };
+  }
+
+  /** By app. A definition that waits brings its own window. Outside a grove there are none. */
+  all(): ReadonlyMap<string, AppWindow> {
+    const { store, clock } = this.#ports;
+    if (store.apps.appsCount() === 0 || store.apps.groveId() === null) return new Map();
+    const states = new Map<string, WindowState>();
+    const windows = new Map<string, AppWindow>();
+    const add = (app: string, param: string, wait: AppWindow['wait']) => {
+      const state = states.get(param) ?? this.stateOf(param);
+      states.set(param, state);
+      windows.set(app, { param, state, wait: state.is === 'open' ? null : wait });
+    };
+    for (const { app, param } of store.apps.windowParams()) add(app, param, null);
+    for (const { app, param, sinceMs } of store.notes().windowWaits ?? [])
+      add(app, param, clock.now() - sinceMs < overdueMs ? 'waiting' : 'overdue');
+    return windows;
+  }
+
+  // g[impl window.overdue]
+  /** A change of the app waits for the window `param`, or with null no longer does. Newer values do not make the wait younger. */
+  noteWait(app: string, param: string | null): void {
+    const { store, clock } = this.#ports;
+    const waits = store.notes().windowWaits ?? [];
+    const known = waits.find((wait) => wait.app === app);
+    const others = waits.filter((wait) => wait !== known);
+    if (param === null) {
+      if (known !== undefined) store.keepNotes({ windowWaits: others });
+      return;
+    }
+    // A clock that is behind must not make the wait old, and one that was ahead must not keep it young.
+    const nowMs = Math.max(clock.now(), this.#publishedMs());
+    const sinceMs = Math.min(known?.sinceMs ?? nowMs, nowMs);
+    if (known?.param !== param || known.sinceMs !== sinceMs)
+      store.keepNotes({ windowWaits: [...others, { app, param, sinceMs }] });
+  }
+
+  // g[impl window.reported]
+  /** Calls `changed` when a window opens or closes, also while no change waits: the leader chooses a trial's members by that. */
+  start(inbox: Inbox, changed: () => void): void {
+    this.#owner = { timer: inbox.timer(this.#ports.clock, 'windows.due'), changed };
+    this.#look();
+  }
+
+  /** An app has a window. A node without windows has no timer. */
+  watch(): void {
+    const delayMs = windowLookMs - (this.#ports.clock.now() % windowLookMs);
+    if (this.#owner?.timer.isSet === false) this.#owner.timer.set(delayMs, () => this.#look());
+  }
+
+  #look(): void {
+    const windows = whenStoreFails<readonly AppWindow[] | undefined>(
+      () => [...this.all().values()],
+      (detail) => void this.#log.warn('the windows of apps could not be read', { detail }),
+    );
+    if (windows?.length !== 0) this.watch();
+    const seen = JSON.stringify(
+      windows?.map(({ state, wait }) => state.is === 'open' || [state, wait]) ?? [],
+    );
+    if (seen !== this.#seen) this.#owner?.changed();
+    this.#seen = seen;
+  }
+
+  /** The right time is no earlier than the date of the version in force. */
+  #publishedMs(): number {
+    return parseTimestamp(this.#ports.store.inForce()?.payload.created_at ?? '') ?? 0;
+  }
+}
+
+export function windowSigns(window: AppWindow | undefined): AppSigns {
+  if (window === undefined) return {};
+  const { param, state, wait } = window;
+  if (state.is === 'unreadable') return { unreadableWindow: { params: [param] } };
+  if (state.is === 'open' || wait === null) return {};
+  const details = { window: param, opens_at: state.opensAt };
+  return wait === 'overdue' ? { overdueWindow: details } : { closedWindow: details };
+}

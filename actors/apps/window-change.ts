@@ -1,0 +1,88 @@
+/** What an app's maintenance window means for one decision. `src/apps/rules/window-gate.ts` has the rule. */
+import type { GroveEvent } from '../../machines/grove-events.ts';
+import { type Occasion, type WindowGate, windowGate } from '../../src/apps/rules/index.ts';
+import type { AppRow } from '../../src/ports/index.ts';
+import type { Needs } from '../node-resources.ts';
+import { readApp } from './app-values.ts';
+import { type WindowState, windowLookMs } from './app-windows.ts';
+import { isLastGood } from './last-good.ts';
+import type { BegunChange } from './redefine-app.ts';
+import { areFirstValues } from './urgent-values.ts';
+
+type WindowNeeds = Needs<'windows' | 'pace', 'store' | 'clock' | 'signer' | 'secrets'>;
+
+export interface ChangeWindow {
+  readonly param: string;
+  readonly state: WindowState;
+  readonly gate: WindowGate | null;
+}
+
+/** Null for an app without a window. `begun` and `occasion` have all the grove's news. */
+export function windowOf(
+  parts: WindowNeeds,
+  row: AppRow,
+  begun: BegunChange,
+  occasion: Occasion,
+): ChangeWindow | null {
+  const { apps } = parts.ports.store;
+  const { name: app, window: param } = begun.held.definition;
+  if (param === undefined || apps.groveId() === null) return null;
+  parts.windows.watch();
+  const state = parts.windows.stateOf(param);
+  // A hold may end at any hour, so a held app takes no values either.
+  if (state.is === 'open' && row.hold === null) return { param, state, gate: null };
+  // An app may have run with its defaults before its machine joined the grove.
+  if (
+    !occasion.bringsDefinition &&
+    apps.listing.rows([app], 1)[0]?.runsSeq === null &&
+    areFirstValues(parts, begun)
+  )
+    return { param, state, gate: null };
+  const [last] = apps.operations(app, 1);
+  const gate = windowGate(row, occasion, {
+    isLastGood: isLastGood(parts, row, readApp(parts, row)),
+    isHalfDone: last?.state === 'interrupted' || (last?.reason === 'prepare' && last.state === 'succeeded'),
+  });
+  return { param, state, gate };
+}
+
+/** The change without the pending values that wait. A mapping that an operator makes on site gets its first value. */
+export function behindGate(begun: BegunChange, { passing }: WindowGate): BegunChange {
+  const taken = [...passing, ...(begun.redefinition?.mapped ?? []).map(({ appParam }) => appParam)];
+  return { ...begun, waiting: begun.waiting.filter(({ appParam }) => taken.includes(appParam)) };
+}
+
+// g[impl window.spread]
+/** The spread ends a minute before the window does, because a timer may be late. */
+export function spreadMsMax({ ports }: WindowNeeds, window: ChangeWindow | null): number | undefined {
+  return window?.state.is === 'open'
+    ? Math.max(0, window.state.untilMs - ports.clock.now() - windowLookMs)
+    : undefined;
+}
+
+/** Begins, continues or ends the app's wait. Returns the events of its beginning. `leavesNews`: a later decision judges the grove's news. */
+export function noteWindow(
+  { ports, pace, windows }: WindowNeeds,
+  app: string,
+  window: ChangeWindow | null,
+  leavesNews: boolean,
+): readonly GroveEvent[] {
+  const { store, clock } = ports;
+  const notes = pace.of(app);
+  const wasWaiting = notes.windowMs !== undefined;
+  notes.windowMs = undefined;
+  if (!window?.gate) {
+    if (!leavesNews) windows.noteWait(app, null);
+    return [];
+  }
+  const { param, state } = window;
+  windows.noteWait(app, param);
+  const leftMs = state.is === 'closed' ? state.untilMs - clock.now() : windowLookMs;
+  notes.windowMs = Math.max(0, Math.min(windowLookMs, Math.ceil(leftMs)));
+  const reason = `waiting: for the window ${param}`;
+  return wasWaiting
+    ? []
+    : store.apps
+        .pendingOf(app)
+        .map(({ appParam }) => ({ type: 'grove.param-deferred', app, app_param: appParam, reason }));
+}

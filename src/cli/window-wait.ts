@@ -1,0 +1,41 @@
+/** The end of a `--wait` for which only members with a closed maintenance window are left. */
+import { openingText } from '../protocol/index.ts';
+import { CtlError, exitCodes } from './exit.ts';
+import { labelList, safe } from './output.ts';
+
+export type WindowWait = { readonly label: string; readonly opens_at: string };
+
+const timesMax = 20;
+
+/** Undefined unless there are members, and each only waits for its window. */
+export function windowWaits(
+  members: readonly { readonly label: string; readonly window_opens_at?: string | undefined }[],
+): readonly WindowWait[] | undefined {
+  const waits = members.flatMap(({ label, window_opens_at: opens_at }) =>
+    opens_at ? [{ label, opens_at }] : [],
+  );
+  return waits.length > 0 && waits.length === members.length ? waits : undefined;
+}
+
+// i[impl window.wait]
+export function windowError(
+  lead: string,
+  windows: readonly WindowWait[],
+  details: CtlError['details'],
+): CtlError {
+  const labelsOf = (some: readonly WindowWait[]) => some.map(({ label }) => label);
+  const times = [...new Set(windows.map(({ opens_at }) => opens_at))].sort(
+    (left, right) => Date.parse(left) - Date.parse(right),
+  );
+  const named = times
+    .slice(0, timesMax)
+    .map(
+      (time) =>
+        `${labelList(labelsOf(windows.filter(({ opens_at }) => opens_at === time)))} until ${safe(openingText(time))}`,
+    );
+  const more = times.length > timesMax ? '; `seedling-ctl rollout` lists the others' : '';
+  const message = `${lead}, and these members wait for their windows: ${named.join('; ')}${more}`;
+  return new CtlError(exitCodes.awaitsWindow, 'awaits_window', message, {
+    details: { ...details, members: labelsOf(windows), windows },
+  });
+}

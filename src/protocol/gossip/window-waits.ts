@@ -1,0 +1,50 @@
+/** What a member's report says about its maintenance windows. */
+import { paramOfApp } from '../payload/signed-app.ts';
+import type { ReportFacts } from '../types.ts';
+import { hasAllParams, isInTrouble, type ListedApp, listedAppsOf, windowsOf } from './report-apps.ts';
+import { listsName } from './report-params.ts';
+
+type Report = Pick<ReportFacts, 'seq' | 'apps'>;
+
+// g[impl window.reported]
+/**
+ * When the last window opens that the member waits for. Null when it waits for none, and when another app is busy or fails.
+ * With `names`, only apps that may follow one of these params count.
+ */
+export function awaitedWindow(report: Report | undefined, names?: readonly string[]): string | null {
+  if (report === undefined || report.apps.waiting === 0 || windowsOf(report).length === 0) return null;
+  const unsettled = (listedAppsOf(report)?.apps ?? []).filter(
+    (app) => app.state === 'waiting' || app.health === 'unchecked' || isInTrouble(app),
+  );
+  if (unsettled.length < report.apps.waiting + report.apps.failing) return null;
+  const following = unsettled.filter((app) =>
+    names?.some((name) => name === app.window?.param || mayFollow(app, name)),
+  );
+  // The list has the params of the definition that runs, and the one that waits may follow others.
+  const times = (following.length > 0 ? following : unsettled).map(
+    ({ awaitsWindow, window }) => awaitsWindow && window?.opensAt,
+  );
+  if (!times.every((time) => time !== undefined)) return null;
+  return times.sort().at(-1) ?? null;
+}
+
+/** The apps that would not take a change of these params now. */
+export function appsWithClosedWindow(
+  report: Report | undefined,
+  names: readonly string[],
+): readonly ListedApp[] {
+  return ((report && listedAppsOf(report))?.apps ?? []).filter(
+    (app) => app.window?.opensAt !== undefined && names.some((name) => mayFollow(app, name)),
+  );
+}
+
+function mayFollow(listed: ListedApp, name: string): boolean {
+  const { app, follows, alsoFollows = '' } = listed;
+  return name === paramOfApp(app) || !hasAllParams(listed) || listsName(follows + alsoFollows, name);
+}
+
+/** `Thu 2026-05-07 19:00 +12:00`, in the member's local time like its window. */
+export function openingText(opensAt: string): string {
+  const date = opensAt.slice(0, 10);
+  return `${new Date(date).toUTCString().slice(0, 3)} ${date} ${opensAt.slice(11, 16)} ${opensAt.slice(19)}`;
+}

@@ -1,0 +1,44 @@
+/**
+ * Checks that no change begins outside its window: while that is closed, a command gets only values that a command has had before.
+ * It judges by the commands that the machine runs, and reads the hours without the node's parser.
+ */
+import type { NotedRun } from '../world/simulated-hooks.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+import type { Check } from '../world/world.ts';
+import { textByTheRules } from './values-by-the-rules.ts';
+
+/** From the beginning of a change to its first command. */
+const firstCommandMs = 1_000;
+
+export function changesInWindow(): Check {
+  const judged = new WeakSet<NotedRun>();
+  const begun = new Set<string>();
+  return {
+    name: 'changes-in-window',
+    afterStep: (_world, node) => {
+      const run = node.process?.hooks.runs.at(-1);
+      if (run === undefined || judged.has(run)) return null;
+      judged.add(run);
+      const row = node.store.apps.app(String(run.input.app));
+      const window = row?.definition.window;
+      if (row === null || window === undefined) return null;
+      const values = Object.entries(run.environment).filter(([name]) => name.startsWith('PARAM_'));
+      const change = `${row.definition.name} on node ${node.number} with ${values.join(' ')}`;
+      const isAllowed = begun.has(change) || !row.hasGoodValues || isOpen(node, window);
+      begun.add(change);
+      return isAllowed ? null : `a change of ${change} began outside its window`;
+    },
+  };
+}
+
+/** Plans have `always`, times of one day in UTC, or a text that is no window. */
+function isOpen(node: SimulatedNode, window: string): boolean {
+  const hours = textByTheRules(node, window) ?? '';
+  const timeAt = (agoMs: number) =>
+    new Date((node.process?.clock.now() ?? 0) - agoMs).toISOString().slice(11, 16);
+  const spans = [...hours.matchAll(/([\d:]{5})-([\d:]{5})/g)];
+  return (
+    hours === 'always' ||
+    spans.some(([, from = '', to = '']) => from <= timeAt(0) && timeAt(firstCommandMs) < to)
+  );
+}

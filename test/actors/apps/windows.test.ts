@@ -1,0 +1,333 @@
+/** Maintenance windows on whole nodes. Their clocks begin on a Thursday at noon. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { actorOfApp } from '../../../machines/index.ts';
+import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
+import type { HookManner } from '../../../src/simulation/world/simulated-hooks.ts';
+import { type NodeOptions, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+import { appOf, create, paramOf } from './app-fixture.ts';
+
+const minute = 60_000;
+const day = 24 * 60 * minute;
+const command = (word: string) => ({ command: [word], timeout_ms: 30 * minute, working_directory: null });
+const confirm = { command: command('health'), link: false, for_ms: 1_000, within_ms: 5_000 };
+const unguarded = appOf('shop', {
+  params: [paramOf('motto'), paramOf('own'), paramOf('release')],
+  follow: { release: 'release', motto: 'motto' },
+  render: [{ target: '/etc/shop', template: '{{release}}{{motto}}', template_file: null, mode: null }],
+  window: 'quiet-hours',
+});
+const shop = { ...unguarded, confirm };
+
+let grove: TestGrove;
+let leader: TestNode;
+let site: TestNode;
+let options: NodeOptions;
+/** The values of each `on_change` since the first, across restarts. */
+let runs: string[];
+/** By a command and its release, such as `confirm 2`. */
+let manners: { [run: string]: HookManner };
+
+beforeEach(async () => {
+  grove = new TestGrove();
+  [runs, manners] = [[], {}];
+  const files = new SimulatedFiles();
+  options = {
+    directory: grove.directory(),
+    prepare: (hooks) => {
+      hooks.files = files;
+      hooks.manner = ({ environment: { OPERATION, PARAM_RELEASE = '', PARAM_MOTTO = '' } }) => {
+        if (OPERATION === 'on_change') runs.push(PARAM_RELEASE + PARAM_MOTTO);
+        return manners[`${OPERATION} ${PARAM_RELEASE}`.trim()] ?? {};
+      };
+    },
+  };
+  [leader, site] = (await grove.formed(2, (number) => (number === 2 ? options : {}))) as [TestNode, TestNode];
+  await leader.set('motto', '');
+  await leader.set('release', '1');
+  await set('quiet-hours', 'Mon-Fri 12:30-12:40');
+});
+afterEach(() => grove.close());
+
+async function install(definition: AppDefinition = shop): Promise<void> {
+  await create(site, definition);
+  grove.advance(10_000);
+  expect(runs.splice(0)).toEqual(['1']);
+}
+
+async function set(name: string, value: string): Promise<void> {
+  expect(await leader.set(name, value)).toMatchObject({ ok: true });
+  grove.advance(10_000);
+}
+
+function waitUntil(time: string): void {
+  grove.advance(Date.parse(`2026-05-07T${time}Z`) - leader.clock.now());
+}
+
+function setClock(byMs: number): void {
+  site.clock.wallOffsetMs += byMs;
+  grove.advance(minute + 10_000);
+}
+
+async function reboot(): Promise<void> {
+  await site.crash();
+  site = grove.node(2, options);
+  grove.advance(minute);
+}
+
+function editFile(): void {
+  site.hooks.files.write('/etc/shop', 'edited');
+  site.hooks.wrote('/etc/shop');
+  grove.advance(10_000);
+}
+
+const seen = () => rollout(leader).members.find(({ label }) => label === 'node-2');
+const problems = () => problemsOf(site).flatMap(({ code }) => (code.startsWith('window') ? [code] : []));
+
+describe('a change outside the window', () => {
+  // g[verify window.waits] g[verify window.reported]
+  it('waits, says until when, and then runs the newest value once', async () => {
+    await install();
+    await set('release', '2');
+    await set('release', '3');
+    waitUntil('12:29:59');
+    expect([runs, seen()]).toMatchObject([
+      [],
+      { state: 'applying', window_opens_at: '2026-05-07T12:30:00+00:00' },
+    ]);
+    const { worker } = actorOfApp(site.system.supervisor.system, 'shop')?.getSnapshot().children ?? {};
+    expect(worker.getSnapshot().value).toEqual({ free: 'awaitingWindow' });
+    expect(site.told('grove.param-deferred')).toHaveLength(1);
+    waitUntil('12:30:10');
+    expect([runs, seen()?.state]).toEqual([['3'], 'up-to-date']);
+  });
+
+  it('runs nothing when it is taken back, nor for new hours, and runs at once for "always"', async () => {
+    await install();
+    await set('release', '2');
+    await set('release', '1');
+    expect(seen()?.state).toBe('up-to-date');
+    for (const hours of ['always', 'Sun']) await set('quiet-hours', hours);
+    await set('release', '3');
+    expect(runs).toEqual([]);
+    await set('quiet-hours', 'always');
+    expect(runs).toEqual(['3']);
+  });
+
+  // g[verify window.never-waits]
+  it('is left out of a repair, a reboot, a hold and changes on site, and taken by `apps run`', async () => {
+    await install();
+    await set('release', '2');
+    editFile();
+    await reboot();
+    for (const ask of [
+      { what: 'apply', definition: shop },
+      { what: 'hold', lastGood: false, forMs: 5_000 },
+      { what: 'set', name: 'own', value: 'x' },
+    ] as const) {
+      expect(await site.askApp('shop', ask)).toMatchObject({ ok: true });
+      grove.advance(10_000);
+    }
+    expect([runs, site.hooks.files.text('/etc/shop'), seen()?.state]).toEqual([['1', '1'], '1', 'applying']);
+    await site.askApp('shop', { what: 'run' });
+    grove.advance(10_000);
+    expect([runs.at(-1), seen()?.state]).toEqual(['2', 'up-to-date']);
+  });
+
+  it('hides no failure of the running service, and is taken by the leader’s retry', async () => {
+    await install();
+    await set('release', '2');
+    manners['confirm 1'] = { exitCode: 1 };
+    editFile();
+    expect(seen()).toMatchObject({ state: 'failing', problems: ['app-failing'] });
+    await leader.change({ kind: 'retry', scope: {} });
+    grove.advance(20_000);
+    expect([runs.at(-1), seen()?.state]).toEqual(['2', 'up-to-date']);
+  });
+
+  it('waits with a new secret too', async () => {
+    const setSecret = async (value: string) => {
+      const secrets = [{ name: 'token', kind: 'password' as const }];
+      expect(
+        await leader.change({ kind: 'settings', secrets }, { secretValues: [value], force: true }),
+      ).toMatchObject({ ok: true });
+      grove.advance(20_000);
+    };
+    await setSecret('the first long token');
+    await install({
+      ...shop,
+      params: [...shop.params, paramOf('token', { secret: true })],
+      follow: { ...shop.follow, token: 'token' },
+    });
+    await setSecret('the second long token');
+    editFile();
+    expect(site.hooks.runs.at(-1)?.environment.PARAM_TOKEN).toBe('the first long token');
+    waitUntil('12:31');
+    expect(site.hooks.runs.at(-1)?.environment.PARAM_TOKEN).toBe('the second long token');
+  });
+
+  it('is not blamed for a machine that is switched off, and ends with its app', async () => {
+    await install();
+    await set('release', '2');
+    await site.stop();
+    grove.advance(2 * minute);
+    expect(seen()).toMatchObject({ state: 'off', lost: false, cause_seq: null });
+    await reboot();
+    await site.askApp('shop', { what: 'remove' });
+    grove.advance(10_000);
+    expect(seen()?.state).toBe('up-to-date');
+  });
+
+  // g[verify window.spread]
+  it('has its spread cut to the window', async () => {
+    await install({ ...shop, spread_ms: day });
+    await set('release', '2');
+    waitUntil('12:30:01');
+    expect(runs).toEqual([]);
+    waitUntil('12:39:01');
+    expect(runs).toEqual(['2']);
+  });
+
+  // g[verify window.unreadable]
+  it.each(['at night', null])('waits with a problem while the window is %s', async (hours) => {
+    await install();
+    await (hours === null
+      ? leader.change({ kind: 'params', set: [], unset: ['quiet-hours'] })
+      : set('quiet-hours', hours));
+    await set('release', '2');
+    waitUntil('12:35');
+    expect([runs, problems(), seen()?.state]).toEqual([[], ['window-unreadable'], 'failing']);
+    await set('quiet-hours', 'always');
+    expect([runs, problems(), seen()?.state]).toEqual([['2'], [], 'up-to-date']);
+  });
+});
+
+describe('a window that closes', () => {
+  it('lets a change end and be undone', async () => {
+    await install();
+    manners['on_change 2'] = { ms: 30_000, exitCode: 1 };
+    waitUntil('12:39:50');
+    await set('release', '2');
+    waitUntil('12:42');
+    expect([runs, seen()?.problems]).toEqual([['2', '1'], ['app-rolled-back']]);
+    await set('release', '1');
+    expect([runs.length, seen()?.state]).toEqual([2, 'up-to-date']);
+  });
+
+  it('lets the steps follow a prepare that has begun', async () => {
+    await install();
+    manners.prepare = { ms: 2 * minute };
+    waitUntil('12:39');
+    await site.askApp('shop', { what: 'apply', definition: { ...shop, prepare: command('apt') } });
+    waitUntil('12:42');
+    expect([runs, seen()?.state]).toEqual([['1'], 'up-to-date']);
+  });
+
+  it.each([
+    ['on_change 2', 75],
+    ['check 2', 1],
+  ])('ends the tries after "%s" has exited with %i, but not the repairs', async (run, exitCode) => {
+    await install({ ...shop, check: command('check') });
+    manners[run] = { exitCode };
+    waitUntil('12:39');
+    await set('release', '2');
+    waitUntil('12:40:10');
+    [runs, manners] = [[], {}];
+    waitUntil('12:55');
+    editFile();
+    await reboot();
+    expect(runs).toEqual(['1']);
+    await set('quiet-hours', 'always');
+    expect([runs, seen()?.state]).toEqual([['1', '2'], 'up-to-date']);
+  });
+
+  it('does not end the tries of a change that cannot be undone', async () => {
+    await install(unguarded);
+    manners['on_change 2'] = { exitCode: 1 };
+    await set('release', '2');
+    waitUntil('12:41');
+    manners = {};
+    waitUntil('12:47');
+    expect(seen()?.state).toBe('up-to-date');
+  });
+});
+
+// g[verify window.clock] g[verify window.overdue]
+describe('the clock', () => {
+  it('decides within a minute of being set, back or forward', async () => {
+    await install();
+    await set('release', '2');
+    setClock(-60 * minute);
+    waitUntil('12:31');
+    expect(runs).toEqual([]);
+    setClock(60 * minute);
+    expect(runs).toEqual(['2']);
+  });
+
+  it('opens no window while it is years behind after a boot, and makes no wait overdue when it is set', async () => {
+    await install();
+    await set('release', '2');
+    await reboot();
+    setClock(-7_000 * day);
+    waitUntil('12:45');
+    expect([runs, problems()]).toEqual([[], ['window-unreadable']]);
+    setClock(7_000 * day);
+    expect([runs, problems(), seen()?.window_opens_at]).toEqual([[], [], '2026-05-08T12:30:00+00:00']);
+  });
+
+  it('makes a wait of eight days a problem, across restarts and newer values', async () => {
+    await install();
+    await set('release', '2');
+    await reboot();
+    setClock(8 * day - 3 * minute);
+    await leader.change({ kind: 'retry', scope: { app: 'shop', on: site.fingerprint, restart: true } });
+    await set('release', '3');
+    expect(problems()).toEqual([]);
+    grove.advance(2 * minute);
+    expect([problems(), seen()?.problems]).toEqual([['window-overdue'], ['window-overdue']]);
+    waitUntil('12:34');
+    expect([runs, problems(), seen()?.state]).toEqual([['1', '3'], [], 'up-to-date']);
+  });
+});
+
+// g[verify window.trial]
+describe('a trial', () => {
+  const steps = () => leader.events.flatMap(({ type }) => /^grove\.trial-(.*)/.exec(type)?.[1] ?? []);
+
+  async function tryRelease(bakeSeconds: number): Promise<number> {
+    const tryOn = { members: [site.fingerprint], bakeSeconds, promotes: true };
+    await leader.change({ kind: 'settings', set: [{ name: 'release', kind: 'text', value: '2' }], tryOn });
+    grove.advance(10_000);
+    return leader.seq;
+  }
+
+  it('waits for the window without a pause or a setback, and bakes afterwards', async () => {
+    await install();
+    waitUntil('12:09');
+    await tryRelease(120);
+    for (let count = 0; count < 4; count += 1) await reboot();
+    waitUntil('12:31:50');
+    expect([runs, steps()]).toEqual([['2'], ['started']]);
+    waitUntil('12:33');
+    expect(steps()).toEqual(['started', 'passed', 'promoted']);
+  });
+
+  it.each([
+    ['abort', ['2', '1']],
+    ['promote', ['2']],
+  ] as const)(
+    'takes the step %s after the window, while other values go on waiting',
+    async (step, expected) => {
+      await install();
+      waitUntil('12:39:30');
+      const id = await tryRelease(3_600);
+      waitUntil('12:40');
+      await set('motto', 'x');
+      expect(await leader.change({ kind: 'trial', id, step }, { force: true })).toMatchObject({ ok: true });
+      grove.advance(20_000);
+      expect(runs).toEqual(expected);
+      await set('release', '3');
+      expect([runs, seen()?.state]).toEqual([expected, 'applying']);
+    },
+  );
+});

@@ -1,0 +1,129 @@
+/** What the leader's commands say about maintenance windows. The members are real nodes, on a Thursday at noon. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import type { TestNode } from '../actors/test-grove.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+let node: OperatorNode;
+let annex: TestNode;
+let westport: TestNode;
+
+const settle = () => node.grove.advance(20_000);
+
+async function run(words: string) {
+  const ended = await ctl(['--data-dir', node.directory, ...words.split(' ')], { onStderr: settle });
+  settle();
+  return { ...ended, said: ended.stdout + ended.stderr };
+}
+
+async function follow(
+  member: TestNode,
+  app: string,
+  param: string,
+  more: object = { window: 'quiet-hours' },
+) {
+  const definition = appDefinitionSchema.parse({
+    app,
+    params: [{ name: 'value' }],
+    follow: { value: param },
+    on_change: [app],
+    ...more,
+  });
+  expect(await member.askApp(app, { what: 'apply', definition })).toMatchObject({ ok: true });
+  settle();
+}
+
+beforeEach(async () => {
+  node = await startNode();
+  await run('grove init --label head-office');
+  annex = await node.addMember('annex');
+  westport = await node.addMember('westport');
+  for (const words of ['release 1', 'motto 1', 'quiet-hours 19:00-06:00', 'quiet-hours always --on westport'])
+    await run(`set ${words}`);
+  for (const member of [annex, westport]) await follow(member, 'shop', 'release');
+});
+afterEach(() => node.stop());
+
+const waits = {
+  exitCode: 6,
+  stderr: expect.stringContaining('windows: annex until Thu 2026-05-07 19:00 +00:00'),
+};
+
+// i[verify window.wait]
+it('a wait ends with 6 and the time when only members with a closed window are left', async () => {
+  for (let index = 0; index < 30; index += 1) await follow(annex, `app-${index}`, 'release');
+  expect(await run('set release 2 --wait')).toMatchObject(waits);
+  expect(await run('set release 2 --wait')).toMatchObject(waits);
+  expect(JSON.parse((await run('--json rollout --wait')).stderr).error).toMatchObject({
+    code: 'awaits_window',
+    details: { windows: [{ label: 'annex', opens_at: '2026-05-07T19:00:00+00:00' }] },
+  });
+  expect((await run('status')).stdout).toContain('2 of 3 members are up to date. 1 waits for its window.');
+  expect((await run('apps fleet shop')).stdout).toMatch(/annex: .*opens Thu 2026-05-07 19:00/);
+  expect(await run('set quiet-hours always --wait')).toMatchObject({
+    exitCode: 0,
+    said: expect.not.stringContaining('warning'),
+  });
+});
+
+it('only the apps of the awaited change decide between 0, 4 and 6', async () => {
+  await follow(annex, 'banner', 'motto', {});
+  await run('set release 2');
+  expect((await run('set motto 2 --wait')).exitCode).toBe(0);
+  annex.hooks.manner = () => ({ exitCode: 1 });
+  await run('set motto 3');
+  expect((await run('rollout --timeout 0')).exitCode).toBe(4);
+  expect(await run('set release 3 --wait')).toMatchObject(waits);
+  westport.hooks.manner = () => ({ exitCode: 1 });
+  await run('set release 4');
+  expect((await run('set release 4 --timeout 0')).exitCode).toBe(4);
+});
+
+// g[verify window.trial]
+it('a trial prefers the member whose window is open now, and its wait for the other ends with 6', async () => {
+  const chosen = async (release: number) => {
+    await run(`set release ${release} --try-on 1`);
+    const { stdout } = await run('trial');
+    await run('trial abort');
+    return /release on (\w+)/.exec(stdout)?.[1];
+  };
+  expect(await chosen(2)).toBe('westport');
+  expect(await run('set release 3 --try-on 2 --wait')).toMatchObject(waits);
+  await run('trial abort');
+  annex.clock.wallOffsetMs += 8 * 3_600_000;
+  node.grove.advance(90_000);
+  expect(await chosen(4)).toBe('annex');
+});
+
+// g[verify window.never-waits]
+it('a restart runs at once without the waiting value, and a retry hurries no app that works', async () => {
+  await run('set release 2');
+  expect((await run('restart shop --on annex --wait')).exitCode).toBe(0);
+  expect(await run('retry shop --wait')).toMatchObject(waits);
+  expect(annex.hooks.runs.map(({ environment }) => environment.PARAM_VALUE)).toEqual(['1', '1']);
+});
+
+// i[verify window.undo]
+it('undo names the members that ran the change and will wait, and how to hurry them', async () => {
+  await run('set release 2');
+  const { seq } = node.own;
+  await run('set quiet-hours Sun --on westport');
+  const { said } = await run(`undo ${seq}`);
+  expect(said).toContain('westport will wait for a window that opens Sun 2026-05-10 00:00');
+  expect(said).not.toContain('annex');
+  const [, hurry = ''] = /To hurry a member, run `seedling-ctl (.*?) MEMBER`/.exec(said) ?? [];
+  await run(`${hurry} westport`);
+  expect(westport.hooks.runs.map(({ environment }) => environment.PARAM_VALUE)).toEqual(['1', '2', '1']);
+});
+
+// i[verify window.checked]
+it('the leader names a window that cannot be read, before and after the publish', async () => {
+  expect((await run('set quiet-hours nights --dry-run')).stderr).toContain(
+    'shop on annex: its window quiet-hours cannot be read',
+  );
+  await run('unset quiet-hours');
+  expect((await run('status')).stdout).toContain(
+    'annex: shop takes no change without its window quiet-hours (it has no value)',
+  );
+});
