@@ -100,7 +100,7 @@ function commandDoubts(definition: AppDefinition, path: Path, { command }: AppCo
   return [...unfilled(path, tags, remedy), ...empty, ...(unread === null ? [] : [{ path, message: unread }])];
 }
 
-/** A file's check runs before the file is replaced. Without the candidate's path it passes a broken file, and fails for its repair. */
+/** A file's check runs before the file is replaced. Without the candidate's path it cannot keep a broken file off the disk. */
 function checkDoubts({ render, check }: AppDefinition): readonly Doubt[] {
   const ofFiles = render.flatMap(({ target, check }, index) => {
     if (check == null) return [];
@@ -108,7 +108,7 @@ function checkDoubts({ render, check }: AppDefinition): readonly Doubt[] {
     if (hasPlaceholder(check)) return [placeholderDoubt(path, candidateMark)];
     const testsOnlyValues = paramVariablesIn(script).length > 0 && !script.includes(target);
     if (script.includes(candidateMark) || testsOnlyValues) return [];
-    const message = `does not name ${candidateMark}, so it tests the old file: give it "${candidateMark}", or move it out of render, where it runs with all new files in place`;
+    const message = `does not name ${candidateMark}, so it tests the old file, and the new one only once that is in place (on nodes before 0.5.0, never): give it "${candidateMark}", or move it out of render`;
     return [{ path, message }];
   });
   const remedy = `the path, or move the check to its file in render and write ${candidateMark}`;

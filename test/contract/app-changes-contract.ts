@@ -83,7 +83,9 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
 
     // i[verify app.check]
     it('shows the candidate to the check of a file before any file is replaced', async () => {
-      const check = shell('echo "$(cat a.conf) $(basename {{file}})" >> seen; grep -qx "[0-9]" {{file}}');
+      const check = shell(
+        'echo "$(cat a.conf) $(basename {{file}}) $(cat {{file}})" >> seen; grep -qx "[0-9]" {{file}}',
+      );
       define({ render: [file('a.conf'), file('b.conf', { check })] });
       await change('1');
       const failure = { step: 'check', message: `the check of ${path('b.conf')} exited with 1` };
@@ -91,7 +93,7 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([...files(), read('seen'), read('ran')]).toEqual([
         '1',
         '1',
-        ' b.conf\n1 b.conf\n',
+        ' b.conf 1\n1 b.conf x\n1 b.conf 1\n',
         'changed >1\n',
       ]);
     });
@@ -116,6 +118,10 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
         'names a value and the target',
         () => [file('a.conf', { check: shell(`grep -x "[0-9]" ${path('a.conf')} | grep "$PARAM_SIZE"`) })],
       ],
+      [
+        'names a value and not the target',
+        () => [file('a.conf', { check: shell('test "$PARAM_SIZE" && grep -qx "[0-9]" a.conf') })],
+      ],
       ['lacks {{file}}', () => [file('a.conf', { check: shell('grep -qx "[0-9]" a.conf') })]],
       [
         'belongs to a file that includes it',
@@ -127,6 +133,8 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
     ])('replaces a broken file, and refuses a new one, with a check that %s', async (_how, render) => {
       define({ render: render() });
       writeFileSync(path('b.conf'), 'a.conf');
+      writeFileSync(path('a.conf'), '1');
+      await change('1');
       for (const mend of [() => change('1'), () => undo({ size: '1' })]) {
         writeFileSync(path('a.conf'), 'broken');
         expect([(await mend()).failure, read('a.conf')]).toEqual([null, '1']);
@@ -147,9 +155,40 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
     });
 
     // i[verify app.check-in-place]
-    it('runs a check of a value before its file is written', async () => {
-      define({ render: [file('a.conf', { check: shell('test "$PARAM_SIZE" = 1 && test ! -e a.conf') })] });
+    it.each([{}, { confirm: true }])(
+      'mends a broken file that became the last good one, with %j',
+      async (more) => {
+        const check = shell('test -s {{file}} && ! grep -qs x a.conf');
+        define({ ...more, render: [file('a.conf'), file('b.conf', { check })] });
+        for (const size of ['1', 'x', '1', 'x', '2']) {
+          expect(await change(size)).toMatchObject({ failure: null, checks: [{ passed: true }] });
+          if ('confirm' in more) await confirm('accept', size);
+          expect(files()).toEqual([size, size]);
+        }
+      },
+    );
+
+    // i[verify app.check-in-place]
+    it('runs a check of a value before its file is written, also in a script of its own', async () => {
+      writeFileSync(path('guard'), 'cat a.conf >> seen; test "$PARAM_SIZE" = 1');
+      define({ render: [file('a.conf', { check: shell('. ./guard') })] });
+      expect(await change('x')).toMatchObject({ failure: { step: 'check' } });
       expect(await change('1')).toMatchObject({ failure: null });
+      const changes = [{ name: 'size', old_value: '1', new_value: 'x' }];
+      const refused = await ended((handler) => harness.changes.change({ ...request('x'), changes }, handler));
+      expect(refused).toMatchObject({ failure: { step: 'check' }, exitCode: 1 });
+      expect(read('seen')).not.toContain('x');
+    });
+
+    // i[verify app.check-in-place]
+    it("shows a check nobody's edit, and leaves no refused file after an undo", async () => {
+      const check = shell('cat {{file}} >> seen; grep -qx "[0-9]" {{file}}');
+      define({ render: [file('a.conf', { check })] });
+      await change('1');
+      writeFileSync(path('a.conf'), 'edit');
+      for (const _try of [1, 2])
+        expect([(await undo({ size: 'x' })).failure?.step, read('a.conf')]).toEqual(['check', 'edit']);
+      expect(read('seen')).not.toContain('edit');
     });
 
     it('leaves the new files when the command fails', async () => {

@@ -1,7 +1,6 @@
 /** The order of a change and of its undo: render, check, journal, replace, check, tell the app. */
 import type {
   ActionOutcome,
-  AppFileRow,
   ChangeFailure,
   ChangeRequest,
   CompareRequest,
@@ -10,7 +9,6 @@ import type {
   DiagnoseRequest,
   EarlierFile,
   FileContent,
-  FileDraft,
   FileStanding,
   JournalEntry,
   RenderRequest,
@@ -18,9 +16,7 @@ import type {
   UndoRequest,
 } from '../../ports/index.ts';
 import {
-  type AppRender,
   type AppValues,
-  candidateMark,
   diagnoseTimeoutMsMax,
   effectiveValues,
   type HookNews,
@@ -30,10 +26,18 @@ import {
   isStoppableUnitFile,
   isTemporary,
   operationSteps,
-  paramVariable,
   runningUnit,
   type StepProgress,
 } from '../rules/index.ts';
+import {
+  type Drafted,
+  draftAll,
+  fileOf,
+  isAsWritten,
+  isSameFile,
+  isWritten,
+  renderRequest,
+} from './drafts.ts';
 import {
   droppedFiles,
   isTakenOver,
@@ -45,13 +49,10 @@ import {
   type RemovableFile,
   takenAway,
 } from './dropped-files.ts';
-import { failedStep, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { checkApp, checkCandidates, checkFiles, isCheckedBlindly } from './file-checks.ts';
+import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
-
-interface Drafted extends FileDraft {
-  readonly render: AppRender;
-}
 
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun): Ending {
@@ -93,12 +94,16 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress)) ?? (yield* nameLeft(run))
     );
   }
-  const checks = fileChecks(drafts, goodFiles(open, values));
-  const refusal = (yield* checkCandidates(run, checks.before, news)) ?? run.stopped('check');
-  if (refusal !== null) return refusal;
+  const pending = yield* checkCandidates(run, drafts, news, open);
+  if (!Array.isArray(pending)) return pending;
+  const stop = run.stopped('check');
+  if (stop !== null) return stop;
+  const rechecked = drafts.filter(
+    (draft) => pending.includes(draft) || (differing.length > 0 && isCheckedBlindly(draft)),
+  );
 
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
-  const isCheckedInPlace = definition.check !== undefined || checks.inPlace.length > 0;
+  const isCheckedInPlace = definition.check !== undefined || rechecked.length > 0;
   // One file is replaced in one step, so without a later judgement there is nothing to write down.
   const isJournalled = isJudged || open !== null || differing.length > (isCheckedInPlace ? 0 : 1);
   const entry: JournalEntry = {
@@ -111,7 +116,9 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const earlierInvocation = mayTryLater ? yield* run.invocation() : null;
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
-  const check = () => checkInPlace(run, checks.inPlace, news);
+  function* check(): Ending {
+    return (yield* checkFiles(run, rechecked, news)) ?? (yield* checkApp(run, news));
+  }
   const failure =
     (yield* placeAll(run, drafts)) ??
     (yield* stopDropped(run, removable, isCheckedInPlace ? check : null)) ??
@@ -166,9 +173,9 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     operation: 'on_change',
   } as const;
   const news = newsOf(run, received, open);
-  const checks = fileChecks(drafts, []);
-  const refusal = yield* checkCandidates(run, checks.before, news);
-  if (refusal !== null) return refusal;
+  const pending = yield* checkCandidates(run, drafts, news, open);
+  if (!Array.isArray(pending)) return pending;
+  const replaced = earlierFiles(run, pending, [], null);
 
   const entry: JournalEntry = {
     phase: 'replacing',
@@ -187,6 +194,14 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
   if (restored.failure !== null) return restored.failure;
   run.goodInvocation = open?.earlierInvocation ?? null;
+  const refusal = yield* checkFiles(run, pending, news);
+  // These files were rendered anew, and so are not known to be good.
+  if (refusal !== null)
+    return (
+      (yield* restoreAll(run, replaced)).failure ??
+      writeJournal(run, { ...entry, phase: 'undone', earlier: saved }) ??
+      refusal
+    );
   const progress = {
     reason,
     anyRendered: entry.earlier.length > 0,
@@ -195,7 +210,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   const failure =
-    (isChecked ? yield* checkInPlace(run, checks.inPlace, news) : null) ??
+    (isChecked ? yield* checkApp(run, news) : null) ??
     (yield* first === undefined ? run.tell(news, progress) : run.tellFirstUndo(first, news));
   const unclosed = writeJournal(run, {
     ...entry,
@@ -239,16 +254,6 @@ function savedFiles(
 /** None when the journal's good files were made of other values, as after the restore of an older database. */
 function goodFiles(open: JournalEntry | null, values: AppValues): readonly EarlierFile[] {
   return open?.good !== undefined && hasSameValues(open.good.values, values) ? open.good.files : [];
-}
-
-function fileOf({ render: { target }, content }: Drafted): EarlierFile {
-  return { target, content, isLost: false };
-}
-
-function isSameFile(one: EarlierFile, other: EarlierFile): boolean {
-  const [left = [], right = []] = [one.content?.bytes, other.content?.bytes];
-  const isSameContent = left.length === right.length && left.every((byte, index) => byte === right[index]);
-  return one.target === other.target && isSameContent;
 }
 
 /** Leaves only the last good files in the journal. */
@@ -356,88 +361,6 @@ function* compareWithJournal(
   return yield* wait((resume) => run.parts.actions.compareFile(verbatim, resume));
 }
 
-function renderRequest(
-  run: TaskRun,
-  render: AppRender,
-  values: AppValues,
-  stamp: string | null,
-): RenderRequest {
-  const known = run.known(render.target);
-  return {
-    app: run.app,
-    render,
-    values,
-    secretNames: run.definition.params.filter(({ secret }) => secret).map(({ name }) => name),
-    known: known !== null && stamp === null ? { ...known, madeFrom: '' } : known,
-    stamp: stamp ?? 'unstamped',
-  };
-}
-
-function isWritten(known: AppFileRow | null): boolean {
-  return known !== null && known.seal !== takenAway;
-}
-
-function* draftAll(
-  run: TaskRun,
-  renders: readonly AppRender[],
-  values: AppValues,
-  stamp: string | null,
-): Steps<Drafted[] | ChangeFailure> {
-  const drafts: Drafted[] = [];
-  for (const render of renders) {
-    const request = renderRequest(run, render, values, stamp);
-    const draft = yield* wait<ActionOutcome<FileDraft>>((resume) =>
-      run.parts.actions.draftFile(request, resume),
-    );
-    if (!draft.ok) return failedStep('render', draft.failure);
-    drafts.push({ ...draft.result, render });
-  }
-  return drafts;
-}
-
-// i[impl app.check-in-place]
-/**
- * The files with a check, by when it runs. A check that runs first keeps a bad file from ever being in place. But it may also read
- * the files on the disk, and when one of those is broken, it would refuse the very change that mends it. So it runs first only
- * when it is given something new to judge.
- */
-function fileChecks(drafts: readonly Drafted[], good: readonly EarlierFile[]) {
-  const checked = drafts.filter(({ render }) => render.check !== undefined);
-  const runsBefore = (draft: Drafted) => {
-    const names = (text: string) => draft.render.check?.command.some((word) => word.includes(text)) === true;
-    if (good.some((file) => isSameFile(file, fileOf(draft)))) return false;
-    const judgesOnlyValues = names(paramVariable('')) && !names(draft.render.target);
-    return judgesOnlyValues || (names(candidateMark) && !draft.isSame);
-  };
-  return { before: checked.filter(runsBefore), inPlace: checked.filter((draft) => !runsBefore(draft)) };
-}
-
-// i[impl app.check]
-function* checkCandidates(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
-  const { actions } = run.parts;
-  for (const { render, content } of drafts) {
-    const { check, target } = render;
-    if (check === undefined) continue;
-    const stage = (bytes: Uint8Array | null) =>
-      wait<ActionOutcome<string>>((resume) => actions.stageFile({ app: run.app, target, bytes }, resume));
-    const staged = yield* stage(content.bytes);
-    if (!staged.ok) return failureOf('check', staged);
-    const command = check.command.map((word) => word.replaceAll(candidateMark, () => staged.result));
-    const failure = yield* run.check(`check of ${target}`, 'check', { ...check, command }, news);
-    const removed = yield* stage(null);
-    if (!removed.ok) run.remarks.push(removed.failure.message);
-    if (failure !== null) return failure;
-  }
-  return null;
-}
-
-function* checkInPlace(run: TaskRun, drafts: readonly Drafted[], news: HookNews): Ending {
-  const { check } = run.definition;
-  const refusal = yield* checkCandidates(run, drafts, news);
-  if (refusal !== null || check === undefined) return refusal;
-  return yield* run.check('check', 'check', check, news);
-}
-
 function isAnyStepDue(run: TaskRun, operation: ChangeRequest['operation'], progress: StepProgress): boolean {
   const steps = operationSteps(run.definition, operation);
   return progress.anyChanged || steps.some((step) => step.kind !== 'render' && isStepDue(step, progress));
@@ -451,18 +374,11 @@ function earlierFiles(
   open: JournalEntry | null,
 ): EarlierFile[] {
   const inherited = open === null || (open.phase === 'undone' && open.tried === null) ? [] : open.earlier;
-  const found = drafts.flatMap(({ render: { target }, found: content, seal }): EarlierFile[] => {
-    const known = run.known(target);
+  const found = drafts.map((draft): EarlierFile => {
+    const [{ target }, content] = [draft.render, draft.found];
     return content === null
-      ? [{ target, content, isLost: isWritten(known) }]
-      : [
-          {
-            target,
-            content,
-            isLost: false,
-            isForeign: seal !== known?.seal || known.madeFrom === putBackForOthers,
-          },
-        ];
+      ? { target, content, isLost: isWritten(run.known(target)) }
+      : { target, content, isLost: false, isForeign: !isAsWritten(run, draft) };
   });
   const removed = removable.map(({ target, content }) => ({ target, content, isLost: false }));
   const isNew = ({ target }: EarlierFile) => !inherited.some((file) => file.target === target);

@@ -100,7 +100,8 @@ export class TaskRun {
   readonly #id: string;
   readonly #knownSecrets: readonly string[];
   readonly #begins: Begins;
-  readonly #checks: CheckResult[] = [];
+  /** By name: the last run of each check. */
+  readonly #checks = new Map<string, CheckResult>();
   #output = '';
   #exit: Pick<HookEnd, 'exitCode' | 'signal'> = { exitCode: null, signal: null };
   #probed: Pick<ChangeOutcome, 'invocation'> = {};
@@ -163,7 +164,7 @@ export class TaskRun {
       output: this.#output,
       ...this.#exit,
       ...this.#probed,
-      ...(this.#checks.length === 0 ? {} : { checks: this.#checks }),
+      ...(this.#checks.size === 0 ? {} : { checks: [...this.#checks.values()] }),
       ...(this.hasNewFiles ? { hasNewFiles: true } : {}),
       ...(this.leftFiles === null ? {} : { leftFiles: this.leftFiles }),
     };
@@ -261,10 +262,20 @@ export class TaskRun {
     const what = step === 'check' ? `the ${name}` : 'the command of confirm';
     const failure = yield* this.command(step, command, { ...news, operation: step }, what);
     const output = this.#output.slice(before.length);
-    this.#checks.push({ name, passed: failure === null, exitCode: this.#exit.exitCode, output });
+    this.#checks.set(name, { name, passed: failure === null, exitCode: this.#exit.exitCode, output });
     // The output of a failed check also stays with the task, whose failure it explains.
     if (failure === null && step === 'check') this.#output = before;
     return failure;
+  }
+
+  /** Gives the exit code of a check that is no part of the outcome. */
+  *checkQuietly(command: AppCommand, news: HookNews): Steps<number | null> {
+    const [output, exit] = [this.#output, this.#exit];
+    this.#exit = { exitCode: null, signal: null };
+    yield* this.command('check', command, { ...news, operation: 'check' });
+    const { exitCode } = this;
+    [this.#output, this.#exit] = [output, exit];
+    return exitCode;
   }
 
   /** `what` names the command in a message. */

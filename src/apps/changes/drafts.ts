@@ -1,0 +1,71 @@
+/** The files that a task has rendered and not yet written. */
+import type {
+  ActionOutcome,
+  AppFileRow,
+  ChangeFailure,
+  EarlierFile,
+  FileDraft,
+  RenderRequest,
+} from '../../ports/index.ts';
+import type { AppRender, AppValues } from '../rules/index.ts';
+import { putBackForOthers, takenAway } from './dropped-files.ts';
+import { failedStep, type Steps, type TaskRun, wait } from './task-run.ts';
+
+export interface Drafted extends FileDraft {
+  readonly render: AppRender;
+}
+
+export function* draftAll(
+  run: TaskRun,
+  renders: readonly AppRender[],
+  values: AppValues,
+  stamp: string | null,
+): Steps<Drafted[] | ChangeFailure> {
+  const drafts: Drafted[] = [];
+  for (const render of renders) {
+    const request = renderRequest(run, render, values, stamp);
+    const draft = yield* wait<ActionOutcome<FileDraft>>((resume) =>
+      run.parts.actions.draftFile(request, resume),
+    );
+    if (!draft.ok) return failedStep('render', draft.failure);
+    drafts.push({ ...draft.result, render });
+  }
+  return drafts;
+}
+
+export function renderRequest(
+  run: TaskRun,
+  render: AppRender,
+  values: AppValues,
+  stamp: string | null,
+): RenderRequest {
+  const known = run.known(render.target);
+  return {
+    app: run.app,
+    render,
+    values,
+    secretNames: run.definition.params.filter(({ secret }) => secret).map(({ name }) => name),
+    known: known !== null && stamp === null ? { ...known, madeFrom: '' } : known,
+    stamp: stamp ?? 'unstamped',
+  };
+}
+
+export function fileOf({ render: { target }, content }: Drafted): EarlierFile {
+  return { target, content, isLost: false };
+}
+
+export function isSameFile(one: EarlierFile, other: EarlierFile): boolean {
+  const [left = [], right = []] = [one.content?.bytes, other.content?.bytes];
+  const isSameContent = left.length === right.length && left.every((byte, index) => byte === right[index]);
+  return one.target === other.target && isSameContent;
+}
+
+export function isWritten(known: AppFileRow | null): boolean {
+  return known !== null && known.seal !== takenAway;
+}
+
+/** Whether the target is the node's own file, which nobody has edited. */
+export function isAsWritten(run: TaskRun, { render, seal }: Drafted): boolean {
+  const known = run.known(render.target);
+  return seal === known?.seal && known.madeFrom !== putBackForOthers;
+}
