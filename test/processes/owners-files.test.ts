@@ -1,5 +1,6 @@
 /** An app of root with a file in a directory of the user nobody, for whom the built helper starts real processes. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, fork } from 'node:child_process';
+import { once } from 'node:events';
 import {
   chmodSync,
   chownSync,
@@ -13,6 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
@@ -23,6 +25,7 @@ import { temporaryDirectory } from '../apps/fixture.ts';
 import { daemonProgram } from './support.ts';
 
 const nobody = 65_534;
+const program = join(dirname(daemonProgram), '../helper/seedling-helper.js');
 
 /** `service/conf.d` is nobody's, and `private/site.conf` is for root and its group alone. */
 function machine() {
@@ -37,7 +40,7 @@ function machine() {
     directory: at('state'),
     node: `owners-${process.pid}`,
     environment: { PATH: '/usr/bin:/bin' },
-    program: join(dirname(daemonProgram), '../helper/seedling-helper.js'),
+    program,
   };
   const own = openOwnChanges({
     ...options,
@@ -119,6 +122,23 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
     expect(await change('1', null)).toMatchObject({ leftFiles: [target] });
     expect(await undo(null)).toMatchObject(failing('permission denied'));
     expect(readFileSync(at('private/site.conf'), 'utf8')).toBe('1');
+  });
+
+  it('is written by a process that opens no debugger on a signal', async () => {
+    const { target } = machine();
+    writeFileSync(target, 'by hand', { mode: 0o644 });
+    const child = fork(program, ['--file', 'nobody', `${nobody}`, `${nobody}`], {
+      execArgv: ['--inspect-port=0'],
+      silent: true,
+    });
+    const said = child.stderr && text(child.stderr);
+    child.send({ method: 'remove', path: target, knownSeal: null });
+    await once(child, 'message');
+    child.kill('SIGUSR1');
+    child.send('copy');
+    await once(child, 'message');
+    child.disconnect();
+    expect(await said).toBe('');
   });
 
   it('is not written through a link that appears after the way was judged', async () => {
