@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
-import { groveOf, type OperatedNode, payloadOf } from '../daemon/secret-nodes.ts';
+import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
 
@@ -134,4 +134,16 @@ it("a publish key gives no member a group's secret, also not through the history
   expect(await job.run('undo', String(unset.seq), '--force')).toMatchObject(ended(1, 'needs the role admin'));
   await setKey('third');
   expect(await revert()).toMatchObject(ended(1, 'needs the role admin'));
+});
+
+// i[verify settings.groups-need-admin]
+it("a publish key brings a group's secret back for a member that an admin has added", async () => {
+  const [leader, , two] = (await groveOf('one', 'two')) as Three;
+  await leader.run('group', 'add', 'web', 'one');
+  await leader.run('set', 'key', 'first', '--kind', 'password', '--on', 'web');
+  const { seq } = await leader.json('unset', 'key', '--on', 'web');
+  await leader.run('group', 'add', 'web', 'two');
+  const job = await keyOn(leader, 'publish');
+  expect(await job.run('undo', String(seq), '--wait')).toMatchObject({ exitCode: 0 });
+  expect(openedBy(two).join()).toContain('first');
 });

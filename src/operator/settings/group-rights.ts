@@ -4,6 +4,7 @@
  *
  * What must always hold: such a key gives no member a stored secret of a group. There are two ways to that, and no `accept` opens
  * either. It could put the member into the group. Or it could unset the secret, put the member in, and bring the secret back from the history.
+ * A member that an admin or a token has put into the group is not of the key's choice, so the history notes who changed a group.
  */
 import {
   byPlace,
@@ -15,11 +16,15 @@ import {
   placeKey,
   withLevels,
 } from '../../protocol/index.ts';
-import type { Payload, Place, SettingsEdit } from '../../protocol/types.ts';
+import type { Change, Payload, Place, SettingsEdit } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
+import type { HistoryEntry } from '../control.ts';
 import type { Refused } from '../errors.ts';
 import { refuseBelow } from '../roles.ts';
 import type { PlannedEdit } from './planned-edit.ts';
+
+/** One page of the history. An older entry into a group counts as unknown. */
+const versionsMax = 200;
 
 // i[impl settings.groups-need-admin]
 export function refuseGroupEdits(
@@ -47,19 +52,26 @@ export function refuseGroupEdits(
   return refuseBelow('admin', role, action, advice);
 }
 
+/** The caller as the history keeps it for this change. */
+export function markedCaller(call: Caller, change: Change): Caller {
+  const { role = 'admin', actor } = call;
+  const changesGroups = change.kind === 'settings' && (change.groups ?? []).length > 0;
+  return role !== 'admin' && changesGroups ? { ...call, actor: { ...actor, isBelowAdmin: true } } : call;
+}
+
 // i[impl settings.groups-need-admin]
 /** For an edit that brings back secrets of the version `earlier`. */
-export function refuseRestoredSecrets(
+export async function refuseRestoredSecrets(
   { control, role = 'admin' }: Caller,
   { earlier, held }: { readonly earlier: Payload; readonly held: Payload },
   { secrets = [] }: SettingsEdit,
-): Refused | null {
+): Promise<Refused | null> {
   if (role === 'admin') return null;
   const membersOf = ({ groups }: Payload, { on }: Place) =>
     groups?.find(({ name }) => name === on)?.members ?? [];
-  const hasNewMember = (place: Place) => {
+  const newMembers = (place: Place) => {
     const had = new Set(membersOf(earlier, place));
-    return membersOf(held, place).some((fp) => !had.has(fp));
+    return membersOf(held, place).filter((fp) => !had.has(fp));
   };
   const restored = byPlace((earlier.values ?? []).filter(isSealed));
   // While the group has a secret, only an admin lets a member in.
@@ -70,8 +82,22 @@ export function refuseRestoredSecrets(
     const before = control.version(value.seq - 1);
     return before.ok && before.value.seq < seq && wasAlwaysSet(place, before.value);
   };
-  const exposed = secrets.find((place) => hasNewMember(place) && !wasAlwaysSet(place, held));
+  const doubtful = secrets.filter((place) => newMembers(place).length > 0 && !wasAlwaysSet(place, held));
+  if (doubtful.length === 0) return null;
+  const history = await control.history({ limit: versionsMax, beforeSeq: held.seq + 1 });
+  const entries = history.ok ? history.value : [];
+  const exposed = doubtful.find((place) => newMembers(place).some((fp) => !wasAdmitted(entries, place, fp)));
   if (exposed === undefined) return null;
-  const action = `bringing back ${describePlace(held, exposed)} for members that joined the group since`;
+  const action = `bringing back ${describePlace(held, exposed)} for members that no admin is known to have put into the group`;
   return refuseBelow('admin', role, action, 'set the secret again, or ask an admin');
+}
+
+/** Whether an admin or a token last put the member into the group. Only the node that published a version knows who asked for it. */
+function wasAdmitted(newestFirst: readonly HistoryEntry[], { on }: Place, member: string): boolean {
+  const entry = newestFirst.find(
+    ({ changes, is_first_stored }) =>
+      is_first_stored ||
+      changes.some((one) => one.change === 'group-joined' && one.group === on && one.fingerprint === member),
+  );
+  return entry?.actor != null && !entry.is_first_stored && !entry.actor.isBelowAdmin;
 }

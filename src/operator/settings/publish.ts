@@ -37,7 +37,7 @@ import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
-import { refuseGroupEdits } from './group-rights.ts';
+import { markedCaller, refuseGroupEdits } from './group-rights.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
 import {
   mayAssignApps,
@@ -180,7 +180,14 @@ export async function publishChange(
       return { ok: true, value: { seq: held.value.seq, ...summary } };
     }
   }
-  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
+  const outcome = await change(
+    markedCaller(call, wanted),
+    wanted,
+    options,
+    [...answered, 'unchanged'],
+    secretValues,
+    objections,
+  );
   if (!outcome.ok) return outcome;
   const { unchanged, ...fields } = outcome.value;
   const seq = Number(fields.seq);

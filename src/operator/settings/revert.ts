@@ -84,7 +84,7 @@ export async function revertSettings(
     (difference) => !isOfSecret(difference) && !kept.has(difference.place.name),
   );
   const values = editValues(versions, [...plain, ...restored]);
-  const exposing = refuseRestoredSecrets(call, versions, values);
+  const exposing = await refuseRestoredSecrets(call, versions, values);
   if (exposing !== null) return exposing;
   const edit = { ...values, ...restoreGroups(versions, values, withGroups) };
   const secretValues = restored.flatMap((secret) => opened.get(secret) ?? []);

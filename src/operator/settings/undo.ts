@@ -194,7 +194,7 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     secretValues.push(text);
   }
   const values = editValues(whole, taken);
-  const exposing = refuseRestoredSecrets(call, whole, values);
+  const exposing = await refuseRestoredSecrets(call, whole, values);
   if (exposing !== null) return exposing;
   const edit = { ...values, ...undoGroups(versions, since.successors, values.unset) };
   const isEmpty = Object.values(edit).every((list) => list.length === 0);
