@@ -9,6 +9,7 @@ import {
   encodeEnrolmentToken,
   encodeInvite,
   hasEnrolmentToken,
+  parseNamedAddress,
   peerAddressProblem,
 } from '../../protocol/index.ts';
 import { naturalOrder, plainLabel } from '../../text/index.ts';
@@ -247,10 +248,15 @@ async function peers({ request, output }: CommandContext): Promise<void> {
       short(peer.fingerprint),
       peer.connected ? `${peer.direction ?? 'linked'}${peer.carrier === 'tcp' ? ' (TCP)' : ''}` : 'no link',
       String(peer.seq ?? peer.last_seq ?? '-'),
-      peer.reached_at ?? peer.addresses[0] ?? '-',
+      shownAddress(peer.addresses[0], peer.reached_at),
       peer.connected ? '' : unlinkedRemark(peer),
     ]);
   output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'LINK', 'VERSION', 'ADDRESS', 'REMARK'], rows));
+}
+
+/** A host name says more than its present address. The first IP address may be that of a bridge for containers. */
+function shownAddress(first = '-', reached = first): string {
+  return parseNamedAddress(first) === null ? reached : first;
 }
 
 /** Reports of other members about this member precede the reason why this node failed to reach it. */
