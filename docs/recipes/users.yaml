@@ -73,8 +73,16 @@ on_change:
     done
 restart: {unit: ssh, action: reload-or-restart}
 confirm:
-  # The unit is active only while sshd listens. Since Debian 13, sshd locks out an address that keeps connecting without a login.
-  command: [systemctl, is-active, ssh.service]
+  # sshd must not hang. Any answer counts, also a refusal: since Debian 13, sshd locks out an address that keeps failing to log in.
+  command:
+    - sh
+    - -c
+    - |
+      systemctl is-active ssh.service || exit
+      for address in $(sshd -T | sed -n 's/[][]//g; s/^listenaddress //p'); do
+        timeout 10 bash -c 'read -r <"/dev/tcp/${0%:*}/${0##*:}"' "$address" && break
+        test $? != 124 || { echo "sshd does not answer at $address"; exit 1; }
+      done
   for: 2s
   within: 30s
   every: 1m

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { say } from './machines.mjs';
 import { bootPair, copyRecipe, readRecipe } from './recipes.mjs';
 import { assign } from './units.mjs';
@@ -70,8 +71,15 @@ export async function tryRoles(site, image, repository) {
   await member.shows('chronyc -n sources', /^\^\* 192\.0\.2\.1 /m);
   assert.equal(await logins(pair), 'ana root');
   await leader.run(`seedling-ctl rollout ${patiently}`);
-  assert.doesNotMatch(await member.run('journalctl -q -u ssh'), /penalty|from (127\.0\.0\.1|::1)/);
+  assert.doesNotMatch(await member.run('journalctl -q -u ssh'), /drop connection/);
   say('all six run after a reboot, and sshd has locked nobody out');
+
+  const { command } = parse(readRecipe('ssh-keys.yaml')).confirm;
+  member.write('ssh-health', command.at(-1));
+  await member.run('for probe in $(seq 40); do sh ssh-health; done; kill -STOP $(cat /run/sshd.pid)');
+  assert.match(await member.run('! sh ssh-health'), /sshd does not answer/);
+  await member.run('kill -CONT $(cat /run/sshd.pid); sh ssh-health');
+  say("the SSH recipes' health check passes however often it runs, and fails while sshd hangs");
 }
 
 /**

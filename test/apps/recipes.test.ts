@@ -11,7 +11,9 @@ const recipes = new URL('../../docs/recipes/', import.meta.url);
 
 function recipe(name: string) {
   const path = fileURLToPath(new URL(name, recipes));
-  const parsed = parseDefinitionFile(anchorTemplates(readFileSync(path, 'utf8'), dirname(path)));
+  const text = readFileSync(path, 'utf8');
+  const yaml = /```yaml\n(# config\/web.yaml.*?)```/s.exec(text)?.[1] ?? text;
+  const parsed = parseDefinitionFile(anchorTemplates(yaml, dirname(path)));
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed;
 }
@@ -39,20 +41,23 @@ describe('the recipes', () => {
     prepareOf(name)?.join().includes('apt-get'),
   );
 
-  it.each(installing)('%s waits for each lock, and lets apt remove nothing', (name) => {
-    const lockedOnce = (error: string) =>
-      `test -e ./"$1.tried" || { : >./"$1.tried"; echo '${error}' >&2; exit 100; }`;
-    const programs = {
-      dpkg: `test "$1" = --configure || exit 0
+  it.each([...installing, '../tutorial.md'])(
+    '%s waits for each lock, and lets apt remove nothing',
+    (name) => {
+      const lockedOnce = (error: string) =>
+        `test -e ./"$1.tried" || { : >./"$1.tried"; echo '${error}' >&2; exit 100; }`;
+      const programs = {
+        dpkg: `test "$1" = --configure || exit 0
         ${lockedOnce('dpkg: error: dpkg frontend lock was locked by another process with pid 7')}; : >configured`,
-      'apt-get': `${lockedOnce('E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7')}
+        'apt-get': `${lockedOnce('E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7')}
         echo "$@"; test "$1" != update || : >updated; test -e configured && test -e updated`,
-    };
-    const { status, stdout } = runWith(programs, prepareOf(name));
-    expect(status).toBe(0);
-    expect(stdout).toMatch(/^install .*--no-upgrade/m);
-    expect(stdout).not.toMatch(/^install (?!.*--no-remove)/m);
-  });
+      };
+      const { status, stdout } = runWith(programs, prepareOf(name));
+      expect(status).toBe(0);
+      expect(stdout).toMatch(/^install .*--no-upgrade/m);
+      expect(stdout).not.toMatch(/^install (?!.*--no-remove)/m);
+    },
+  );
 
   it.each(installing)('%s needs no working apt where its packages are installed', (name) => {
     const programs = { dpkg: 'shift; for name; do echo "ii  $name"; done', 'apt-get': 'exit 100' };
