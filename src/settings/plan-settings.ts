@@ -148,6 +148,7 @@ class Planner {
       if (list !== undefined && !this.#kinds.has(name)) this.#newLists.add(name);
     // i[impl settings.flat-level]
     this.#addLevel(file, this.#options.on, '');
+    this.#refuseValueless();
     this.#addGroups(groups);
     this.#addMembers(members);
     // A list of groups, also an empty one, tells the leader that the readers come from a file. Released nodes would refuse a new field.
@@ -299,6 +300,17 @@ class Planner {
     });
   }
 
+  /** A script may have failed to fill the value in, so the present one must neither stay nor be pruned unasked. */
+  #refuseValueless(): void {
+    const { on, flatten } = this.#options;
+    const names = [...this.#values.values(), ...(this.#payload.trial?.set ?? [])]
+      .filter((value) => value.on === on)
+      .map(({ name }) => name);
+    const problem = 'has no value: write "" for an empty text, or delete the line';
+    for (const { name, remark } of flatten ? [] : (this.#parsed.valueless ?? []))
+      if (isChosen(name, names)) this.#unreadable.push({ ...remark, problem });
+  }
+
   #markSecret({ name, line, list }: WantedParam): void {
     this.#secrets.add(name);
     for (let at = line; at <= (list?.lastLine ?? line); at += 1) this.#secretLines.add(at);
@@ -363,13 +375,6 @@ class Planner {
     const names = [...this.#values.values(), ...(this.#payload.trial?.set ?? [])]
       .filter((value) => value.on === on && !isSealed(value) && value.kind !== 'app' && !kept.has(value.name))
       .map(({ name }) => name);
-    // A value that a script failed to fill in must not be pruned unasked.
-    for (const { name, remark } of this.#options.flatten ? [] : (this.#parsed.valueless ?? []))
-      if (isChosen(name, names))
-        this.#unreadable.push({
-          ...remark,
-          problem: 'has no value: write "" for an empty text, or delete the line to prune the param',
-        });
     this.#request.unset = [...new Set(names)].map((name) => (on === undefined ? name : { name, on }));
     this.#request.expect_seq = this.#payload.seq;
   }
