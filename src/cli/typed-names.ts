@@ -1,6 +1,6 @@
 /** Reads the names of params and apps on the command line as files read them, so that `kiosk_title` is one param everywhere. */
 import type { Command } from 'commander';
-import { typedName } from '../protocol/index.ts';
+import { typedName, unprefixedName } from '../protocol/index.ts';
 
 // i[impl text.param-names]
 /** `given`: the arguments of an action. Their placeholders say which are names. */
@@ -15,9 +15,7 @@ export function withTypedNames(
   });
 }
 
-export function argumentAs(placeholder: string | undefined, typed: string): string {
-  // The prefix that lengthens a short name is meant for variables.
-  const isName =
-    placeholder === 'app' ? typed.length > 2 : placeholder === 'param' || placeholder === 'app_param';
-  return isName ? typedName(typed) : typed;
+function argumentAs(placeholder: string | undefined, typed: string): string {
+  if (placeholder === 'app') return unprefixedName(typed);
+  return placeholder === 'param' || placeholder === 'app_param' ? typedName(typed) : typed;
 }

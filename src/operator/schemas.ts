@@ -8,6 +8,7 @@ import {
   normalisePeerAddress,
   peerAddressProblem,
   refuseField,
+  unprefixedName,
 } from '../protocol/index.ts';
 import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../text/index.ts';
 import type { Refused } from './errors.ts';
@@ -47,7 +48,8 @@ export const peerAddressSchema = z
   })
   .transform((text) => normalisePeerAddress(text) ?? text);
 
-export const paramNameSchema = z.string().refine(isName, `must be ${nameRule}`);
+// i[impl text.param-names]
+export const paramNameSchema = z.string().overwrite(unprefixedName).refine(isName, `must be ${nameRule}`);
 
 /** A whole number of a range, which a refusal names. */
 export const countSchema = (min: number, max: number) => {

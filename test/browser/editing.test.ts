@@ -29,7 +29,11 @@ describe('changing several params at once', () => {
     await publish.click();
     await expect.poll(() => isAskedFor(page, 'Name 2')).toBe(true);
     expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2 });
-    await page.getByLabel('Name 2').fill('sync-window');
+    await page.getByLabel('Name 2').fill('sync window');
+    await publish.click();
+    await expect.poll(() => isAskedFor(page, 'Name 2')).toBe(true);
+    await page.getByLabel('Name 2').fill('sync_window');
+    await page.getByText('A new param: sync-window.').waitFor();
     await publish.click();
     await page.locator('[data-param="sync-window"]').waitFor();
     expect(await valuesOf(leader)).toEqual({

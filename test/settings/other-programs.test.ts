@@ -74,7 +74,8 @@ it('an empty name needs no --flatten, which leaves the records of the grove whol
     stderr: expect.not.stringContaining('flatten'),
   });
   await apply(leader, 'site: {zone: UTC, users: [{name: ben}]}', '--flatten');
-  expect((await apply(leader, 'site_zone:\nmotd: x', '--prune')).exitCode).toBe(2);
+  for (const flags of [[], ['--prune']])
+    expect((await apply(leader, 'site_zone:\nmotd: x', ...flags)).exitCode).toBe(2);
   expect(valuesOn(leader)).toEqual({ 'site-users': '{"name":"ben"}', 'site-zone': 'UTC' });
 });
 
@@ -122,12 +123,14 @@ it('the leader and the member warn of an empty value for a required param', asyn
 });
 
 // i[verify text.param-names]
-it('commands take the names that files take', async () => {
+it('commands and methods take the names that files take', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await apply(leader, 'kiosk_title: old\nTZ: UTC');
   await leader.run('set', 'kiosk_title', 'my_title');
   await leader.run('unset', 'TZ');
   expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'my_title' });
+  await leader.settings.set({ name: 'kiosk_title', value: 'new' }, { kind: 'test', id: 'a', display: 'a' });
+  expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'new' });
   await leader.run('revert', '2', 'KIOSK_TITLE');
   expect(await leader.run('get', 'kiosk_title')).toBe('old\n');
   expect((await leader.attempt('get', 'kiosk_titel')).stderr).toContain('did you mean kiosk-title?');

@@ -3,7 +3,15 @@
 import type { Command } from 'commander';
 import { knownStateFields } from '../../apps/rules/index.ts';
 import type { AnswerOf } from '../../operator/index.ts';
-import { isName, isParamKind, isSecretKind, nameRule, paramKinds, typedName } from '../../protocol/index.ts';
+import {
+  isName,
+  isParamKind,
+  isSecretKind,
+  nameRule,
+  paramKinds,
+  typedName,
+  unprefixedName,
+} from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { SourceAnswer } from '../answer-types.ts';
@@ -15,7 +23,6 @@ import { example, type Run } from '../help.ts';
 import { fields, safe, shownWord, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { isUnknownField } from '../released.ts';
-import { argumentAs } from '../typed-names.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
 import { addFleetCommand } from './fleet.ts';
@@ -138,7 +145,7 @@ async function createApp(
   typed: string | undefined,
   options: CreateOptions,
 ): Promise<void> {
-  const name = typed && argumentAs('app', typed);
+  const name = typed && unprefixedName(typed);
   const { wanted, doubts } =
     options.from === undefined
       ? { wanted: fromOptions(name, options), doubts: [] }

@@ -13,6 +13,7 @@ import {
   nameRule,
   paramValueProblem,
   publicKeyRefusal,
+  unprefixedName,
   wavesMax,
 } from '../../protocol/index.ts';
 import { didYouMean } from '../../text/index.ts';
@@ -178,7 +179,10 @@ export const labelPrefixSchema = z.string().superRefine((text, context) => {
   }
 });
 
-export const followedNameSchema = z.string().refine(isFollowable, `must be ${nameRule}`);
+export const followedNameSchema = z
+  .string()
+  .overwrite(unprefixedName)
+  .refine(isFollowable, `must be ${nameRule}`);
 
 export const moveParams = () =>
   z.strictObject({

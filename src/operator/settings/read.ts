@@ -7,6 +7,7 @@ import {
   placeKey,
   printable,
   readableValues,
+  typedName,
 } from '../../protocol/index.ts';
 import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -78,7 +79,7 @@ export function readParams(
 export function readOwnSecret(control: CompleteControl, name: string): Verdict<string, Refusal> {
   const held = control.version();
   if (!held.ok) return held;
-  const secret = readableValues(held.value, control.ownFingerprint).get(name);
+  const secret = readableValues(held.value, control.ownFingerprint).get(typedName(name));
   if (secret === undefined || !isSealed(secret))
     return refuse('not_found', `this node has no secret ${printable(name, 64)}: see \`params\``);
   const value = control.openSecret(held.value, secret);

@@ -101,6 +101,11 @@ export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
 }
 
+/** For a name that may be an app's: the prefix that lengthens a short name is meant for variables. */
+export function unprefixedName(typed: string): string {
+  return typed.length > 2 ? typedName(typed) : typed;
+}
+
 /**
  * The name that a params file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
  * that cannot become a name stays too, so that its refusal quotes the file.

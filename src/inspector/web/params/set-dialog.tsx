@@ -26,6 +26,7 @@ import {
   type Level,
   levelKey,
   levelParams,
+  meantName,
   membersText,
   type Value,
   valueOn,
@@ -50,7 +51,7 @@ export function SetDialog({
   const { typed } = draft;
   const { options } = typed;
   const change = (changed: Partial<typeof typed>) => draft.change({ ...typed, ...changed });
-  const name = typed.name.trim();
+  const name = meantName(typed.name);
   const isForAll = typed.level.group === undefined && typed.level.member === undefined;
   const hasReaders = isSecret(typed) && isForAll;
   // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.

@@ -17,7 +17,7 @@ import {
 } from './publish-options.tsx';
 import { kindFor, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
 import { LevelField, NameField, ValueField } from './value-fields.tsx';
-import { type Level, levelParams, valueOn } from './values.ts';
+import { type Level, levelParams, meantName, valueOn } from './values.ts';
 
 type Row = TypedValue & { readonly isUnset: boolean };
 
@@ -37,7 +37,7 @@ export function SeveralDialog() {
       <ActionForm
         method="/grove/params/apply"
         params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
-        {...useBasis(filled.map(({ name }) => name.trim()))}
+        {...useBasis(filled.map(({ name }) => meantName(name)))}
         submit={submitText(options)}
         disabled={isIncomplete(options)}
         cancel={(isWaiting) => {
@@ -112,7 +112,7 @@ function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
 }
 
 function changesOf(rows: readonly Row[]) {
-  const placeOf = ({ name, level }: Row) => ({ name: name.trim(), ...levelParams(level) });
+  const placeOf = ({ name, level }: Row) => ({ name: meantName(name), ...levelParams(level) });
   return {
     set: rows
       .filter(({ isUnset }) => !isUnset)

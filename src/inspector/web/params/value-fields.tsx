@@ -9,7 +9,15 @@ import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
 import { isSecret, moved, type TypedValue, withKind } from './typed-value.ts';
-import { groupsQuery, type Level, membersText, valueOn, valuesNamed, valuesQuery } from './values.ts';
+import {
+  groupsQuery,
+  type Level,
+  meantName,
+  membersText,
+  valueOn,
+  valuesNamed,
+  valuesQuery,
+} from './values.ts';
 
 interface FieldProps {
   readonly label: string;
@@ -18,12 +26,13 @@ interface FieldProps {
   readonly isRequired?: boolean;
 }
 
-const namePattern = '[a-zA-Z][a-zA-Z0-9\\-]{1,61}[a-zA-Z0-9]';
+/** A pattern that no text matches, with which the browser refuses the field. */
+const refusingPattern = '(?!)';
 
 /** Offers the names the grove has, and takes new ones. */
 export function NameField({ label, typed, change, isRequired = true }: FieldProps) {
   const id = useId();
-  const isNew = isName(typed.name.trim()) && valuesNamed(typed.name).length === 0;
+  const meant = meantName(typed.name);
   const names = new Set((valuesQuery.value.value ?? []).map(({ name }) => name));
   return (
     <>
@@ -32,12 +41,8 @@ export function NameField({ label, typed, change, isRequired = true }: FieldProp
         value={typed.name}
         change={(name) => change(moved(typed, name, typed.level))}
         required={isRequired}
-        hint={
-          isNew
-            ? 'A new param.'
-            : 'Choose one, or type a new name: letters, digits and hyphens, 3 to 63 characters.'
-        }
-        pattern={namePattern}
+        hint={nameHint(typed.name.trim(), meant)}
+        pattern={isName(meant) ? '.*' : refusingPattern}
         choicesId={id}
       />
       <datalist id={id}>
@@ -47,6 +52,14 @@ export function NameField({ label, typed, change, isRequired = true }: FieldProp
       </datalist>
     </>
   );
+}
+
+function nameHint(typed: string, meant: string): string {
+  const isNew = isName(meant) && valuesNamed(meant).length === 0;
+  if (meant !== typed) return `${isNew ? 'A new param' : 'The param'}: ${meant}.`;
+  return isNew
+    ? 'A new param.'
+    : 'Choose one, or type a new name: letters, digits and hyphens, 3 to 63 characters.';
 }
 
 export function ValueField({ label, typed, change, isRequired = true }: FieldProps) {
@@ -66,7 +79,7 @@ export function ValueField({ label, typed, change, isRequired = true }: FieldPro
   return (
     <ValueEditor
       label={label}
-      name={typed.name.trim()}
+      name={meantName(typed.name)}
       value={typed.value}
       change={changeValue}
       present={present?.value ?? null}

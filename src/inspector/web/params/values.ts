@@ -1,4 +1,5 @@
 /** The values of params on all levels, as `/grove/values` lists them, and the words for a level. */
+import { typedName } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
 
@@ -15,9 +16,15 @@ export type Group = ResultOf<'/grove/groups'>[number];
 export const valuesQuery = query('/grove/values');
 export const groupsQuery = query('/grove/groups');
 
+/** The param that the text of a name's field means. */
+export function meantName(typed: string): string {
+  return typedName(typed.trim());
+}
+
 /** All values of one param. Read in a component, it subscribes to them. */
 export function valuesNamed(name: string): readonly Value[] {
-  return (valuesQuery.value.value ?? []).filter((value) => value.name === name.trim());
+  const meant = meantName(name);
+  return (valuesQuery.value.value ?? []).filter((value) => value.name === meant);
 }
 
 /** The value that stands on exactly this level, outside a trial. */
