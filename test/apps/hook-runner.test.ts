@@ -9,6 +9,7 @@ import {
   hookEnvironment,
   hookKillGraceMs,
   hookOutputBytesMax,
+  hookValuesBytesMax,
   hookVariableBytesMax,
 } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
@@ -215,7 +216,27 @@ describe('a command that cannot start', () => {
     const words = ['x'.repeat(commandBytesMax - 'true'.length - 2)];
     const end = await endOf(openRunner(), hookRun({ command: ['true', ...words], environment }));
     expect(end).toMatchObject({ exitCode: 0 });
-    expect(Object.keys(environment)).toHaveLength(appParamsMax + 7);
+    expect(Object.keys(environment)).toHaveLength(appParamsMax + 8);
+  });
+
+  it.each([
+    ['just within', 0, true],
+    ['just above', 1, false],
+  ])('is none with earlier values %s their bound', async (_where, above, hasThem) => {
+    const value = 'x'.repeat(Math.floor(hookValuesBytesMax / (2 * appParamsMax)) + above);
+    const names = Array.from({ length: appParamsMax }, (_, index) => `p${'x'.repeat(58)}${1_000 + index}`);
+    const environment = hookEnvironment({
+      app: 'web',
+      operation: 'on_change',
+      reason: 'changed',
+      groveSeq: 1,
+      values: Object.fromEntries(names.map((name) => [name, value])),
+      changes: names.map((name) => ({ name, old_value: value, new_value: value })),
+    });
+    expect(await endOf(openRunner(), hookRun({ command: ['true'], environment }))).toMatchObject({
+      exitCode: 0,
+    });
+    expect(Object.keys(environment).some((name) => name.startsWith('OLD_PARAM_'))).toBe(hasThem);
   });
 });
 

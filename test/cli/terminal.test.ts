@@ -237,7 +237,7 @@ it.each([
   ['events --folow', '--follow'],
   ['set greeting --wiat', '--wait'],
   ['apps apply folow.yaml', 'follow'],
-  ['get TZ', 'env-tz'],
+  ['get ENV-TZ', 'env-tz'],
   ['apps apply multilne.yaml', 'multiline'],
   ['apps apply parms.yaml', 'params'],
   ['apps apply nmae.yaml', 'name'],
