@@ -1,4 +1,4 @@
-/** The life of a small grove, on real daemons over QUIC and SQLite. Each test goes on where the one before ended. */
+/** A small grove of real daemons, over QUIC and SQLite. The tests share the grove, and must run in order. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -10,7 +10,7 @@ import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import { sha256Hex } from './hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, signatureRefusal } from './keys.ts';
 
-// The setting is global, and a node puts its faster SHA-512 there.
+// All importers of the package share this function, and a node has a faster one.
 hashes.sha512 ??= sha512;
 
 const groupOrder = Point.CURVE().n;
