@@ -155,7 +155,10 @@ function typeOf(schema) {
   const { type = 'any', anyOf, items, minimum, maximum = Number.MAX_SAFE_INTEGER } = schema;
   if (anyOf !== undefined) return anyOf.map(typeOf).join(' | ');
   if (schema.enum !== undefined) return schema.enum.map((word) => JSON.stringify(word)).join(' | ');
-  if (typeof items === 'object' && !Array.isArray(items)) return `[${typeOf(items)}, …]`;
+  if (typeof items === 'object' && !Array.isArray(items))
+    return items.anyOf === undefined && items.enum === undefined
+      ? `${typeOf(items)}[]`
+      : `(${typeOf(items)})[]`;
   if (schema.properties !== undefined) return `{ ${fieldsOf(schema).join(', ')} }`;
   return minimum !== undefined && maximum < Number.MAX_SAFE_INTEGER
     ? `${minimum} to ${maximum}`
@@ -164,44 +167,69 @@ function typeOf(schema) {
 
 /** Collects the declarations of the types that results name, directly or through other types. */
 class Types {
-  /** @type {Map<string, Declaration>} By heading. */
+  /** @type {Map<string, Declaration & { users: Set<string | null> }>} By heading. The user `null` is a method. */
   #found = new Map();
 
-  /** @param {Declaration} declaration */
-  linksIn({ source, text }) {
-    const names = new Set(
-      text.replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '').match(/(?<!^interface |^type )\b[A-Z]\w+/gm),
-    );
-    return [...names].flatMap((name) => this.#link(source, name)).join(', ');
+  /** @param {Declaration} result */
+  linksIn(result) {
+    return this.#headingsIn(result, null).map(linkTo).join(', ');
   }
 
   /**
-   * @param {Source} source
-   * @param {string} name
+   * @param {Declaration} declaration
+   * @param {string | null} user
    */
-  #link(source, name) {
-    if (describedElsewhere.has(name)) return [`[${name}](${describedElsewhere.get(name)})`];
-    const declared = findType(source, name);
-    if (declared === null) return [];
-    // Two modules may declare different types under one name.
-    const isTaken = (this.#found.get(name) ?? declared).text !== declared.text;
-    const heading = isTaken ? `${name} in ${dirname(declared.source.path).split('/').at(-1)}` : name;
-    this.#found.set(heading, declared);
-    return [`[${name}](#${heading.toLowerCase().replaceAll(' ', '-')})`];
+  #headingsIn({ source, text }, user) {
+    const names = new Set(
+      text.replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '').match(/(?<!^interface |^type )\b[A-Z]\w+/gm),
+    );
+    return [...names].flatMap((name) => {
+      if (describedElsewhere.has(name)) return [name];
+      const declared = findType(source, name);
+      if (declared === null) return [];
+      // Two modules may declare different types under one name.
+      const isTaken = (this.#found.get(name) ?? declared).text !== declared.text;
+      const heading = isTaken ? `${name} in ${dirname(declared.source.path).split('/').at(-1)}` : name;
+      if (heading === user) return [];
+      this.#found.set(heading, { ...declared, users: new Set(this.#found.get(heading)?.users).add(user) });
+      return [heading];
+    });
   }
 
+  /** A type that only one other type names stands in that type's section. */
   sections() {
-    const sections = [];
-    // The loop also visits the types that `linksIn` adds.
+    /** @type {Map<string, string[]>} */
+    const uses = new Map();
+    // The loop also visits the types that it adds.
     for (const [heading, declaration] of this.#found) {
       // A type that is computed from a table leads to the table's own types, which no answer has.
-      const links = /\bkeyof\b/.test(declaration.text) ? '' : this.linksIn(declaration);
-      sections.push(
-        `### ${heading}\n\n\`\`\`ts\n${declaration.text}\n\`\`\`\n${links === '' ? '' : `\nSee ${links}.\n`}`,
-      );
+      uses.set(heading, /\bkeyof\b/.test(declaration.text) ? [] : this.#headingsIn(declaration, heading));
     }
+    const isPart = (/** @type {string} */ heading) => {
+      const users = this.#found.get(heading)?.users;
+      return users?.size === 1 && !users.has(null);
+    };
+    /** @type {(heading: string) => string[]} */
+    const withParts = (heading) => [heading, ...(uses.get(heading) ?? []).filter(isPart).flatMap(withParts)];
+    const sections = [...uses.keys()]
+      .filter((heading) => !isPart(heading))
+      .map((heading) => {
+        const shown = withParts(heading);
+        const code = shown.map((one) => this.#found.get(one)?.text).join('\n\n');
+        const others = new Set(
+          shown.flatMap((one) => uses.get(one) ?? []).filter((one) => !shown.includes(one)),
+        );
+        const links = others.size === 0 ? '' : `\nSee ${[...others].map(linkTo).join(', ')}.\n`;
+        return `### ${heading}\n\n\`\`\`ts\n${code}\n\`\`\`\n${links}`;
+      });
     return sections.sort();
   }
+}
+
+/** @param {string} heading */
+function linkTo(heading) {
+  const [name] = heading.split(' ');
+  return `[${name}](${describedElsewhere.get(heading) ?? `#${heading.toLowerCase().replaceAll(' ', '-')}`})`;
 }
 
 /**

@@ -56,7 +56,7 @@ export async function drawMachines(root, load) {
     const picture = pictureOf(title);
     const diagram = pictures.has(picture)
       ? `![${title}: its states and transitions](${picture})`
-      : `\`\`\`mermaid\n${diagramOf(machine, delays)}\n\`\`\``;
+      : `\`\`\`mermaid\n${withoutSelfAliases(diagramOf(machine, delays))}\n\`\`\``;
     return `## ${title}\n\n${opener}\n\n${diagram}\n\n${statesOf(machine, delays)}\n`;
   });
   return [opening, ...chapters].join('\n');
@@ -76,6 +76,14 @@ export async function drawPictures(root, load) {
     if (drawing !== null) pictures.set(pictureOf(naming.title), drawingAsSvg(naming, drawing));
   }
   return pictures;
+}
+
+/**
+ * Mermaid needs no declaration of a state whose id is its name.
+ * @param {string} diagram
+ */
+function withoutSelfAliases(diagram) {
+  return diagram.replace(/^ *state "(\w+)" as \1\n/gm, '').replace(/"(\w+)" as \1 \{/g, '$1 {');
 }
 
 /** @param {string} title */
