@@ -34,8 +34,18 @@ await build({
     // The rules are pure functions: the page takes the few it uses and nothing that only their neighbours need.
     rolldownOptions: {
       treeshake: { moduleSideEffects: (id) => !id.includes('/src/protocol/') },
-      // What the first view needs is one file: it compresses better than parts that views share.
-      output: { codeSplitting: { groups: [{ name: 'page', tags: ['$initial'] }] } },
+      // One file has the first view, and one the operator's other views. Dozens of shared parts would compress worse, and cost a request each.
+      output: {
+        codeSplitting: {
+          groups: [
+            { name: 'page', tags: ['$initial'] },
+            {
+              name: 'operator',
+              test: /\/web\/(?:params|members|fleet|history|grove)\/.*\.tsx$/,
+            },
+          ],
+        },
+      },
     },
   },
 });

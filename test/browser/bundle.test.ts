@@ -13,7 +13,7 @@ const folder = join(root, 'dist/inspector');
 /** Compressed. bench/measurements.md says the same. */
 const firstViewKiBMax = 100;
 /**
- * 10 KiB of it are Ed25519 in JavaScript, loaded with the dialogs about leaders: the recovery key is used in the browser and sent to no
+ * 10 KiB of it are Ed25519 in JavaScript: the recovery key is used in the browser and sent to no
  * node, and `crypto.subtle` is missing on a page that a proxy serves without TLS.
  */
 const everythingKiBMax = 260;

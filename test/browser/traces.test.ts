@@ -103,6 +103,8 @@ describe('the page over a trace', () => {
       expect(await page.locator('nav[aria-label="Views"]').count()).toBe(0);
       expect(await page.getByText('Trace of a simulation').count()).toBe(1);
     } finally {
+      // A page that still loads a font would complain of the closed server.
+      await browser.closePages();
       await served.close();
     }
   });

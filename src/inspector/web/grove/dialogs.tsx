@@ -1,7 +1,11 @@
 /** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
 import { DiagnoseDialog, RestartDialog } from '../fleet/site-dialogs.tsx';
+import { RevertDialog } from '../history/revert-dialog.tsx';
+import { UndoDialog } from '../history/undo-dialog.tsx';
+import { AddMachinesDialog } from '../members/add-machines.tsx';
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
+import { GroupsDialog } from '../members/groups-dialog.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
 import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
 import { JoinDialog } from '../node/dialog-join.tsx';
@@ -10,10 +14,6 @@ import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 import { RetryDialog } from './retry-dialog.tsx';
 
-const loadAddMachines = async () => (await import('../members/add-machines.tsx')).AddMachinesDialog;
-const loadGroups = async () => (await import('../members/groups-dialog.tsx')).GroupsDialog;
-const loadUndo = async () => (await import('../history/undo-dialog.tsx')).UndoDialog;
-const loadRevert = async () => (await import('../history/revert-dialog.tsx')).RevertDialog;
 const loadSuccession = async () => (await import('../node/dialogs-succession.tsx')).SuccessionDialogs;
 
 // w[impl view.dangerous]
@@ -25,13 +25,13 @@ export function Dialogs() {
 function dialogOf(open: OpenDialog) {
   switch (open.kind) {
     case 'add-machines':
-      return <Lazy key={open.kind} load={loadAddMachines} />;
+      return <AddMachinesDialog />;
     case 'groups':
-      return <Lazy key={open.kind} load={loadGroups} props={open} />;
+      return <GroupsDialog {...open} />;
     case 'undo':
-      return <Lazy key={open.kind} load={loadUndo} props={open} />;
+      return <UndoDialog {...open} />;
     case 'revert':
-      return <Lazy key={open.kind} load={loadRevert} props={open} />;
+      return <RevertDialog {...open} />;
     case 'restart':
       return <RestartDialog app={open.app} member={open.member} />;
     case 'diagnose':
