@@ -89,7 +89,7 @@ export function reportedApps(
   ];
   const waitsMs = Math.max(
     takesMsOf(apps, assigned),
-    ...safety.filter(({ app }) => following.has(app)).map(({ takesMs }) => takesMs),
+    ...safety.filter(({ app }) => following.has(app) || changing.includes(app)).map(({ takesMs }) => takesMs),
   );
   return {
     apps: { followed, waiting: waiting.length, failing: failing.length },

@@ -1,7 +1,8 @@
 /** Whole nodes whose leader asks them to restart a working app. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { noticesOf } from '../../../actors/notice-board.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
-import { payloadView, toJson, unknownParts } from '../../../src/protocol/index.ts';
+import { detailsOf, payloadView, toJson, unknownParts } from '../../../src/protocol/index.ts';
 import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { type NodeOptions, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
@@ -108,6 +109,41 @@ it.each([
   grove.advance(500);
   await restart(site.fingerprint, 60_000);
   expect([runs, site.store.apps.dueRestarts()]).toEqual([expected, []]);
+});
+
+it('a restart mends an unhealthy app, and one that fails is reported and tried again', async () => {
+  await install({ confirm: { ...confirm, every_ms: 1_000 } });
+  const { manner } = site.hooks;
+  site.hooks.manner = (run) =>
+    run.command[0] === 'health' && runs.length < 2 ? { exitCode: 1 } : manner(run);
+  grove.advance(60_000);
+  await restart(site.fingerprint, 30_000);
+  expect([site.store.apps.app('web')?.lastError, stateOfSite()]).toEqual([
+    expect.stringContaining('health check'),
+    'failing',
+  ]);
+  grove.advance(60_000);
+  expect([runs, stateOfSite()]).toEqual([['old', 'old'], 'up-to-date']);
+});
+
+it('a restart in a trial runs the tried value, which stays undoable', async () => {
+  await install();
+  const tryOn = { members: [site.fingerprint], bakeSeconds: 3_600, promotes: false };
+  await leader.change({ kind: 'settings', set: [{ name: 'release', kind: 'text', value: 'new' }], tryOn });
+  grove.advance(30_000);
+  await restart();
+  expect(runs).toEqual(['new', 'new']);
+  expect(site.store.apps.app('web')).toMatchObject({
+    phase: { is: 'baking' },
+    lastGood: { values: { release: 'old' } },
+  });
+});
+
+it('the leader allows for the probation of a restarted app that follows no param', async () => {
+  await install({ follow: {} });
+  await restart(site.fingerprint, 9_000);
+  const heard = noticesOf(leader.system.supervisor.system).reports?.known.get(site.fingerprint);
+  expect(heard && detailsOf(heard.report).takesSeconds).toBeGreaterThanOrEqual(20);
 });
 
 it('a held app is left alone, also after the hold', async () => {
