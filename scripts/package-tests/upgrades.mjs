@@ -54,6 +54,7 @@ follow: {text: text, token: token}
 prepare: [sh, -c, "echo prepared >>/var/lib/sign-runs"]
 render: [{target: /etc/sign, template: "{{text}} {{token}}"}]
 on_change: [sh, -c, "echo changed >>/var/lib/sign-runs"]
+confirm: false
 `;
 
 /**

@@ -34,7 +34,7 @@ it('a leader of 0.4.0 keeps its history, keys, secrets and apps, and runs no com
   await answerTo('apps show vault').toMatchObject({
     operations: [{ state: 'succeeded' }, { state: 'succeeded' }],
   });
-  await leader.ask('set', 'release', '2.0');
+  await leader.ask('set', 'release', '2.0', '--accept', 'holding');
   await answerTo('apps show shop').toMatchObject({
     state: 'idle',
     params: [{ value: '2.0' }],
