@@ -38,6 +38,7 @@ import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
+import { restartSeq } from '../payloads/own-retries.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import type { KeptAsk } from './app-resources.ts';
@@ -263,7 +264,7 @@ function consider(
     request?.actor ??
     (decision.run !== 'change' && isGoingBack(decision.phase)
       ? nodeActor(parts)
-      : causeOf(parts, app, plan, installAgain, assignedSeq));
+      : causeOf(parts, app, plan, installAgain, isRestart ? restartSeq(parts.ports, app) : assignedSeq));
   const marks = {
     events: [...(brake.value.events ?? []), ...(decision.events ?? [])],
     isRestart,
@@ -725,11 +726,11 @@ function causeOf(
   app: string,
   plan: AppPlan,
   installAgain: boolean,
-  assignedSeq: number,
+  askedSeq: number,
 ): RequestActor {
   const { apps } = ports.store;
   const groveId = apps.groveId();
-  const seq = Math.max(assignedSeq, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
+  const seq = Math.max(askedSeq, ...plan.progress.map(({ appliedSeq }) => appliedSeq));
   if (groveId !== null && seq > 0 && !installAgain) return groveActor(groveId, seq);
   const before = apps.operations(app, 1)[0]?.actor;
   return before ?? nodeActor({ ports });

@@ -70,6 +70,15 @@ function isNewRestart(
   );
 }
 
+/** The version that last asked this node to restart the app, or the one in force if it has dropped that request. */
+export function restartSeq({ store, signer }: Pick<NodePorts, 'store' | 'signer'>, app: string): number {
+  const payload = store.inForce()?.payload;
+  const request = payload?.retries?.findLast(
+    (one) => one.restart && one.app === app && askedBy(one, payload)(signer.fingerprint),
+  );
+  return (request ?? payload)?.seq ?? 0;
+}
+
 // g[impl retry.scope]
 /** A request for a param names the app whose signed definition it is, or the apps that follow it and lack its value. */
 function names(

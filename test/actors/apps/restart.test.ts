@@ -146,6 +146,15 @@ it('the leader allows for the probation of a restarted app that follows no param
   expect(heard && detailsOf(heard.report).takesSeconds).toBeGreaterThanOrEqual(20);
 });
 
+it('a restart is recorded under its version, not under whoever ran the app before', async () => {
+  await install({ rest_ms: 60_000 });
+  await site.askApp('web', { what: 'run' });
+  await restart(site.fingerprint, 1_000);
+  const seq = leader.store.membership()?.current.seq;
+  await restart(standby.fingerprint, 90_000);
+  expect(site.store.apps.operations('web', 1)).toMatchObject([{ actor: { display: `grove:${seq}` } }]);
+});
+
 it('a held app is left alone, also after the hold', async () => {
   await install();
   await site.askApp('web', { what: 'hold', forMs: null, lastGood: false });
