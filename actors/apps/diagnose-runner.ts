@@ -1,5 +1,5 @@
 /** Runs the `diagnose` commands of this node's apps, at a bounded rate. The output goes to the caller alone, and is never stored. */
-import { type AppValues, appValueProblem, hideSecrets } from '../../src/apps/rules/index.ts';
+import { type AppValues, appValueProblem, hideMoreSecrets } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
 import {
   boundedDiagnosis,
@@ -50,7 +50,7 @@ export class DiagnoseRunner {
   }
 
   // g[impl diagnose.command]
-  #begin({ id, app }: DiagnosisSubject, done: Done): DiagnosisRefusal | null {
+  #begin({ id, app, route }: DiagnosisSubject, done: Done): DiagnosisRefusal | null {
     const needs = this.#needs;
     const { store, changes, clock } = needs.ports;
     const row = store.apps.app(app);
@@ -67,8 +67,10 @@ export class DiagnoseRunner {
     };
     const ended = this.#inbox.callback('diagnose.ended', (outcome: ChangeOutcome) => {
       this.#running.delete(app);
-      done(this.#resultOf(outcome));
+      done(this.#resultOf(outcome, request.knownSecrets));
     });
+    // A thief of the leader can erase its audit log, but not this line.
+    needs.log.warn('diagnose runs, and its output goes to the leader', { app, leader_fp: route[0] });
     this.#recent.push({ app, beganMs: clock.monotonicMs() });
     this.#running.set(app, changes.diagnose(request, { done: ended }));
     return null;
@@ -76,14 +78,14 @@ export class DiagnoseRunner {
 
   // g[impl diagnose.hidden]
   /** A journal also has the lines of other apps, and a secret may have changed while the command ran. */
-  #resultOf({ output, exitCode, failure }: ChangeOutcome): DiagnosisResult {
+  #resultOf({ output, exitCode, failure }: ChangeOutcome, hidden: readonly string[]): DiagnosisResult {
     const needs = this.#needs;
     const secrets = this.#unlessUnreadable(() =>
       needs.ports.store.apps.apps().flatMap((row) => knownSecrets(needs, readApp(needs, row))),
     );
     if (secrets === 'unreadable') return { ok: false, reason: secrets };
     const whole = {
-      output: hideSecrets(output, secrets),
+      output: hideMoreSecrets(output, hidden, secrets),
       is_cut: false,
       exit_code: exitCode,
       failure: failure?.message ?? null,

@@ -299,7 +299,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(await change('1')).toMatchObject({ hasNewFiles: true });
     });
 
-    // i[verify app.first-undo]
     it('runs diagnose with the values and without the known secrets in its output', async () => {
       define({ diagnose: shell('echo "$OPERATION $PARAM_SIZE takahe"; exit 3') });
       const request = { ...task(), values: { size: '1' }, knownSecrets: ['takahe'] };
@@ -310,6 +309,7 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       });
     });
 
+    // i[verify app.first-undo]
     it('runs on_first_undo in place of the command, unless there are last good values', async () => {
       define({ confirm: true, on_first_undo: shell('test -e a.conf || echo "$OPERATION" >> ran') });
       await change('1');

@@ -21,7 +21,7 @@ it('a diagnosis hides a secret at the cut, its earlier value, and the secret of 
   for (const app of ['shop', 'till']) {
     const definition = {
       app,
-      params: [{ name: 'key', secret: true }],
+      params: [{ name: 'key', kind: 'multiline', secret: true }],
       follow: { key: `${app}-key` },
       on_change: ['true'],
       diagnose: ['cat', log],
@@ -44,6 +44,10 @@ it('a diagnosis hides a secret at the cut, its earlier value, and the secret of 
       is_cut: true,
     });
   }
+  const address = `db://${present}@host?token=takahe`;
+  await leader.run('set', 'till-key', `{\n${address}\n}`, '--kind', 'password', '--wait');
+  writeFileSync(log, `{ ${address} }`);
+  expect(await leader.json('diagnose', 'shop', '--on', 'site')).toMatchObject({ output: '{ [secret] }' });
   for (const command of ['diagnose', 'restart'])
     expect((await site.attempt(command, 'shop', '--on', 'office')).stderr).toContain('run this on office');
 });

@@ -65,6 +65,18 @@ export function hideSecrets(text: string, secrets: readonly string[]): string {
   return hideForms(text, secretForms(secrets));
 }
 
+/** For a command's output in which `hidden` are marks already, also where they are part of one of `secrets`. */
+export function hideMoreSecrets(
+  output: string,
+  hidden: readonly string[],
+  secrets: readonly string[],
+): string {
+  const hiddenForms = secretForms(hidden, secretLineCharactersMin);
+  const more = secrets.filter((secret) => !hidden.includes(secret));
+  const marked = more.map((secret) => hideForms(secret, hiddenForms));
+  return hideForms(output, secretForms([...new Set([...secrets, ...marked])], secretLineCharactersMin));
+}
+
 /**
  * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a piece of it,
  * and a secret such as `sec` would be found in the marks.

@@ -119,10 +119,11 @@ it('the longest output fits a line, and a message with a wrong field is refused'
 });
 
 // g[verify diagnose.rate]
-it('a member runs one diagnosis of an app at a time, and six in a minute', async () => {
+it('a member runs one diagnosis of an app at a time and six in a minute, and logs each', async () => {
   expect(await until(grove, Promise.all([ask(), ask()]))).toMatchObject([{ ok: true }, refused('running')]);
   for (let count = 1; count < 6; count += 1) await diagnose();
   expect([await diagnose(), runsCount()]).toMatchObject([refused('too-often'), 6]);
+  expect(site.warnings.filter((line) => line.includes('diagnose'))).toHaveLength(6);
   grove.advance(60_000);
   expect(await diagnose()).toMatchObject({ ok: true });
 });
