@@ -3,12 +3,7 @@ import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.t
 import type { StoreCondition } from '../../src/ports/store-care.ts';
 
 /** The member has its version again. A signed app that this version does not assign will not come back. */
-export function endWayBack(store: CompleteStore, createdAt: string): void {
-  // Local apps that have waited for the grove's values.
-  for (const { definition, installed } of store.notes().lostApps ?? []) {
-    const first = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
-    if (definition !== undefined) store.apps.createApp({ definition, installed, createdAt, ...first });
-  }
+export function endWayBack(store: CompleteStore): void {
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
   const { lostApps, unconfirmedApps } = store.notes();

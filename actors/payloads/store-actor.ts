@@ -153,7 +153,7 @@ export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'c
         if ('error' in event) throw event.error;
         whenStoreFails(
           () => {
-            if (event.type === 'way-back.ended') endWayBack(store, formatTimestamp(ports.clock.now()));
+            if (event.type === 'way-back.ended') endWayBack(store);
             else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },

@@ -1,25 +1,28 @@
 /**
  * Keeps `apps.key` equal to its copy in the record. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
- * recorded secret was sealed with it: an operator has then brought that key back.
+ * stored secret was sealed with it: an operator has then brought that key back.
  */
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSealedWith, readSecretKey, secretKeyFileName } from '../apps/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
+import type { CompleteAppStore } from '../ports/app-store.ts';
 import type { SecretBox } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
-import { hasLocalState, readRecord, type StoredRecord } from '../store/index.ts';
+import type { StoredRecord } from '../store/index.ts';
 import type { NodeLog } from './log.ts';
 
 // g[impl healing.apps-key]
 export class AppsKey {
   readonly #dataDir: string;
+  readonly #apps: CompleteAppStore;
   readonly #log: NodeLog;
   #key: Buffer | null;
 
-  constructor(dataDir: string, record: StoredRecord | null, log: NodeLog) {
+  constructor(dataDir: string, record: StoredRecord | null, apps: CompleteAppStore, log: NodeLog) {
     const recorded = record?.machine.appsKey;
     this.#dataDir = dataDir;
+    this.#apps = apps;
     this.#log = log;
     this.#key = recorded === undefined ? null : Buffer.from(recorded, 'base64');
   }
@@ -51,9 +54,8 @@ export class AppsKey {
   }
 
   #opensSecret(key: Buffer): boolean {
-    const node = readRecord(this.#dataDir)?.node;
-    const values = hasLocalState(node) ? node.apps.flatMap((app) => app.values) : [];
-    return values.some(({ kept }) => typeof kept !== 'string' && isSealedWith(key, kept.wanted ?? ''));
+    const values = this.#apps.apps().flatMap(({ definition }) => this.#apps.values(definition.name));
+    return values.some(({ value }) => isSealedWith(key, value ?? ''));
   }
 
   #write(key: Buffer): void {

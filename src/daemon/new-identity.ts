@@ -49,8 +49,8 @@ function replaceKeys(dataDir: string): readonly string[] {
     const wasMember = leaveGrove(store, dataDir);
     store.enrolments.forgetIdentity();
     // The old key opens the secrets in the payloads of free pages and of damaged databases.
-    store.space.vacuum();
     deleteDamagedCopies(dataDir);
+    store.space.vacuum();
     for (const name of copiedSecrets) rmSync(join(dataDir, name), { force: true });
     lines = [
       `new identity fingerprint=${loadIdentity(dataDir).fingerprint}`,

@@ -160,7 +160,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   try {
     const identity = loadNodeIdentity(dataDir, record, log);
     const wasEverywhere = mendListening(dataDir, record, keeping, log);
-    const appsKey = new AppsKey(dataDir, record, log);
+    const appsKey = new AppsKey(dataDir, record, keeping.store.apps, log);
     await keeping.keepRecord(machineRecordOf(dataDir, identity, appsKey));
     keeping.watch((news) => {
       if (news === 'checked') checkKeyFiles(dataDir, identity, log);

@@ -11,7 +11,7 @@ export interface RecordedValue {
   readonly isSecret: boolean;
   /** The value was set on this machine, and follows no param of the grove. */
   readonly isOwn: boolean;
-  /** The last good value and the wanted one. In their place, for values that do not fit the record: their hash. */
+  /** The last good value and the wanted one. A record of 0.4.0 may have only their hash. */
   readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
 }
 
@@ -36,8 +36,6 @@ export interface RecordedApp {
   readonly isPrepared: boolean;
   /** With `on_drift: report`: the app has to run although its values are as before. */
   readonly isRunPending?: true;
-  /** Of a local app, while it waits in `lostApps`. */
-  readonly definition?: AppDefinition;
   readonly installed: boolean;
   readonly hold: AppHold | null;
   /** Why the wanted state was found bad. */
@@ -54,7 +52,7 @@ export interface HealingNotes {
   readonly recordSerial?: number;
   /** Set until the node has the confirmed version again. */
   readonly wayBack?: WayToGrove | null;
-  /** Apps that wait for the grove to bring their definition or their long values. */
+  /** Apps that wait for their definition: signed ones, and local ones of a record of 0.4.0. */
   readonly lostApps?: readonly RecordedApp[] | null;
   /** The apps that had an unconfirmed change, until it is undone or the app is back. */
   readonly unconfirmedApps?: readonly RecordedApp[] | null;

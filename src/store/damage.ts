@@ -1,7 +1,7 @@
 /** Skips and reports unreadable rows, so that one damaged row does not hide the readable ones. */
 import type { DamagedRows } from '../ports/store.ts';
 import type { StoreLog } from './log.ts';
-import { StoreError } from './store-error.ts';
+import { StoreError, withRereads } from './store-error.ts';
 
 /** Largest number of damaged rows that are counted for one table. */
 const rowsMax = 1_000;
@@ -33,7 +33,7 @@ export function damageReport(warn: StoreLog | undefined): DamageReport {
     readable: (table, rows, keyOf, read) =>
       rows.flatMap((row) => {
         try {
-          const result = read(row);
+          const result = withRereads(() => read(row));
           // A repair, or the payload from a member, may have replaced it.
           found.get(table)?.delete(keyOf(row));
           return [result];

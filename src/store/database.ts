@@ -9,7 +9,7 @@ import {
   rewindAfterWrites,
   writeAheadLogBytesMax,
 } from './limits.ts';
-import { StoreError, toStoreError, wrapErrors } from './store-error.ts';
+import { checkError, StoreError, toStoreError, wrapErrors } from './store-error.ts';
 
 export type SqlValue = string | number | Uint8Array | null;
 export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
@@ -121,14 +121,10 @@ export class Connection {
     return wrapErrors(this.path, () => this.#database.pragma(source, { simple: true }));
   }
 
-  /** Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to SQLite. */
+  /** Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to SQLite; `io` when a read fails. */
   checkPages(): void {
     const found = this.pragma('user_version') === 0 ? 'it is empty' : this.pragma('integrity_check(1)');
-    if (found === 'ok') return;
-    const reason = String(found).replace(/^\*\*\* .*\n/, '');
-    throw new StoreError('corrupt', `${this.path} is damaged: ${reason}`, {
-      details: { path: this.path, reason },
-    });
+    if (found !== 'ok') throw checkError(this.path, String(found).replace(/^\*\*\* .*\n/, ''));
   }
 
   /** Sets a function that runs before each durable write. It may throw. */

@@ -2,6 +2,7 @@
  * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits shared
  * with the protocol are in its `limits.ts`.
  */
+import { capacityBytesMax } from '../protocol/index.ts';
 
 /** History: the newest versions, and no more than these payload bytes of them. */
 export const historyVersionsMax = 200;
@@ -39,8 +40,15 @@ export const flushDelayMs = 950;
 export const memoryPageBytes = 1_024;
 /** SQLite's own cache, which would fill 16 MB with history and events. The system caches the file too. */
 export const cacheKibibytes = 256;
-/** The write-ahead log is cut back to this size after a checkpoint. It includes a member's reserve for the largest payload. */
-export const writeAheadLogBytesMax = 48 * 1024 * 1024;
+
+// g[impl capacity.bounds]
+/** What a member's database and its log own for a full disk: room for two versions, which may use their headroom, and for apps. */
+export function reservedBytesOf(capacityBytes: number): { readonly pages: number; readonly log: number } {
+  return { pages: 512 * 1024 + Math.ceil(2.5 * capacityBytes), log: 1024 * 1024 + 5 * capacityBytes };
+}
+
+/** The write-ahead log is cut back to this size after a checkpoint. */
+export const writeAheadLogBytesMax = reservedBytesOf(capacityBytesMax).log;
 /** Pages of the log after which SQLite carries them over into the database, and everything waits for the disk twice. */
 export const checkpointPages = 4_000;
 /** After this many flushed transactions the log is carried over, and written again from its start. */

@@ -280,7 +280,7 @@ function assemble(
     apps: revivingApps(durable, appsTable(connections, mappings, tables.params.assigned), notes),
     care: plainCare,
     recording: recordingOf(durable, tables),
-    space: databaseSpace(durable),
+    space: databaseSpace(durable, tables),
     operatorKeys: operatorKeysTable(durable),
     enrolments: enrolmentTables(durable),
     image: () => durable.image(),

@@ -32,7 +32,11 @@ interface Base {
 
 // g[impl store.repair]
 /** Null when nothing was damaged. Throws `corrupt` when no authentic payload is left. */
-export function repairGrove(connection: Connection, tables: GroveTables): GroveRepair | null {
+export function repairGrove(
+  connection: Connection,
+  tables: GroveTables,
+  isReread = false,
+): GroveRepair | null {
   const stored = tables.membership.current();
   if (stored === null) return null;
   forgetDamagedKey(tables, stored);
@@ -56,6 +60,9 @@ export function repairGrove(connection: Connection, tables: GroveTables): GroveR
     ...(lost !== null || areRowsSound ? [] : ['params' as const]),
   ];
   if (parts.length === 0) return null;
+  // g[impl healing.read-errors]
+  // SQLite reports a passing read error as damage, and the repair would delete a sound version.
+  if (!isReread) return repairGrove(connection, tables, true);
 
   connection.write(() => {
     if (!isHeldSound || damagedSeqs.some((seq) => seq >= version.seq)) {

@@ -60,15 +60,25 @@ export function mayBeDamage(error: unknown): error is StoreError {
 }
 
 // g[impl healing.read-errors]
-/** Repeats a step that meets damage or a read error, and throws the last error. */
+/** Repeats a step that meets damage or a read error. One read error among the failures casts doubt on all, and is the one thrown. */
 export function withRereads<Result>(step: () => Result): Result {
+  let readError: StoreError | null = null;
   for (let attempt = 1; ; attempt += 1) {
     try {
       return step();
     } catch (error) {
-      if (attempt === readAttemptsMax || !mayBeDamage(error)) throw error;
+      if (!mayBeDamage(error)) throw error;
+      if (isReadError(error)) readError = error;
+      if (attempt === readAttemptsMax) throw readError ?? error;
     }
   }
+}
+
+/** For a finding of `integrity_check`, which reports a failed read among the damage, with SQLite's code 266 or 8458 or without a code. */
+export function checkError(path: string, finding: string): StoreError {
+  if (/failed to get page|error code=(266|8458)\b/.test(finding))
+    return new StoreError('io', advice('io', path, 'EIO'), { details: { path, reason: 'EIO' } });
+  return new StoreError('corrupt', `${path} is damaged: ${finding}`, { details: { path, reason: finding } });
 }
 
 /** Extended result codes start with the name of their family. Null: not the disk's fault but ours (a constraint, a bad statement). */

@@ -1,19 +1,35 @@
 // For LD_PRELOAD. While the directory $FAULTS has a file that is named after an inode, reads of that inode fail with EIO.
-// Each failure takes one byte from that file, and an empty file has no effect.
+// Each failure takes one byte from that file, and an empty file has no effect. Each byte of INODE.after lets one read pass first.
+// The file `site.reads` counts the failures of site/grove.db, whatever its inode.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int fails(int descriptor) {
-  struct stat file, fault;
+static int takes_byte(const char *name, const char *ending) {
+  struct stat fault;
   char path[4096];
+  snprintf(path, sizeof path, "%s/%s%s", getenv("FAULTS"), name, ending);
+  return stat(path, &fault) == 0 && truncate(path, fault.st_size - 1) == 0;
+}
+
+static int is_database(int descriptor) {
+  char link[64], path[4096] = "";
+  snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
+  return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/site/grove.db") != NULL;
+}
+
+static int fails(int descriptor) {
+  struct stat file;
+  char inode[32];
   if (fstat(descriptor, &file) != 0 || !S_ISREG(file.st_mode)) return 0;
-  snprintf(path, sizeof path, "%s/%lu", getenv("FAULTS"), (unsigned long)file.st_ino);
-  if (stat(path, &fault) != 0 || truncate(path, fault.st_size - 1) != 0) return 0;
+  snprintf(inode, sizeof inode, "%lu", (unsigned long)file.st_ino);
+  if (takes_byte(inode, ".after")) return 0;
+  if (!takes_byte(inode, "") && !(is_database(descriptor) && takes_byte("site", ".reads"))) return 0;
   errno = EIO;
   return 1;
 }

@@ -9,25 +9,35 @@ import { createPlace, type Daemon, deadlineMs } from './support.ts';
 
 const always = 100_000;
 
+const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+
+function placeWithFaults() {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const env = { LD_PRELOAD: join(place.path, 'reads.so'), FAULTS: place.path };
+  execFileSync('cc', ['-shared', '-fPIC', '-o', env.LD_PRELOAD, beside('failing-reads.c')]);
+  return { place, env, start: (name: string) => place.start(name, { env }) };
+}
+
+// g[verify healing.read-errors]
+it.runIf(process.platform === 'linux')('two read errors at any point of a start change nothing', async () => {
+  const { env, start } = placeWithFaults();
+  const leader = await start('leader');
+  await leader.ask('init', '--label', 'office');
+  await leader.ask('set', 'greeting', 'kia ora '.repeat(1_000));
+  await leader.stop();
+  const results = execFileSync(process.execPath, [beside('open-with-read-errors.mjs'), leader.dataDir, '2'], {
+    env,
+  });
+  expect(JSON.parse(String(results))).toEqual(['sound']);
+});
+
 // g[verify healing.read-errors] g[verify healing.unwritable]
 it.runIf(process.platform === 'linux')(
   'a database is set aside only when its read errors last',
   async () => {
-    const place = createPlace();
-    onTestFinished(() => place.clear());
-    const [library, file, conf] = [
-      join(place.path, 'reads.so'),
-      join(place.path, 'motd.json'),
-      join(place.path, 'motd'),
-    ];
-    execFileSync('cc', [
-      '-shared',
-      '-fPIC',
-      '-o',
-      library,
-      fileURLToPath(new URL('failing-reads.c', import.meta.url)),
-    ]);
-    const start = (name: string) => place.start(name, { env: { LD_PRELOAD: library, FAULTS: place.path } });
+    const { place, start } = placeWithFaults();
+    const [file, conf] = [join(place.path, 'motd.json'), join(place.path, 'motd')];
     const failReads = ({ dataDir }: Daemon, count: number) =>
       writeFileSync(join(place.path, String(statSync(join(dataDir, 'grove.db')).ino)), Buffer.alloc(count));
     const soon = (check: () => unknown) => vi.waitFor(check, { timeout: deadlineMs, interval: 250 });
@@ -63,6 +73,18 @@ it.runIf(process.platform === 'linux')(
     expect(await rollout()).not.toMatch(/healed|version-lost/);
     await follows('after a while');
     expect(isSetAside()).toBe(false);
+
+    await site.stop();
+    const ofDisk = join(place.path, 'site.reads');
+    writeFileSync(ofDisk, Buffer.alloc(always));
+    site = await start('site');
+    const changedMs = () => statSync(join(site.dataDir, 'grove.db')).ctimeMs;
+    const beforeHealing = changedMs();
+    await soon(() => expect(changedMs()).toBeGreaterThan(beforeHealing));
+    expect(JSON.stringify(await site.ask('grove', 'status'))).toContain('store-unreadable');
+    writeFileSync(ofDisk, '');
+    await follows('after the whole disk has failed');
+    expect([isSetAside(), (await rollout()).includes('healed')]).toEqual([false, false]);
 
     await restartWithFailures(always);
     await follows('with a bad block');

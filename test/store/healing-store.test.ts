@@ -142,7 +142,7 @@ it('a member owns spare pages and a log, whose blocks outlive a stop and whose c
   writeFileSync(path, older);
   const started = start().store;
   expect([started.membership()?.current.seq, started.wasInterrupted]).toEqual([1, false]);
-  expect(statSync(log)).toMatchObject({ ino, size: 2 * 1_048_576 });
+  expect(statSync(log)).toMatchObject({ ino, size: 1_048_576 + 5 * 245_760 });
 });
 
 // g[verify healing.record]

@@ -1,10 +1,11 @@
 /** Puts a healed database in the place of the damaged one, and keeps the damaged one in `damaged/`. */
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFileDurably, syncDirectory } from '../../files/index.ts';
+import { dropPageCache, replaceFileDurably, syncDirectory } from '../../files/index.ts';
 import { databaseFiles, databaseName } from '../copy-database.ts';
 
 const damagedDirectory = 'damaged';
+const healedName = `${databaseName}.healed`;
 
 /** When all are taken, the last is used again: the oldest copy is the one that has everything. */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
@@ -14,24 +15,35 @@ export function damagedCopies(directory: string): readonly string[] {
   return places.map((place) => join(directory, place, databaseName)).filter(existsSync);
 }
 
+/** Also the new database of a healing that was interrupted. */
 export function deleteDamagedCopies(directory: string): void {
-  rmSync(join(directory, damagedDirectory), { recursive: true, force: true });
+  for (const name of [damagedDirectory, healedName])
+    rmSync(join(directory, name), { recursive: true, force: true });
 }
 
 // g[impl healing.set-aside]
-/** A crash at any point leaves the damaged database or none, and the next start heals again. Throws the errors of the file system. */
-export function replaceDatabase(directory: string, image: Uint8Array): void {
+/**
+ * A crash at any point leaves the damaged database or none, and the next start heals again. Returns a function that puts the old files
+ * back, as long as the new database was not opened. Both throw the errors of the file system.
+ */
+export function replaceDatabase(directory: string, image: Uint8Array): () => void {
   const free = places.find((place) => !existsSync(join(directory, place, databaseName)));
   const aside = join(directory, free ?? places[2]);
-  const healed = join(directory, `${databaseName}.healed`);
+  const [path, healed] = [join(directory, databaseName), join(directory, healedName)];
   if (free === undefined) rmSync(aside, { recursive: true });
   replaceFileDurably(healed, image, 0o600);
-  // The log goes first: SQLite would play it into the new database.
-  for (const name of databaseFiles.toReversed().filter((file) => existsSync(join(directory, file)))) {
-    mkdirSync(aside, { recursive: true, mode: 0o700 });
-    renameSync(join(directory, name), join(aside, name));
-  }
+  dropPageCache([healed]);
+  const names = databaseFiles.filter((name) => existsSync(join(directory, name)));
+  if (names.length > 0) mkdirSync(aside, { recursive: true, mode: 0o700 });
+  // The log goes first, and comes back last: SQLite would play it into the new database.
+  for (const name of names.toReversed()) renameSync(join(directory, name), join(aside, name));
   syncDirectory(directory);
-  renameSync(healed, join(directory, databaseName));
+  renameSync(healed, path);
   syncDirectory(directory);
+  return () => {
+    rmSync(path);
+    for (const name of names) renameSync(join(aside, name), join(directory, name));
+    if (damagedCopies(directory).length === 0) deleteDamagedCopies(directory);
+    syncDirectory(directory);
+  };
 }

@@ -1,5 +1,7 @@
 /** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
 import { statSync } from 'node:fs';
+import { payloadBytesLeaderMax } from '../../protocol/index.ts';
+import type { GroveTables } from '../commit-payload.ts';
 import type { Connection } from '../database.ts';
 import { schemaVersion } from '../migrate.ts';
 
@@ -10,7 +12,8 @@ export interface DatabaseSpace {
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
   probeWrite(): void;
-  payloadBytes(): number;
+  /** The size up to which the grove's payloads may grow. */
+  capacityBytes(): number;
   /** Of the pages that any write may take. */
   freeBytes(): number;
   /** Of the pages that no write takes before `release`. */
@@ -22,7 +25,7 @@ export interface DatabaseSpace {
   vacuum(): void;
 }
 
-export function databaseSpace(connection: Connection): DatabaseSpace {
+export function databaseSpace(connection: Connection, { membership }: GroveTables): DatabaseSpace {
   const bytesOf = (sql: string) =>
     connection.prepare<{ readonly bytes: number | null }>(sql).get()?.bytes ?? 0;
   const pagesBytes = (count: string) =>
@@ -33,7 +36,7 @@ export function databaseSpace(connection: Connection): DatabaseSpace {
     checkpoint: () => connection.checkpoint('RESTART'),
     hasOutgrownFile: () => pagesBytes('page_count') > statSync(connection.path).size,
     probeWrite: () => void connection.pragma(`user_version = ${schemaVersion(connection)}`),
-    payloadBytes: () => bytesOf('SELECT length(current_payload) AS bytes FROM grove_membership'),
+    capacityBytes: () => membership.inForce()?.payload.capacity?.bytes ?? payloadBytesLeaderMax,
     freeBytes: () => pagesBytes('freelist_count'),
     heldBytes: () =>
       table.get() === undefined ? 0 : bytesOf('SELECT sum(length(zeros)) AS bytes FROM reserve'),

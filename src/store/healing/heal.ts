@@ -8,16 +8,20 @@
  * What must always hold: the new database brings back nothing that the record knows to be over (a membership, an operator's key, an
  * app's earlier value), and names everything that it lacks and that the grove cannot send again.
  */
+
+import type { CompleteAppStore } from '../../ports/app-store.ts';
 import type { Membership } from '../../ports/store.ts';
 import { isLater, isSameLine } from '../../protocol/index.ts';
 import { Connection } from '../database.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
+import { completedFrom, withLosses } from '../released.ts';
 import { StoreError } from '../store-error.ts';
+import { damagedCopies } from './damaged-files.ts';
 import type { HealableRecord } from './node-record.ts';
 import {
   awaitVersion,
-  healingAfter,
   type Incident,
+  incidentId,
   restoreApps,
   restoreKeys,
   unconfirmedIn,
@@ -53,12 +57,13 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
     if (record.machineId !== null) store.enrolments.ownMachine(record.machineId);
     const areAppsWhole = appTables.every(saved.isWhole);
     const areAppsCurrent = isCurrent && areAppsWhole && saved.isWhole('grove_notes');
-    const lost = areAppsCurrent ? [] : restoreApps(store, record, areAppsWhole, { at, salt });
+    const restored = areAppsCurrent ? { apps: [] } : completedFrom(store.apps, record);
+    if (!areAppsCurrent) restoreApps(store, restored, areAppsWhole, at);
     const unconfirmedApps = record.is === 'member' ? unconfirmedIn(record) : [];
     store.keepNotes({
       recordSerial: serial,
       unconfirmedApps,
-      healing: healingAfter(record, lost, { at, salt }),
+      healing: withLosses({ at, id: incidentId({ at, salt }), lost: [] }, record.healing, restored),
     });
     return store.image();
   } finally {
@@ -66,7 +71,19 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
   }
 }
 
-export function salvageFrom(damaged: HealOptions['damaged']): Salvage {
+/** The apps that can be read from each database in `damaged/`. Each copy is open until the next one is asked for. */
+export function* appsOfDamagedCopies(directory: string): Generator<CompleteAppStore> {
+  for (const copy of damagedCopies(directory)) {
+    const saved = openStore({ directory: ':memory:', image: withoutGrove(salvageFrom(copy).image, []) });
+    try {
+      yield saved.apps;
+    } finally {
+      saved.close();
+    }
+  }
+}
+
+function salvageFrom(damaged: HealOptions['damaged']): Salvage {
   const connection = unlessDamaged(() => {
     if (typeof damaged === 'string')
       return new Connection({ path: damaged, durability: 'normal', isReadOnly: true });

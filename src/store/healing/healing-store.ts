@@ -14,6 +14,7 @@ import { formatTimestamp } from '../../protocol/index.ts';
 import { findDamage } from '../copy-database.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
+import { canRecoverLost, hasOpenLoss, recoverLost } from '../released.ts';
 import {
   isReadError,
   mayBeDamage,
@@ -24,11 +25,11 @@ import {
 } from '../store-error.ts';
 import { deleteDamagedCopies } from './damaged-files.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
+import { appsOfDamagedCopies } from './heal.ts';
 import { isHealable } from './node-record.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
 import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';
 import { RecordKeeper } from './record-keeper.ts';
-import { canRecoverLost, hasOpenLoss, recoverLost } from './recover-lost.ts';
 import { Reserve, withRewoundLog } from './reserve.ts';
 
 export interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
@@ -52,22 +53,26 @@ const unreadableMsMax = 15_000;
 const reopenPauseMsMin = 5_000;
 const reopenPauseMsMax = 3_600_000;
 
+type Call = keyof (NodeStore & NodeStore['apps'] & NodeStore['operatorKeys'] & NodeStore['enrolments']);
+const calls = (...names: readonly Call[]): readonly string[] => names;
+
 /** Writes that a node can do without. They would give the reserve away before the version arrives that needs it. */
-const dispensable = ['appendEvents', 'keepReports', 'savePeers', 'refuse'];
+const dispensable = calls('appendEvents', 'keepReports', 'savePeers', 'refuse');
 /** Writes that may store a decision, which the record takes at once. */
-const deciding = [
+const deciding = calls(
   'leave',
   'savePeers',
   'authorise',
   'revoke',
   'ownMachine',
   'createApp',
+  'removeApp',
   'changeApp',
   'changeSafety',
   'finishOperation',
-];
+);
 /** Writes that may take a right away, from a key or a token. They must outlive the log. */
-const revoking = ['authorise', 'revoke', 'withdraw', 'admit'];
+const revoking = calls('authorise', 'revoke', 'withdraw', 'admit');
 
 export class HealingStore implements StoreCare {
   /** Always the database that is open now. It is closed through `HealingStore.close`. */
@@ -85,6 +90,7 @@ export class HealingStore implements StoreCare {
   #canRecoverLost = false;
   /** The JSON of the condition that the watchers know. */
   #told = '';
+  #isCheckpointDue = false;
   #isDiskFull = false;
   #lacksInodes = false;
   #checkedMs = Number.NEGATIVE_INFINITY;
@@ -116,9 +122,9 @@ export class HealingStore implements StoreCare {
     const passing = this.#passingOn(() => this.#opened.store);
     const { condition, watch, record, reopen } = this;
     const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
+      const isRevoking = this.#revokes(version);
       commit(version);
-      const isRevoking = version.removedFingerprints.length > 0 || this.#keeper.changesPlace(version);
-      if (version.role === 'leader' && isRevoking) this.#checkpoint();
+      if (isRevoking) this.#checkpoint();
       this.#keeper.noteVersion(version);
     };
     this.store = {
@@ -204,10 +210,9 @@ export class HealingStore implements StoreCare {
     });
     const { store, healed, unwritable } = opened;
     if (healed !== null) warn('the database was made anew from its record', { detail: healed });
-    if (unwritable === null) this.#guarded(() => recoverLost(store, directory, at));
+    if (unwritable === null) this.#guarded(() => recoverLost(store, appsOfDamagedCopies(directory), at));
     const nowMs = clock.monotonicMs();
-    this.#failingSinceMs =
-      unwritable !== null && isReadError(unwritable) ? (this.#failingSinceMs ?? nowMs) : null;
+    this.#failingSinceMs = unwritable !== null && isReadError(unwritable) ? nowMs : null;
     this.#checkDueMs = nowMs + (healed === null ? checkEveryMs : checkPauseMs);
     return opened;
   }
@@ -261,9 +266,25 @@ export class HealingStore implements StoreCare {
       );
   }
 
+  /** Whether a leader's version, which is not stored yet, takes a right from a member or moves the lead. */
+  #revokes(version: PayloadCommit): boolean {
+    if (version.role !== 'leader') return this.#keeper.newest?.node.is === 'leader';
+    const { removedFingerprints, groupExposures = [], payload } = version;
+    return (
+      this.#keeper.changesPlace(version) ||
+      removedFingerprints.length + groupExposures.length > 0 ||
+      (payload?.standby?.length ?? 0) < (this.store.inForce()?.payload.standby?.length ?? 0)
+    );
+  }
+
   // g[impl healing.revocations]
+  /** A backup that reads the database makes it fail, so the next look repeats it. */
   #checkpoint(): void {
-    this.#guarded(this.#opened.store.space.checkpoint);
+    this.#isCheckpointDue = true;
+    this.#guarded(() => {
+      this.#opened.store.space.checkpoint();
+      this.#isCheckpointDue = false;
+    });
   }
 
   #releasePages(): void {
@@ -316,6 +337,7 @@ export class HealingStore implements StoreCare {
     const { unwritable, isExclusive = false } = this.#opened;
     const nowMs = clock.monotonicMs();
     if (nowMs >= this.#checkDueMs && unwritable === null && !isExclusive) this.#check(nowMs);
+    else if (this.#isCheckpointDue && !this.#isDiskFull && this.#damage === null) this.#checkpoint();
     const wasFull = this.#isDiskFull;
     this.#isDiskFull = this.#guarded(() => this.#reserve.isDiskFull()) === true;
     if (this.#isDiskFull && this.#isOnDisk()) this.#releasePages();
@@ -366,11 +388,13 @@ export class HealingStore implements StoreCare {
     this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
     if (this.#damage === null) {
       this.#isRowDamaged = false;
-      this.#canRecoverLost = this.#guarded(() => canRecoverLost(this.#opened.store, directory)) === true;
+      this.#canRecoverLost =
+        this.#guarded(() => canRecoverLost(this.#opened.store, appsOfDamagedCopies(directory))) === true;
       this.#tell('checked');
     }
     dropPageCache(recordFiles.map((name) => join(directory, name)));
-    void this.#keeper.mend();
+    // A failed write is repeated anyway, and its problem must not vanish meanwhile.
+    if (this.#keeper.failure === null) void this.#keeper.mend();
   }
 
   #keepsReserve(): boolean {

@@ -2,13 +2,12 @@
  * The record of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
  * no time of day and no counter, so two records differ only if something has changed that is worth a write.
  */
-import type { AppDefinition } from '../../apps/rules/index.ts';
 import type { AddressRow, GroveFloor, PayloadInForce, PeerRow } from '../../ports/store.ts';
-import type { Healing, RecordedApp, WayToGrove } from '../../ports/store-care.ts';
+import type { Healing, WayToGrove } from '../../ports/store-care.ts';
 import { beginnersOf, isLater, pinsOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../open-store.ts';
 import type { OperatorKey } from '../operator-keys.ts';
-import { localDefinitions, recordedApps } from './recorded-apps.ts';
+import { type RecordedApps, recordedApps } from './recorded-apps.ts';
 
 export type NodeRecord =
   /** A node without a grove or a token has nothing to go back to. A leader of 0.4.0 has recorded no more either. */
@@ -25,10 +24,7 @@ export type HealableRecord = (
 ) &
   LocalState;
 
-export type LocalState = {
-  /** Of the apps that are not signed. Absent in a record of 0.4.0. */
-  readonly definitions?: readonly AppDefinition[];
-  readonly apps: readonly RecordedApp[];
+export type LocalState = RecordedApps & {
   readonly operatorKeys: readonly OperatorKey[];
   /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
   readonly machineId: string | null;
@@ -56,15 +52,15 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
   const place = way === null ? floor && { is: 'left' as const, floor } : { is: role, way };
   if (place === null && !hasToken) return { is: 'new' };
-  const apps = [...recordedApps(store.apps), ...(lostApps ?? [])];
-  const machineId = store.recording.machineId();
+  const { definitions, apps } = recordedApps(store.apps);
+  // What changes most often comes last, because a change of its length moves all bytes behind it.
   return {
-    definitions: localDefinitions(store.apps),
-    ...(place ?? { is: 'enrolling' }),
-    apps,
+    definitions,
     operatorKeys: store.operatorKeys.list(),
-    machineId,
+    machineId: store.recording.machineId(),
     healing,
+    apps: [...apps, ...(lostApps ?? [])],
+    ...(place ?? { is: 'enrolling' }),
   };
 }
 

@@ -2,7 +2,7 @@
  * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory.
  *
  * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or when the disk has refused
- * them for long. Whatever else keeps a member from its database leads to a copy in memory, which changes no file and claims no healing.
+ * them for long and delivers those of a new file. Whatever else keeps a member from its database leads to a copy in memory, which changes no file and claims no healing.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { databaseName } from '../copy-database.ts';
 import { Connection } from '../database.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
+import { hasOpenLoss } from '../released.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { deleteDamagedCopies, replaceDatabase } from './damaged-files.ts';
 import { accessError, readError } from './file-access.ts';
@@ -19,9 +20,8 @@ import { heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
 import { type HealableRecord, hasLocalState, isHealable, recordOf } from './node-record.ts';
 import type { StoredRecord } from './record-files.ts';
-import { hasOpenLoss } from './recover-lost.ts';
 import { type Reserve, withRewoundLog } from './reserve.ts';
-import { lossId, restoreLeader } from './restore-state.ts';
+import { incidentId, restoreLeader } from './restore-state.ts';
 
 export interface Opening
   extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed'> {
@@ -103,10 +103,10 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
 // g[impl healing.lost-writes]
 function mendLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boolean, at: string): void {
   const { node } = record;
-  const incident = { at, salt: randomUUID() };
   const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, record);
-  if (isBehind || isLogLost) store.keepNotes({ lostWrites: { at, id: lossId(incident) } });
-  if (isBehind) restoreLeader(store, node, incident);
+  if (isBehind || isLogLost)
+    store.keepNotes({ lostWrites: { at, id: incidentId({ at, salt: randomUUID() }) } });
+  if (isBehind) restoreLeader(store, node, at);
 }
 
 function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
@@ -134,7 +134,12 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   wrapErrors(path, () => {
     // While reads fail, an earlier copy may be the only good one.
     if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
-    replaceDatabase(directory, image);
+    const putBack = replaceDatabase(directory, image);
+    const unread = healsUnreadable ? readError(directory) : null;
+    if (unread === null) return;
+    // The disk does not deliver the new file either, so the fault is not in the old one.
+    putBack();
+    throw unread;
   });
   return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: found, isExclusive };
 }
@@ -148,7 +153,7 @@ function openReadable(directory: string, open: () => NodeStore): NodeStore {
     if (!mayBeDamage(error)) throw error;
     const unread = readError(directory);
     if (unread !== null) throw unread;
-    return open();
+    return withRereads(open);
   }
 }
 
@@ -163,8 +168,10 @@ function withRowsRead(store: NodeStore): NodeStore {
 function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | string {
   try {
     const store = open();
-    const hasAllWrites = () => !hasFallenBack(store, opening) && (store.repaired?.lostSeq ?? null) === null;
-    if (closingOnError(store, () => hasAllWrites() || store.recording.leads())) return store;
+    // A database that has fallen back may show the node as the leader that it was before a hand-over.
+    const isSound = () =>
+      !hasFallenBack(store, opening) && (store.repaired?.lostSeq == null || store.recording.leads());
+    if (closingOnError(store, isSound)) return store;
     store.close();
     return 'the database has lost its newest writes';
   } catch (error) {

@@ -3,15 +3,17 @@
  *
  * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most one. Without a
  * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
- * definitions of apps, which are long and seldom change, come first.
+ * parts that are long and seldom change come first: long values, each once and by its hash, and the definitions of apps.
  */
 import { createHash } from 'node:crypto';
 import { constants, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readBytesUpTo, syncDirectory } from '../../files/index.ts';
+import type { RecordedValue } from '../../ports/store-care.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
-import type { NodeRecord } from './node-record.ts';
+import { hasLocalState, type NodeRecord } from './node-record.ts';
+import { hashOf } from './recorded-apps.ts';
 
 export const recordFiles = ['record.1', 'record.2'] as const;
 
@@ -34,6 +36,9 @@ export interface StoredRecord {
   readonly node: NodeRecord;
 }
 
+type Kept = RecordedValue['kept'];
+type LongValues = { [hash: string]: Kept };
+
 const format = 'seedling-record-1';
 const nothing = Buffer.alloc(0);
 const blockBytes = 4_096;
@@ -44,7 +49,7 @@ const recordBytesMax = 64 * 1_048_576;
 export function readRecords(directory: string): readonly (StoredRecord | null)[] {
   return recordFiles.map((name) => {
     const json = jsonIn(readCopy(join(directory, name)));
-    return json === null ? null : (JSON.parse(json) as StoredRecord);
+    return json === null ? null : decode(json);
   });
 }
 
@@ -60,11 +65,16 @@ export function readRecord(directory: string): StoredRecord | null {
  */
 export async function writeRecord(
   directory: string,
-  { node, ...rest }: StoredRecord,
+  record: StoredRecord,
   blocks: 'all' | 'changed' = 'all',
 ): Promise<void> {
-  const json = JSON.stringify({ node, ...rest });
+  const json = encode(record);
   const text = Buffer.from(`${headOf(json)}\n${json}\n`);
+  if (text.length > recordBytesMax)
+    throw new StoreError(
+      'io',
+      `the definitions and values of the apps take more than ${recordBytesMax} bytes: remove some apps`,
+    );
   const bytes = Buffer.alloc(Math.ceil(text.length / blockBytes) * blockBytes, '\n');
   text.copy(bytes);
   const copies = recordFiles
@@ -73,6 +83,32 @@ export async function writeRecord(
   // A damaged copy is written first: until then the other one is the only one.
   if (jsonIn(copies[1]?.held ?? nothing) === null) copies.reverse();
   for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
+}
+
+function encode({ node, ...rest }: StoredRecord): string {
+  const longValues: LongValues = {};
+  const shortened = mapValues(node, (kept) => {
+    if (JSON.stringify(kept).length <= blockBytes) return kept;
+    const hash = hashOf(kept);
+    longValues[hash] = kept;
+    return hash;
+  });
+  return JSON.stringify({ longValues, node: shortened, ...rest });
+}
+
+function decode(json: string): StoredRecord {
+  const { longValues, ...record } = JSON.parse(json) as StoredRecord & { readonly longValues?: LongValues };
+  const expand = (kept: Kept) => (typeof kept === 'string' ? (longValues?.[kept] ?? kept) : kept);
+  return { ...record, node: mapValues(record.node, expand) };
+}
+
+function mapValues(node: NodeRecord, map: (kept: Kept) => Kept): NodeRecord {
+  if (!hasLocalState(node)) return node;
+  const apps = node.apps.map((app) => ({
+    ...app,
+    values: app.values.map((value) => ({ ...value, kept: map(value.kept) })),
+  }));
+  return { ...node, apps };
 }
 
 async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<void> {

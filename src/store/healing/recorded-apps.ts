@@ -10,62 +10,31 @@ import {
 import type { AppRow, CompleteAppStore } from '../../ports/app-store.ts';
 import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports/store-care.ts';
 
-/** Of the values of all apps together. */
-const valueCharactersMax = 65_536;
-/** Of the definitions of all unconfirmed changes together: room for the largest signed one. */
-const definitionCharactersMax = 1_048_576;
-/** Of all local definitions together: a thousand of 16 KiB. */
-const localCharactersMax = 16 * 1_048_576;
-
-export function localDefinitions(apps: CompleteAppStore): readonly AppDefinition[] {
-  let room = localCharactersMax;
-  return (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(({ definition }) => {
-    if (definition.signed !== undefined) return [];
-    room -= JSON.stringify(definition).length;
-    return room < 0 ? [] : [definition];
-  });
+export interface RecordedApps {
+  /** Of the apps that are not signed. Absent in a record of 0.4.0. */
+  readonly definitions?: readonly AppDefinition[];
+  readonly apps: readonly RecordedApp[];
 }
 
-/** Adds what the record had no room for from the rows of a damaged database, where the record's hashes vouch for them. */
-export function completedFrom(saved: CompleteAppStore, app: RecordedApp): RecordedApp {
-  const { definition } = saved.app(app.name) ?? {};
-  const isRight = definition !== undefined && !app.isSigned && digestOf(definition) === app.digest;
-  const values = app.values.map(({ kept, ...value }) => ({
-    ...value,
-    kept: typeof kept === 'string' ? (savedValue(saved, app.name, value.name, kept) ?? kept) : kept,
-  }));
-  return { ...app, ...(isRight && { definition }), values };
+export function recordedApps(store: CompleteAppStore): Required<RecordedApps> {
+  const rows = store.appsCount() === 0 ? [] : store.apps();
+  return {
+    definitions: rows.flatMap(({ definition }) => (definition.signed === undefined ? [definition] : [])),
+    apps: rows.map((row) => recordedApp(store, row)),
+  };
 }
 
-/** Null unless the rows have the value with this hash. */
-export function savedValue(saved: CompleteAppStore, app: string, param: string, hash: string) {
-  const row = saved.app(app);
-  const kept = row && recordedApp(saved, row).values.find(({ name }) => name === param)?.kept;
-  return typeof kept === 'object' && hashOf(kept) === hash ? kept : null;
-}
-
-export function recordedApps(apps: CompleteAppStore): readonly RecordedApp[] {
-  const whole = apps.appsCount() === 0 ? [] : apps.apps().map((row) => recordedApp(apps, row));
-  // Nothing else has the values that were set on site, so they get their room first.
-  const byWorth = whole
-    .flatMap(({ values }) => values.map((value) => ({ value, size: JSON.stringify(value.kept).length })))
-    .sort((left, right) => Number(right.value.isOwn) - Number(left.value.isOwn) || left.size - right.size);
-  const unfitting = new Set<RecordedValue>();
-  let room = valueCharactersMax;
-  for (const { value, size } of byWorth) {
-    if (size <= room) room -= size;
-    else unfitting.add(value);
+/** Creates each of these apps whose definition is recorded. The store revives those that the note `lostApps` lists. */
+export function createLocalApps(store: CompleteAppStore, recorded: RecordedApps, createdAt: string): void {
+  const definitions = new Map(recorded.definitions?.map((definition) => [definition.name, definition]));
+  const first = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  for (const { name, installed } of recorded.apps) {
+    const definition = definitions.get(name);
+    if (definition !== undefined) store.createApp({ definition, installed, createdAt, ...first });
   }
-  const fitted = (value: RecordedValue) =>
-    unfitting.has(value) ? { ...value, kept: hashOf(value.kept) } : value;
-  room = definitionCharactersMax;
-  return whole.map((app) => {
-    room -= JSON.stringify(app.unconfirmed).length;
-    return { ...app, unconfirmed: room < 0 ? null : app.unconfirmed, values: app.values.map(fitted) };
-  });
 }
 
-function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
+export function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
   const { definition, lastGood, hasGoodValues, installed, hold } = row;
   const { name } = definition;
   const follows = new Map(apps.mappingsOf(name).map(({ appParam, groveParam }) => [appParam, groveParam]));

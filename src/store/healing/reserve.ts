@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeAheadLogBytesMax } from '../limits.ts';
+import { reservedBytesOf } from '../limits.ts';
 import { StoreError, wrapErrors } from '../store-error.ts';
 import type { DatabaseSpace } from './database-space.ts';
 import { logBytes, preallocateLog } from './log-file.ts';
@@ -25,9 +25,6 @@ const reserveBytesMax = 8 * mebibyte;
 const roomBytesMin = mebibyte;
 /** For the index of SQLite's log, or the files of a small app. */
 const smallFilesBytes = 128 * 1_024;
-/** What the database and its log own at least. Both get more for a large payload. */
-const heldPagesBytesMin = mebibyte / 2;
-const logBytesMin = 2 * mebibyte;
 /** Free pages for the small writes between two looks. */
 const freePagesBytes = 64 * 1_024;
 /** A disk with less may be full before the next regular look. */
@@ -93,7 +90,7 @@ export class Reserve {
   /** Grows the open database and its log, each within a quarter of the free room. Throws the errors of the file system too. */
   preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
     const { freeBytes } = this.#disk();
-    const wanted = wantedBytes(database);
+    const wanted = reservedBytesOf(database.capacityBytes());
     const affordable = (bytes: number, owned: number) =>
       Math.min(bytes, inMebibytes((freeBytes + owned) / 4));
     if (!this.lacksInodes())
@@ -111,7 +108,8 @@ export class Reserve {
   isScarce(database: DatabaseSpace): boolean {
     return (
       !this.takesSmallFiles() &&
-      (database.hasOutgrownFile() || database.freeBytes() < wantedBytes(database).pages / 2)
+      (database.hasOutgrownFile() ||
+        database.freeBytes() < reservedBytesOf(database.capacityBytes()).pages / 2)
     );
   }
 
@@ -173,15 +171,6 @@ function withheldBlocks(blocks: number): number {
 
 function isFull(error: unknown): boolean {
   return error instanceof StoreError && error.code === 'disk_full';
-}
-
-/** Pages for two more versions, and a log for up to four. The sizes rise in steps, so that a payload that grows seldom costs a write. */
-function wantedBytes(database: DatabaseSpace): { readonly pages: number; readonly log: number } {
-  const stepBytes = 2 ** Math.ceil(Math.log2(Math.max(database.payloadBytes(), freePagesBytes)));
-  return {
-    pages: heldPagesBytesMin + 2 * stepBytes,
-    log: Math.min(writeAheadLogBytesMax, logBytesMin + inMebibytes(8 * stepBytes)),
-  };
 }
 
 function inMebibytes(bytes: number): number {

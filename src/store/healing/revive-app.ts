@@ -20,9 +20,10 @@ import {
 import type { AppChange, AppRow, CompleteAppStore } from '../../ports/app-store.ts';
 import type { NotesStore } from '../../ports/grove-notes.ts';
 import type { RecordedApp } from '../../ports/store-care.ts';
-import { assert, isParamKind, isSecretKind, type LostPart } from '../../protocol/index.ts';
+import { assert } from '../../protocol/index.ts';
 import type { Connection } from '../database.ts';
-import { digestOf, hashOf } from './recorded-apps.ts';
+import { followedValue, withoutLostApp } from '../released.ts';
+import { digestOf } from './recorded-apps.ts';
 
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
@@ -37,12 +38,10 @@ export function revivingApps(
       const recorded = lostApps?.find((app) => app.name === name);
       if (recorded === undefined) return;
       reviveApp(apps, recorded);
-      // The loss ends for good: otherwise it would be reported again when an operator removes the app.
-      const isStillLost = ({ app, param }: LostPart) => app !== name || param !== undefined;
       notes.keepNotes({
         lostApps: lostApps?.filter((app) => app !== recorded) ?? null,
         unconfirmedApps: unconfirmedApps?.filter((app) => app.name !== name) ?? null,
-        healing: healing && { ...healing, lost: healing.lost.filter(isStillLost) },
+        healing: healing && withoutLostApp(healing, name),
       });
     });
   return {
@@ -79,13 +78,12 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
 
   const values = valuesFor(apps, definition, recorded);
   const isLastGood = isSameDefinition && recorded.isDefinitionGood;
-  const isInForce = recorded.isRunPending !== true && values.every(({ isGuess }) => !isGuess);
   if (hasWorked) {
     change({ values: values.map(({ name, good }) => ({ name, value: good })) });
     apps.changeSafety(app, { phase: settledPhase, runsWith: 'wanted', isLastGood: true });
     // Another definition than the last good one is judged, and undone with the files of the journal.
     if (!isLastGood) apps.owe(app, 'definition');
-    else if (definition.on_drift !== 'report' || !isInForce) apps.owe(app, 'run');
+    else if (definition.on_drift !== 'report' || recorded.isRunPending) apps.owe(app, 'run');
   }
   const newer = values.filter(({ good, wanted }) => !hasWorked || wanted !== good);
   change({ values: newer.map(({ name, wanted }) => ({ name, value: wanted })) });
@@ -103,16 +101,13 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   apps.changeSafety(app, { phase, hold, prepared: isPrepared ? prepareMark(definition) : null });
 }
 
-/** The recorded values that this definition can use. A followed value that did not fit the record is taken to be the grove's. */
+/** The recorded values that this definition can use. */
 function valuesFor(apps: CompleteAppStore, { name: app, params }: AppDefinition, recorded: RecordedApp) {
-  const mapped = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   return recorded.values.flatMap(({ name, isSecret, isOwn, kept }) => {
     if (!params.some((param) => param.name === name && param.secret === isSecret)) return [];
-    if (typeof kept !== 'string') return [{ name, ...kept, isGuess: false }];
-    const row = isOwn || isSecret ? null : apps.groveParam(mapped.get(name) ?? '');
-    if (row === null || !isParamKind(row.kind) || isSecretKind(row.kind)) return [];
-    const ofGrove = { good: row.value, wanted: row.value };
-    return [{ name, ...ofGrove, isGuess: hashOf(ofGrove) !== kept }];
+    if (typeof kept !== 'string') return [{ name, ...kept }];
+    const followed = isOwn || isSecret ? null : followedValue(apps, app, name);
+    return followed === null ? [] : [{ name, ...followed }];
   });
 }
 

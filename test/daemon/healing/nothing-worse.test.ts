@@ -21,11 +21,19 @@ import {
   operatedNode,
   payloadOf,
 } from '../secret-nodes.ts';
-import { destroyDatabase, forgetDefinitions, overwrite, pageBytes, snapshotOf, soon } from './site.ts';
+import {
+  destroyDatabase,
+  forgetDefinitions,
+  forgetValue,
+  overwrite,
+  pageBytes,
+  snapshotOf,
+  soon,
+} from './site.ts';
 
 const again = ({ dataDir, listening }: OperatedNode) => operatedNode({ dataDir, listen: listening });
 const rowOf = ({ control }: OperatedNode) => control.rollout().members.find(({ label }) => label === 'site');
-/** Three of these are too long for the record, which has the last good value and the wanted one. */
+/** Three of these are too long for a record of 0.4.0, which has the last good value and the wanted one. */
 const long = 'x'.repeat(15_000);
 
 /** A leader and a site. One of them runs the local app `till` with release 1. */
@@ -72,6 +80,46 @@ it('a local app and a secret that was set on site outlive the database and apps.
   await shows('3-7Kq2');
 });
 
+// g[verify healing.record]
+it('long values that were set on site outlive the database, and the record has each text once', async () => {
+  const { leader, site, shows } = await groveWithTill('site');
+  for (const name of ['one', 'two', 'six']) await site.run('apps', 'param', 'set', 'till', name, long);
+  await leader.run('set', 'release', '2', '--wait');
+  await site.close();
+  expect(readFileSync(join(site.dataDir, 'record.1')).length).toBeLessThan(3 * long.length);
+  destroyDatabase(site.dataDir);
+  await again(site);
+  await leader.run('set', 'release', '3');
+  await shows(`3${long.repeat(3)}`);
+});
+
+// g[verify healing.apps-key] g[verify healing.replaced]
+it.each(['by restore', 'by hand'])(
+  'a leader that is brought back %s keeps the apps.key of that database, and reports no lost writes',
+  async (how) => {
+    const { leader: first, machine, shows } = await groveWithTill('leader');
+    const { dataDir } = first;
+    async function setPin(node: OperatedNode, pin: string): Promise<void> {
+      writeFileSync(join(machine, 'pin'), pin);
+      await node.run('apps', 'param', 'set', 'till', 'pin', '--file', join(machine, 'pin'));
+      await shows(`1${pin}`);
+      await node.close();
+    }
+    await setPin(first, '-7Kq2');
+    await first.run('backup', join(machine, 'backup'));
+    const names = ['grove.db', 'apps.key'];
+    for (const name of names) cpSync(join(dataDir, name), join(machine, name));
+    for (const name of ['apps.key', 'record.1', 'record.2']) rmSync(join(dataDir, name));
+    await setPin(await again(first), '-other');
+    if (how === 'by restore') await first.run('restore', join(machine, 'backup'), '--replace');
+    else for (const name of names) cpSync(join(machine, name), join(dataDir, name));
+    const leader = await again(first);
+    await leader.run('set', 'release', '2', '--accept', 'holding');
+    await shows('2-7Kq2');
+    expect(codesOf(leader)).not.toContain('writes-lost');
+  },
+);
+
 // g[verify healing.apps]
 it.each([
   ['short', 'x'],
@@ -104,6 +152,7 @@ it.each(['a value', 'an app'])(
     for (const name of ['one', 'two', 'six']) await site.run('apps', 'param', 'set', 'till', name, long);
     await shows(`1${long.repeat(3)}`);
     await site.close();
+    await forgetValue(site.dataDir, 'six');
     if (what === 'an app') await forgetDefinitions(site.dataDir);
     const [path, copy] = [join(site.dataDir, 'grove.db'), join(site.dataDir, 'damaged/grove.db')];
     const firstPage = readFileSync(path).subarray(0, pageBytes);
@@ -207,6 +256,21 @@ describe('a leader after a power cut', () => {
       leader.control.status().problems.find(({ code }) => code === 'writes-lost')?.actions ?? [];
     await leader.run('dismiss', ...(dismiss?.args ?? []));
     expect(codesOf(leader)).not.toContain('writes-lost');
+  });
+
+  // g[verify healing.revocations]
+  it.each(['hand-over', 'standby remove'])('does not take a %s back', async (command) => {
+    const [first, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    await first.run('standby', 'add', 'site');
+    await expectToFollow(first, site);
+    await first.close();
+    const before = await again(first);
+    await before.run('set', 'release', '1', '--wait');
+    await before.run(...command.split(' '), 'site');
+    const { leader_fp, standby } = payloadOf(before);
+    await site.close();
+    const after = payloadOf(await cutPower(before, zeroFirstPage));
+    expect([after.leader_fp, after.standby]).toEqual([leader_fp, standby]);
   });
 
   it.each(['a member sends it', 'an operator gives it up'])(

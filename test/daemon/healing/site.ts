@@ -14,7 +14,9 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
+import type { RecordedValue } from '../../../src/ports/store-care.ts';
 import { writeRecord } from '../../../src/store/healing/record-files.ts';
+import { hashOf } from '../../../src/store/healing/recorded-apps.ts';
 import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import { makeSigningKey } from '../../apps/signing-key.ts';
@@ -146,11 +148,21 @@ export function destroyDatabase(dataDir: string): void {
 }
 
 /** Makes the record one of 0.4.0, with which a local app is lost together with the database. */
-export async function forgetDefinitions(dataDir: string): Promise<void> {
-  const json = JSON.stringify(readRecord(dataDir), (name, value) =>
-    name === 'definitions' ? undefined : value,
+export function forgetDefinitions(dataDir: string): Promise<void> {
+  return editRecord(dataDir, (name, value) => (name === 'definitions' ? undefined : value));
+}
+
+/** Leaves only the hash of this param's value, as 0.4.0 does beyond 64 KiB. */
+export function forgetValue(dataDir: string, param: string): Promise<void> {
+  const forget = (value: RecordedValue) =>
+    value.name === param ? { ...value, kept: hashOf(value.kept) } : value;
+  return editRecord(dataDir, (name, value) =>
+    name === 'values' && Array.isArray(value) ? value.map(forget) : value,
   );
-  await writeRecord(dataDir, JSON.parse(json));
+}
+
+function editRecord(dataDir: string, edit: (name: string, value: unknown) => unknown): Promise<void> {
+  return writeRecord(dataDir, JSON.parse(JSON.stringify(readRecord(dataDir), edit)));
 }
 
 /** The pages of a closed database that hold something, and the first one of its reserve. They count from 0. */

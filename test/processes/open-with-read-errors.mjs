@@ -1,0 +1,48 @@
+/**
+ * `node open-with-read-errors.mjs DIRECTORY COUNT`, with `failing-reads.c` preloaded. Opens a copy of a stopped node's store again and
+ * again, and lets COUNT reads fail at a later point each time. Prints the distinct results as JSON.
+ */
+import { cpSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock as clock } from '../../dist/src/daemon/system-ports.js';
+import { HealingStore, readRecord, StoreError } from '../../dist/src/store/index.js';
+import { createVerifier } from '../../dist/src/transport/index.js';
+
+const readsMax = 2_000;
+const [original, count] = process.argv.slice(2);
+const directory = `${original}-copy`;
+const results = new Set();
+
+for (let passing = 0, hasFailed = true; hasFailed && passing < readsMax; passing += 1) {
+  cpSync(original, directory, { recursive: true });
+  const fault = join(process.env.FAULTS, String(statSync(join(directory, 'grove.db')).ino));
+  writeFileSync(`${fault}.after`, Buffer.alloc(passing));
+  writeFileSync(fault, Buffer.alloc(Number(count)));
+  const opened = open();
+  hasFailed = statSync(fault).size < Number(count);
+  for (const path of [fault, `${fault}.after`]) rmSync(path);
+  if (opened instanceof StoreError) results.add(`refused: ${opened.code}`);
+  else {
+    results.add(resultOf(opened));
+    await opened.close();
+  }
+  rmSync(directory, { recursive: true });
+}
+process.stdout.write(JSON.stringify([...results].sort()));
+
+function open() {
+  try {
+    const record = readRecord(directory);
+    return new HealingStore({ directory, clock, record, verify: createVerifier(), warn: () => {} });
+  } catch (error) {
+    if (error instanceof StoreError) return error;
+    throw error;
+  }
+}
+
+function resultOf({ store, condition }) {
+  if (condition().healed !== null) return 'healed';
+  if (store.repaired !== null) return store.repaired.lostSeq === null ? 'repaired' : 'lost a version';
+  if (store.damaged().length > 0) return 'damaged rows';
+  return condition().unwritable === null ? 'sound' : 'in memory';
+}
