@@ -51,7 +51,10 @@ export class Connection {
   constructor(options: ConnectionOptions) {
     this.path = options.path;
     this.#durability = options.durability;
-    const content = options.image === undefined ? this.path : Buffer.from(options.image);
+    const { image } = options;
+    // A view is enough: SQLite makes its own copy.
+    const content =
+      image === undefined ? this.path : Buffer.from(image.buffer, image.byteOffset, image.length);
     const settings = { timeout: busyTimeoutMs, readonly: options.isReadOnly ?? false };
     this.#database = wrapErrors(this.path, () => new SqliteDatabase(content, settings));
     this.#transaction = this.#database.transaction((body: () => unknown) => body());

@@ -45,6 +45,8 @@ export interface HistoryTable
   check(): readonly number[];
   /** Deletes all versions from this number on, and inserts this version. */
   replaceFrom(commit: PayloadCommit, cell: Uint8Array): void;
+  /** Prunes beyond the bounds while `isNeeded`. The newest version and the daily ones stay. Call `recount` afterwards. */
+  retireWhile(isNeeded: () => boolean, at: string): void;
   /** Called after a rollback, which makes the cached number of rows stale. */
   recount(): void;
   clear(): void;
@@ -152,6 +154,7 @@ export function historyTable(
       removeAfter.run(sharedUpTo);
       pruner.recount();
     },
+    retireWhile: pruner.retireWhile,
     recount: () => pruner.recount(),
     clear: () => {
       aside.clear();
@@ -299,6 +302,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
 interface Pruner {
   added(commit: PayloadCommit, cell: Uint8Array): void;
   recount(): void;
+  retireWhile: HistoryTable['retireWhile'];
 }
 
 interface DatedVersion {
@@ -351,13 +355,20 @@ function historyPruner(connection: Connection): Pruner {
         kept === null
           ? count()
           : { daily: kept.daily, versions: kept.versions + 1, bytes: kept.bytes + bytes };
-      for (; kept.versions > (kept.bytes > bytesMax ? 1 : versionsMax); kept.versions -= 1) {
-        const firstDay = formatTimestamp((parseTimestamp(receivedAt) ?? 0) - (historyDays - 1) * dayMs);
-        kept.bytes -= retire(kept.daily, firstDay.slice(0, 10));
-      }
+      for (; kept.versions > (kept.bytes > bytesMax ? 1 : versionsMax); kept.versions -= 1)
+        kept.bytes -= retire(kept.daily, firstDayAt(receivedAt));
+    },
+    retireWhile: (isNeeded, at) => {
+      for (let { versions, daily } = count(); versions > 1 && isNeeded(); versions -= 1)
+        retire(daily, firstDayAt(at));
     },
     recount: () => {
       kept = null;
     },
   };
+}
+
+/** The earliest day that has a daily version at this time, as `YYYY-MM-DD`. */
+function firstDayAt(at: string): string {
+  return formatTimestamp((parseTimestamp(at) ?? 0) - (historyDays - 1) * dayMs).slice(0, 10);
 }

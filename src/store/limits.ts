@@ -2,7 +2,7 @@
  * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits shared
  * with the protocol are in its `limits.ts`.
  */
-import { capacityBytesMax } from '../protocol/index.ts';
+import { capacityBytesMax, payloadBytesLeaderMax } from '../protocol/index.ts';
 
 /** History: the newest versions, and no more than these payload bytes of them. */
 export const historyVersionsMax = 200;
@@ -13,6 +13,9 @@ export const historyBytesMax = 64 * 1024 * 1024;
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
 }
+
+/** A healing holds its database in memory several times, so it saves only the newest versions of a long history. */
+export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
 /** Payloads kept although a new leader's history leaves them out. */
 export const setAsideMax = 200;
@@ -43,7 +46,10 @@ export const cacheKibibytes = 256;
 
 // g[impl capacity.bounds]
 /** What a member's database and its log own for a full disk: room for two versions, which may use their headroom, and for apps. */
-export function reservedBytesOf(capacityBytes: number): { readonly pages: number; readonly log: number } {
+export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
+  readonly pages: number;
+  readonly log: number;
+} {
   return { pages: 512 * 1024 + Math.ceil(2.5 * capacityBytes), log: 1024 * 1024 + 5 * capacityBytes };
 }
 

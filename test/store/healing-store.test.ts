@@ -3,12 +3,15 @@ import { statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { HealingStore, readRecord, readRecords } from '../../src/store/index.ts';
+import { payloadView } from '../../src/protocol/index.ts';
+import { Connection } from '../../src/store/database.ts';
+import { salvage } from '../../src/store/healing/salvage.ts';
+import { HealingStore, openStore, readRecord, readRecords } from '../../src/store/index.ts';
 import { appOf } from '../actors/apps/app-fixture.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { withDatabase } from '../support/migrated-database.ts';
-import { event, payloadCommit } from './payload-fixture.ts';
+import { event, payloadCommit, payloadOf } from './payload-fixture.ts';
 
 const dayMs = 24 * 3_600_000;
 
@@ -151,4 +154,22 @@ it('a healed member shows the id with which it enrolled, so the leader does not 
   const id = store.enrolments.ownMachine('ab'.repeat(16));
   await loseDatabase();
   expect(store.enrolments.ownMachine('cd'.repeat(16))).toBe(id);
+});
+
+// g[verify healing.preallocated] g[verify healing.salvage]
+it('with a raised capacity the reserve holds two versions, and a healing saves only the newest history', async () => {
+  const { directory, store, time } = await runningMember();
+  const capacity = { bytes: 4 * 1_048_576, roster: '' };
+  const payload = { ...payloadView(payloadOf(2)), capacity };
+  store.commitPayloadUnflushed(payloadCommit(2, {}, { payload }));
+  time.advance(5 * 60_000);
+  expect(store.space.heldBytes()).toBeGreaterThan(2 * capacity.bytes);
+  expect(statSync(join(directory, 'grove.db-wal')).size).toBeGreaterThan(4 * capacity.bytes);
+
+  const damaged = new Connection({ path: ':memory:', durability: 'normal', image: store.image() });
+  onTestFinished(() => damaged.close());
+  damaged.execute(`UPDATE grove_versions SET payload = zeroblob(${17 * 1_048_576})`);
+  const saved = openStore({ directory: ':memory:', image: salvage(damaged).image });
+  onTestFinished(saved.close);
+  expect(saved.historyHeads({ limit: 9, beforeSeq: 9 })).toMatchObject([{ seq: 2 }]);
 });

@@ -1,6 +1,5 @@
 /** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
 import { statSync } from 'node:fs';
-import { payloadBytesLeaderMax } from '../../protocol/index.ts';
 import type { GroveTables } from '../commit-payload.ts';
 import type { Connection } from '../database.ts';
 import { schemaVersion } from '../migrate.ts';
@@ -12,8 +11,6 @@ export interface DatabaseSpace {
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
   probeWrite(): void;
-  /** The size up to which the grove's payloads may grow. */
-  capacityBytes(): number;
   /** Of the pages that any write may take. */
   freeBytes(): number;
   /** Of the pages that no write takes before `release`. */
@@ -21,23 +18,25 @@ export interface DatabaseSpace {
   /** Holds `heldBytes` more, and leaves about `freeBytes` free. */
   grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;
   release(): void;
+  /** Deletes the oldest versions but the daily ones, until so many bytes are free. `at`: now, RFC 3339 UTC. */
+  shortenHistory(bytes: number, at: string): void;
   /** Rewrites the database without the remains of deleted rows. */
   vacuum(): void;
 }
 
-export function databaseSpace(connection: Connection, { membership }: GroveTables): DatabaseSpace {
+export function databaseSpace(connection: Connection, { history }: GroveTables): DatabaseSpace {
   const bytesOf = (sql: string) =>
     connection.prepare<{ readonly bytes: number | null }>(sql).get()?.bytes ?? 0;
   const pagesBytes = (count: string) =>
     Number(connection.pragma(count)) * Number(connection.pragma('page_size'));
+  const freeBytes = () => pagesBytes('freelist_count');
   const table = connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'reserve'");
   const write = (script: string) => connection.writeUnflushed(() => connection.execute(script));
   return {
     checkpoint: () => connection.checkpoint('RESTART'),
     hasOutgrownFile: () => pagesBytes('page_count') > statSync(connection.path).size,
     probeWrite: () => void connection.pragma(`user_version = ${schemaVersion(connection)}`),
-    capacityBytes: () => membership.inForce()?.payload.capacity?.bytes ?? payloadBytesLeaderMax,
-    freeBytes: () => pagesBytes('freelist_count'),
+    freeBytes,
     heldBytes: () =>
       table.get() === undefined ? 0 : bytesOf('SELECT sum(length(zeros)) AS bytes FROM reserve'),
     grow: ({ heldBytes, freeBytes }) => {
@@ -48,6 +47,13 @@ export function databaseSpace(connection: Connection, { membership }: GroveTable
       write('DELETE FROM reserve WHERE rowid = last_insert_rowid()');
     },
     release: () => write('DROP TABLE IF EXISTS reserve'),
+    shortenHistory: (bytes, at) => {
+      try {
+        connection.writeUnflushed(() => history.retireWhile(() => freeBytes() < bytes, at));
+      } finally {
+        history.recount();
+      }
+    },
     vacuum: () => connection.execute('VACUUM'),
   };
 }

@@ -123,7 +123,9 @@ export class HealingStore implements StoreCare {
     const { condition, watch, record, reopen } = this;
     const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
       const isRevoking = this.#revokes(version);
+      if (version.role !== 'leader') this.#makeRoomFor(version);
       commit(version);
+      this.#reserve.capacityBytes = version.payload?.capacity?.bytes;
       if (isRevoking) this.#checkpoint();
       this.#keeper.noteVersion(version);
     };
@@ -209,6 +211,7 @@ export class HealingStore implements StoreCare {
       at,
     });
     const { store, healed, unwritable } = opened;
+    this.#reserve.capacityBytes = this.#guarded(() => withRereads(store.inForce))?.payload.capacity?.bytes;
     if (healed !== null) warn('the database was made anew from its record', { detail: healed });
     if (unwritable === null) this.#guarded(() => recoverLost(store, appsOfDamagedCopies(directory), at));
     const nowMs = clock.monotonicMs();
@@ -245,7 +248,6 @@ export class HealingStore implements StoreCare {
     else if (!leads) this.#keeper.touch();
     const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(call));
     try {
-      if (name === 'commitPayloadUnflushed') this.#makeRoom();
       if (isDispensable) this.#refuseWhenScarce();
       const result = isDispensable ? attempt() : this.#reserve.withRoom(attempt);
       if (revoking.includes(name)) this.#checkpoint();
@@ -290,6 +292,12 @@ export class HealingStore implements StoreCare {
   #releasePages(): void {
     const { space } = this.#opened.store;
     this.#guarded(() => this.#reserve.hasRoom() || withRewoundLog(space, space.release));
+  }
+
+  #makeRoomFor(version: PayloadCommit): void {
+    this.#makeRoom();
+    if (this.#keepsReserve())
+      this.#guarded(() => this.#reserve.makeRoomFor(this.#opened.store.space, version));
   }
 
   #makeRoom(): void {

@@ -52,6 +52,9 @@ type OpenedStore = Omit<Opened, 'lock' | 'unwritable'>;
 type MemberOpening = Omit<Opening, 'record'> &
   Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
 
+/** A database at the default capacity fits. */
+const imageBytesMax = 100 * 1_048_576;
+
 /** What a leader's operator can do about a damaged database. */
 const leaderAdvice =
   'A leader does not heal itself: bring its backup back with `seedling-ctl restore FILE --replace`, or run `seedling-ctl take-over` on a standby';
@@ -239,10 +242,11 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   };
 }
 
-/** Null when the database cannot be read. */
+/** Null when the database cannot be read, or is too large to be held in memory with its whole history. */
 function readImage(path: string): Uint8Array | null {
   try {
     return wrapErrors(path, () => {
+      if (statSync(path).size > imageBytesMax) return null;
       // Without a log the file is the whole database, and SQLite would have to make a log to read it.
       if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size)
         return readFileSync(path).fill(1, 18, 20);

@@ -12,6 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { PayloadCommit } from '../../ports/store.ts';
 import { reservedBytesOf } from '../limits.ts';
 import { StoreError, wrapErrors } from '../store-error.ts';
 import type { DatabaseSpace } from './database-space.ts';
@@ -34,6 +35,8 @@ const inodesMin = 4;
 
 // g[impl healing.reserve]
 export class Reserve {
+  /** Of the grove; undefined at the default. */
+  capacityBytes: number | undefined;
   readonly #directory: string;
   readonly #path: string;
   /** With more unused bytes on the disk, root still has half of the room that was given up last. */
@@ -90,7 +93,7 @@ export class Reserve {
   /** Grows the open database and its log, each within a quarter of the free room. Throws the errors of the file system too. */
   preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
     const { freeBytes } = this.#disk();
-    const wanted = reservedBytesOf(database.capacityBytes());
+    const wanted = reservedBytesOf(this.capacityBytes);
     const affordable = (bytes: number, owned: number) =>
       Math.min(bytes, inMebibytes((freeBytes + owned) / 4));
     if (!this.lacksInodes())
@@ -104,12 +107,24 @@ export class Reserve {
     if (database.hasOutgrownFile()) database.checkpoint();
   }
 
+  /**
+   * Frees pages for a version, which is stored twice, where the disk has no room for it. Old versions go when the held pages are used up:
+   * otherwise those that come before the cleaning app would keep that app out.
+   */
+  makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
+    const bytes = 2 * canonical.length + smallFilesBytes;
+    if (this.#disk().freeBytes >= bytes) return;
+    withRewoundLog(database, () => {
+      database.release();
+      database.shortenHistory(bytes, receivedAt);
+    });
+  }
+
   /** The database cannot grow, and needs the rest of its free pages for versions and apps. */
   isScarce(database: DatabaseSpace): boolean {
     return (
       !this.takesSmallFiles() &&
-      (database.hasOutgrownFile() ||
-        database.freeBytes() < reservedBytesOf(database.capacityBytes()).pages / 2)
+      (database.hasOutgrownFile() || database.freeBytes() < reservedBytesOf(this.capacityBytes).pages / 2)
     );
   }
 

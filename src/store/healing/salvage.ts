@@ -1,5 +1,6 @@
 /** Copies the rows that can still be read from a damaged database into a new one in memory. */
 import { Connection, type SqlValue } from '../database.ts';
+import { salvagedHistoryBytesMax } from '../limits.ts';
 import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';
 import { StoreError } from '../store-error.ts';
 
@@ -77,9 +78,14 @@ function copyTable(damaged: Connection, fresh: Connection, table: string): boole
     .all(table)
     .map(({ name }) => name);
   const insert = fresh.prepare(`INSERT INTO ${table} VALUES (${columns.map((name) => `@${name}`).join()})`);
+  const dropOldest = fresh.prepare(
+    `DELETE FROM grove_versions WHERE seq = (SELECT min(seq) FROM grove_versions)
+       AND (SELECT sum(length(payload)) FROM grove_versions) > ${salvagedHistoryBytesMax}`,
+  );
   let isWhole = true;
   const copy = (row: Row) => {
     isWhole = hasWholeJson(row) && readable(() => insert.run(row)) !== null && isWhole;
+    if (table === 'grove_versions') dropOldest.run();
   };
   const select = damaged.prepare<Row>(`SELECT ${columns.join()} FROM ${table} NOT INDEXED`);
   return fresh.write(() => readable(() => select.each(copy))) !== null && isWhole;

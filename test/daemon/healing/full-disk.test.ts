@@ -47,6 +47,19 @@ describe.runIf(canMount)('a member', () => {
     await expectBack(started, '4');
   });
 
+  // g[verify healing.preallocated]
+  it('takes more versions on a full disk than its reserve holds', async () => {
+    const { leader, site, dataDir, disk } = await siteOnSmallDisk();
+    for (let part = 0; part < 12; part += 1) await leader.run('set', `part-${part}`, 'x'.repeat(15_000));
+    await leader.run('set', 'release', '3', '--wait');
+    truncateSync(join(dataDir, 'reserve'));
+    disk.fill();
+    for (let round = 0; round < 25; round += 1) {
+      await leader.run('set', 'round', String(round));
+      await expectToFollow(leader, site);
+    }
+  });
+
   // g[verify healing.reserve]
   it('keeps a smaller reserve on a disk that is nearly full', async () => {
     const { site, dataDir, start } = await siteOnSmallDisk();

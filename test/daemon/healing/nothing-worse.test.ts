@@ -149,8 +149,8 @@ it.each(['a value', 'an app'])(
   'the copy with %s that was lost outlives the next healing, and is tried again',
   async (what) => {
     const { leader, site, shows } = await groveWithTill('site');
-    for (const name of ['one', 'two', 'six']) await site.run('apps', 'param', 'set', 'till', name, long);
-    await shows(`1${long.repeat(3)}`);
+    await site.run('apps', 'param', 'set', 'till', 'six', long);
+    await shows(`1${long}`);
     await site.close();
     await forgetValue(site.dataDir, 'six');
     if (what === 'an app') await forgetDefinitions(site.dataDir);
@@ -166,7 +166,7 @@ it.each(['a value', 'an app'])(
     overwrite(copy, firstPage);
     const started = await again(site);
     await leader.run('set', 'release', '2');
-    await shows(`2${long.repeat(3)}`);
+    await shows(`2${long}`);
     await soon(() => expect(rowOf(leader)).toMatchObject({ state: 'up-to-date', healed: { lost_count: 0 } }));
     await soon(() => started.run('apps', 'remove', 'till'));
     expect(JSON.stringify(started.control.status().problems)).toContain('lost nothing');
