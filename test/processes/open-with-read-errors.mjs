@@ -4,18 +4,21 @@
  */
 import { cpSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock as clock } from '../../dist/src/daemon/system-ports.js';
-import { HealingStore, readRecord, StoreError } from '../../dist/src/store/index.js';
-import { createVerifier } from '../../dist/src/transport/index.js';
+
+/** @param {string} path */
+const built = (path) => import(`../../dist/src/${path}.js`);
+const { systemClock: clock } = await built('daemon/system-ports');
+const { HealingStore, readRecord, StoreError } = await built('store/index');
+const { createVerifier } = await built('transport/index');
 
 const readsMax = 2_000;
-const [original, count] = process.argv.slice(2);
+const [original = '', count] = process.argv.slice(2);
 const directory = `${original}-copy`;
 const results = new Set();
 
 for (let passing = 0, hasFailed = true; hasFailed && passing < readsMax; passing += 1) {
   cpSync(original, directory, { recursive: true });
-  const fault = join(process.env.FAULTS, String(statSync(join(directory, 'grove.db')).ino));
+  const fault = join(process.env.FAULTS ?? '', String(statSync(join(directory, 'grove.db')).ino));
   writeFileSync(`${fault}.after`, Buffer.alloc(passing));
   writeFileSync(fault, Buffer.alloc(Number(count)));
   const opened = open();
@@ -40,6 +43,7 @@ function open() {
   }
 }
 
+/** @param {import('../../src/store/index.ts').HealingStore} opened */
 function resultOf({ store, condition }) {
   if (condition().healed !== null) return 'healed';
   if (store.repaired !== null) return store.repaired.lostSeq === null ? 'repaired' : 'lost a version';

@@ -89,8 +89,11 @@ it('a payload above the default size is stored compressed, and a damaged copy is
   const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => text(`wall-${name}`, name.repeat(60_000)));
   const first = open();
   first.commitPayload(signedCommit(4, bulk));
-  expect(first.space.payloadBytes()).toBeLessThan(60_000);
   first.close();
+  const database = new SqliteDatabase(join(directory.path, 'grove.db'));
+  const cellBytes = database.prepare('SELECT length(current_payload) FROM grove_membership').pluck().get();
+  database.close();
+  expect(cellBytes).toBeLessThan(60_000);
   for (const [part, update] of Object.entries({
     payload: 'grove_membership SET current_payload = substr(current_payload, 1, 99)',
     history: 'grove_versions SET payload = substr(payload, 1, 99) WHERE seq = 4',

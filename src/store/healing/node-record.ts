@@ -47,9 +47,11 @@ export function hasLocalState(record: NodeRecord | undefined): record is LeaderR
 export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   const { wayBack = null, lostApps, healing = null } = store.notes();
   const membership = store.inForce();
-  const way = membership === null ? wayBack : wayOf(membership, store.peers(), wayBack);
-  const floor = store.recording.lastFloor();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
+  // A leader never joins again, so a publish need not read its address book.
+  const way =
+    membership === null ? wayBack : wayOf(membership, role === 'leader' ? [] : store.peers(), wayBack);
+  const floor = store.recording.lastFloor();
   const place = way === null ? floor && { is: 'left' as const, floor } : { is: role, way };
   if (place === null && !hasToken) return { is: 'new' };
   const { definitions, apps } = recordedApps(store.apps);

@@ -6,9 +6,19 @@
  * parts that are long and seldom change come first: long values, each once and by its hash, and the definitions of apps.
  */
 import { createHash } from 'node:crypto';
-import { constants, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import {
+  closeSync,
+  constants,
+  fchmodSync,
+  fdatasync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { readBytesUpTo, syncDirectory } from '../../files/index.ts';
 import type { RecordedValue } from '../../ports/store-care.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
@@ -60,7 +70,7 @@ export function readRecord(directory: string): StoredRecord | null {
 }
 
 /**
- * Writes on another thread. After a failed write, pass `all`: the system's cache may then have blocks that the disk lacks.
+ * Waits for the disk on another thread. After a failed write, pass `all`: the system's cache may then have blocks that the disk lacks.
  * Rejects with the errors of the file system.
  */
 export async function writeRecord(
@@ -112,22 +122,22 @@ function mapValues(node: NodeRecord, map: (kept: Kept) => Kept): NodeRecord {
 }
 
 async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<void> {
-  const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+  const file = openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
   try {
-    const { size } = await file.stat();
-    await file.chmod(0o600);
+    const { size } = fstatSync(file);
+    fchmodSync(file, 0o600);
     // From the end, so that a disk without room for a longer record leaves the copy whole.
     for (let at = bytes.length - blockBytes; at >= 0; at -= blockBytes) {
       const block = bytes.subarray(at, at + blockBytes);
       if (block.equals(held.subarray(at, at + blockBytes))) continue;
       for (let done = 0; done < blockBytes; )
-        done += (await file.write(block, done, blockBytes - done, at + done)).bytesWritten;
+        done += writeSync(file, block, done, blockBytes - done, at + done);
     }
-    if (size > bytes.length) await file.truncate(bytes.length);
-    await file.datasync();
+    if (size > bytes.length) ftruncateSync(file, bytes.length);
+    await promisify(fdatasync)(file);
     if (size === 0) syncDirectory(dirname(path));
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }
 
