@@ -6,6 +6,7 @@
  * answered with the reserve, and damage is reported to the supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
@@ -275,7 +276,8 @@ export class HealingStore implements StoreCare {
     return (
       this.#keeper.changesPlace(version) ||
       removedFingerprints.length + groupExposures.length > 0 ||
-      (payload?.standby?.length ?? 0) < (this.store.inForce()?.payload.standby?.length ?? 0)
+      // A hand-over begins with a change of this list too.
+      !isDeepStrictEqual(payload?.standby, this.store.inForce()?.payload.standby)
     );
   }
 

@@ -267,6 +267,7 @@ describe('a leader after a power cut', () => {
     const before = await again(first);
     await before.run('set', 'release', '1', '--wait');
     await before.run(...command.split(' '), 'site');
+    await soon(() => expect(payloadOf(before).standby ?? []).toEqual([]));
     const { leader_fp, standby } = payloadOf(before);
     await site.close();
     const after = payloadOf(await cutPower(before, zeroFirstPage));
