@@ -7,6 +7,7 @@ import {
   type FailureCode,
   failureCode,
   hasGoodStateInPlace,
+  isFirstWayBack,
   missingValues,
   putBackIn,
   storedSigns,
@@ -81,7 +82,10 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
 /** Pending values hide a failure, because they soon replace what has failed. Behind a window, the service may stay broken for days. */
 function lastingFailure(row: AppRow): AppSigns {
   if (row.lastError === null || putBackIn(row.phase) !== null) return {};
-  if (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase)) return {};
+  const isSound =
+    isFirstWayBack(row.phase) || (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase));
+  // A change that the grove took back has not failed.
+  if (isSound) return row.failedStep === 'undo' ? { failure: undefined } : {};
   const { failure } = storedSigns(row, undefined);
   return {
     failure: failure && { ...failure, count: row.attempts, ...(row.failedStep && { step: row.failedStep }) },

@@ -127,10 +127,10 @@ export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'gen
 }
 
 // g[impl change.good-files-kept]
-/** Newer values were undone, or refused before they were in force, so drift is judged by the last good ones. */
+/** Newer values were undone, taken back, or refused before they were in force, so drift is judged by the last good ones. */
 export function keepsGoodFiles({ phase, hold, failedStep, hasGoodValues }: AppRow): boolean {
   if (hold !== null || (phase.is !== 'undone' && phase.is !== 'settled')) return false;
-  return phase.is === 'undone' || (hasGoodValues && (failedStep === 'check' || failedStep === 'link'));
+  return phase.is === 'undone' || (hasGoodValues && ['check', 'link', 'undo'].includes(failedStep ?? ''));
 }
 
 export function goodStampOf({ revision, toldGeneration }: AppRow): string {

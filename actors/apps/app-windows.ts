@@ -1,5 +1,11 @@
 /** The maintenance windows of this node's apps by its wall clock, and since when a change has waited for each. */
-import { type AppSigns, localTimestamp, readWindow, windowAt } from '../../src/apps/rules/index.ts';
+import {
+  type AppSigns,
+  alwaysOpen,
+  localTimestamp,
+  readWindow,
+  windowAt,
+} from '../../src/apps/rules/index.ts';
 import { parseTimestamp } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
@@ -41,7 +47,7 @@ export class AppWindows {
     const { store, clock, host } = this.#ports;
     const hours = readWindow(store.apps.groveParam(param));
     if (!hours.ok) return { is: 'unreadable', reason: hours.reason };
-    if (clock.now() < this.#publishedMs() - dayMs)
+    if (hours.value !== alwaysOpen && clock.now() < this.#publishedMs() - dayMs)
       return { is: 'unreadable', reason: "cannot be used until the machine's clock is set" };
     const offsetAt = host.timeZone();
     const { isOpen, untilMs } = windowAt(hours.value, clock.now(), offsetAt);

@@ -29,6 +29,7 @@ import {
   type PhaseChange,
   type PhaseEvent,
   planChange,
+  rollBack,
   untoldChanges,
   withRestart,
   withValues,
@@ -207,7 +208,7 @@ function consider(
       ? ({ ok: true, value: asItIs(parts, braked, isWithheld) } as const)
       : redefineApp(parts, braked, next);
   if (!whole.ok) return whole;
-  const begun = gate === null ? whole.value : behindGate(whole.value, gate);
+  const begun = gate === null ? whole.value : behindGate(whole.value);
   const planned = planOf(parts, row, begun, asked?.value ?? null);
   if (!planned.ok) return planned;
 
@@ -228,7 +229,7 @@ function consider(
     isSameAgain: ask?.what === 'apply' && redefinition === null,
     isUnhealthy: isUnhealthy(parts, app),
     triedParams: gate === null ? tried : tried.filter((name) => row.triedParams.includes(name)),
-    awaitsWindow: gate?.defersRun === true,
+    awaitsWindow: gate === 'defer',
     awaitsSecret,
     isLastGood: isGood,
     isNewMachine: hasSpread && assigned === null && areFirstValues(parts, begun),
@@ -241,7 +242,7 @@ function consider(
   const window = closed ?? (undo === null ? windowOf(parts, braked, begun, occasion) : null);
   if (closed === undefined && window?.gate) return consider(parts, row, request, installAgain, window);
   const plain =
-    undo ??
+    (gate === 'roll-back' ? rollBack(braked) : undo) ??
     decide(
       { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
       occasion,

@@ -47,8 +47,8 @@ export function windowOf(
 }
 
 /** The change without the pending values that wait. A mapping that an operator makes on site gets its first value. */
-export function behindGate(begun: BegunChange, { passing }: WindowGate): BegunChange {
-  const taken = [...passing, ...(begun.redefinition?.mapped ?? []).map(({ appParam }) => appParam)];
+export function behindGate(begun: BegunChange): BegunChange {
+  const taken = (begun.redefinition?.mapped ?? []).map(({ appParam }) => appParam);
   return { ...begun, waiting: begun.waiting.filter(({ appParam }) => taken.includes(appParam)) };
 }
 

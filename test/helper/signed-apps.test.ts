@@ -504,12 +504,18 @@ describe('a signed app', () => {
     await assign(signed('three', { window }));
     expect((await attempt('rollout', '--wait')).exitCode).toBe(6);
     expect(await run('undo', '--wait')).not.toContain('will wait');
+    await assign(signed('untried', { window }));
+    await assign(signed('tried', { window }), { [window]: 'always' }, '--try-on', node.fingerprint);
+    await soon(runs).toContain('tried 1');
+    await run('trial', 'abort');
+    await soon(() => row()?.phase.is).toBe('settled');
+    expect([(await attempt('rollout', '--wait')).exitCode, read('web.conf')]).toEqual([6, 'one 1\n']);
     expect((await attempt('set', window, 'nights')).stderr).toContain(
       'its window quiet-hours cannot be read',
     );
     await assign(signed('four', { window }));
     await assign('', {}, '--wait');
-    expect([row(), runs()]).toEqual([null, ['one 1', 'one 1', 'two 2', 'one 1']]);
+    expect([row(), runs()]).toEqual([null, ['one 1', 'one 1', 'two 2', 'one 1', 'tried 1', 'one 1']]);
   });
 
   it('does not wait for its spread when the leader undoes a definition', async () => {

@@ -369,14 +369,17 @@ function undoUnconfirmed(app: AppFacts): Decision | null {
   const phase = resumed(app.phase);
   const isUnconfirmed =
     isUnjudged(phase) || (phase.is === 'baking' && app.hasGoodValues && app.definition.confirm !== undefined);
+  return isUnconfirmed ? rollBack(app) : null;
+}
+
+/** Undoes a change that the grove no longer wants. */
+export function rollBack(app: AppFacts): Decision {
   const cause = {
     step: 'undo',
     message: 'the grove took an unconfirmed change back',
     exitCode: null,
   } as const;
-  return isUnconfirmed
-    ? { ...afterResuming(app, withdrawn(app, cause, false)), plan: null, run: 'undo' }
-    : null;
+  return { ...afterResuming(app, withdrawn(app, cause, false)), plan: null, run: 'undo' };
 }
 
 // g[impl apps.hold] g[impl apps.cancel]

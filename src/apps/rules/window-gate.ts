@@ -7,14 +7,13 @@
  * What must always hold: without an operator, a service that works gets another state only inside its window.
  */
 import { bringsNews, type Occasion, replacesTried } from './app-decisions.ts';
-import { type AppFacts, type AppPhase, definitionParam } from './app-phase.ts';
+import { type AppFacts, type AppPhase, isUnjudged } from './app-phase.ts';
 
-export interface WindowGate {
-  /** The params whose pending values the app takes all the same. */
-  readonly passing: readonly string[];
-  /** The values and the definition that the app has taken already do not run either. */
-  readonly defersRun: boolean;
-}
+/**
+ * `withhold`: the grove's news wait. `defer`: so does the change that the app has taken already. `roll-back`: the news have ended a
+ * trial, so the app waits with its last good state.
+ */
+export type WindowGate = 'withhold' | 'defer' | 'roll-back';
 
 /** The app without the grove's news. */
 export interface StoredState {
@@ -23,26 +22,27 @@ export interface StoredState {
   readonly isHalfDone: boolean;
 }
 
-/** These steps come before anything that touches the service. */
-const earlySteps: readonly AppFacts['failedStep'][] = ['prepare', 'link', 'render', 'check'];
+/** These steps come before anything that touches the service. A settled app names `undo` after one that has succeeded. */
+const harmlessSteps: readonly AppFacts['failedStep'][] = ['prepare', 'link', 'render', 'check', 'undo'];
 
 // g[impl window.waits] g[impl window.never-waits]
 /** `occasion` has all the grove's news. Null: nothing waits. */
 export function windowGate(app: AppFacts, occasion: Occasion, stored: StoredState): WindowGate | null {
-  const { ask, plan, isSameAgain, isUnhealthy, bringsDefinition } = occasion;
+  const { ask, plan, isSameAgain, isUnhealthy } = occasion;
   if (!app.hasGoodValues || isHurried(app, occasion) || plan.told) return null;
   const isIntact = hasGoodStateInPlace(app, app.phase);
-  if (replacesTried(app, occasion) && (!isIntact || occasion.isLastGood)) {
-    const isAllTried = bringsDefinition
-      ? app.triedParams.includes(definitionParam)
-      : plan.values.every(({ name }) => app.triedParams.includes(name));
-    return isAllTried ? null : { passing: app.triedParams, defersRun: false };
+  if (replacesTried(app, occasion)) {
+    if (occasion.isLastGood) return null;
+    const canRollBack =
+      ask === null && app.hold === null && (app.phase.is === 'baking' || isUnjudged(app.phase));
+    if (!isIntact && app.phase.is !== 'undoing') return canRollBack ? 'roll-back' : null;
   }
   const isOwnChange = ask !== null && ask !== 'resume' && !isSameAgain;
   // A `prepare` that has failed halfway may have stopped the service.
   const mustGoOn = stored.isHalfDone || (isUnhealthy === true && app.failedStep === 'prepare');
-  const defersRun = isIntact && isDueAgain(app) && !stored.isLastGood && !isOwnChange && !mustGoOn;
-  return defersRun || bringsNews(occasion) ? { passing: [], defersRun } : null;
+  const mayRest = (isIntact && !mustGoOn) || app.phase.is === 'undoing';
+  if (mayRest && isDueAgain(app) && !stored.isLastGood && !isOwnChange) return 'defer';
+  return bringsNews(occasion) ? 'withhold' : null;
 }
 
 function isHurried({ isRetryDue }: AppFacts, { ask }: Occasion): boolean {
@@ -54,13 +54,14 @@ export function hasGoodStateInPlace(app: AppFacts, phase: AppPhase): boolean {
   if ('resumes' in phase) return hasGoodStateInPlace(app, phase.resumes);
   if (phase.is !== 'settled') return phase.is === 'undone';
   return (
-    app.definition.confirm !== undefined || app.lastError === null || earlySteps.includes(app.failedStep)
+    app.definition.confirm !== undefined || app.lastError === null || harmlessSteps.includes(app.failedStep)
   );
 }
 
 /** The app has taken a change that it would try by itself. */
 function isDueAgain({ phase, generation, toldGeneration, owed, attempts }: AppFacts): boolean {
   const resting = phase.is === 'mending' ? phase.resumes : phase;
+  if (resting.is === 'undoing') return !resting.isBad;
   if (resting.is !== 'settled') return resting.is === 'undone' && resting.retry === 'now';
   return generation > toldGeneration || owed === 'definition' || (owed === 'template' && attempts > 0);
 }

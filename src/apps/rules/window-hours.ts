@@ -23,6 +23,8 @@ const searchedMs = 15 * dayMinutes * minuteMs;
 const charactersMax = 256;
 const dayNames = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
 
+export const alwaysOpen: WindowHours = [{ start: 0, length: weekMinutes }];
+
 // g[impl window.hours]
 /** `param`: null without a value. A reason ends a sentence that begins with the param's name, and never shows the value. */
 export function readWindow(
@@ -37,7 +39,7 @@ export function readWindow(
 
 /** A comma between two days joins them, so `Sat, Sun 02:00-04:00` does not open the whole Saturday. */
 function parseHours(text: string): WindowHours | null {
-  if (text === 'always') return [{ start: 0, length: weekMinutes }];
+  if (text === 'always') return alwaysOpen;
   const parts = text.replace(/ *([-,;]) */g, '$1').split(/;|\n|(?<=\d),(?=[a-z])/);
   return joined(parts.map((part) => parsePart(part.trim())));
 }

@@ -275,6 +275,13 @@ describe('the clock', () => {
     expect([runs, problems(), seen()?.window_opens_at]).toEqual([[], [], '2026-05-08T12:30:00+00:00']);
   });
 
+  it('does not matter to "always"', async () => {
+    await install();
+    await set('quiet-hours', 'always');
+    setClock(-7_000 * day);
+    expect(problems()).toEqual([]);
+  });
+
   it('makes a wait of eight days a problem, across restarts and newer values', async () => {
     await install();
     await set('release', '2');
@@ -311,6 +318,29 @@ describe('a trial', () => {
     waitUntil('12:33');
     expect(steps()).toEqual(['started', 'passed', 'promoted']);
   });
+
+  it.each([
+    ['with', shop],
+    ['without', unguarded],
+  ])(
+    'goes back to what ran before it, not to a value that still waited, %s confirm',
+    async (_, definition) => {
+      await install(definition);
+      await set('release', 'untried');
+      waitUntil('12:29:30');
+      const id = await tryRelease(3_600);
+      waitUntil('12:30:10');
+      await set('quiet-hours', 'Sun');
+      await leader.change({ kind: 'trial', id, step: 'abort' });
+      grove.advance(20_000);
+      await reboot();
+      expect([runs, seen()?.state]).toEqual([['2', '1'], 'applying']);
+      editFile();
+      expect(site.hooks.files.text('/etc/shop')).toBe('1');
+      await set('quiet-hours', 'always');
+      expect([runs, seen()?.state]).toEqual([['2', '1', '1', 'untried'], 'up-to-date']);
+    },
+  );
 
   it.each([
     ['abort', ['2', '1']],
