@@ -147,8 +147,12 @@ function change(
     : 0;
   if (waitMs > 0)
     return postpone(parts, app, plan, waitMs, `for ${Math.ceil(waitMs / 1_000)} s, as rest and spread say`);
+  // g[impl window.waits]
+  // The window may close before the app's turn comes, so the change must not begin by queueing for it.
+  if (waitsFor !== undefined && window?.state.is === 'open' && parts.pace.wouldQueue(wanted.definition))
+    return postpone(parts, app, plan, otherAppsLookMs, 'for the change of another app');
   if (awaitsBystanders(parts, decided.value))
-    return postpone(parts, app, plan, bystandersLookMs, 'for the first health checks of the other apps');
+    return postpone(parts, app, plan, otherAppsLookMs, 'for the first health checks of the other apps');
   const refusal =
     run === 'install' ? installProblem(row, wanted, plan, awaitedSecrets(parts, wanted, plan)) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
@@ -337,7 +341,7 @@ function triedParamsAfter(
   return [...params, ...triedDefinition(assignment, row, names)];
 }
 
-const bystandersLookMs = 1_000;
+const otherAppsLookMs = 1_000;
 
 // g[impl trial.bystanders]
 function awaitsBystanders({ reporter, bystanders }: ChangeNeeds, { decision, request }: Decided): boolean {

@@ -100,9 +100,10 @@ export class ChangePace {
 
   // g[impl change.one-at-a-time]
   /** Calls `granted` when the app may change, possibly at once. The app keeps the turn until `timedPhaseOf` releases it. */
-  takeTurn({ name, check, confirm }: AppDefinition, granted: () => void): void {
+  takeTurn(definition: AppDefinition, granted: () => void): void {
+    const { name } = definition;
     const known = this.#turns.get(name);
-    if (known?.isOwn === true || (check === undefined && confirm?.link !== true)) granted();
+    if (!this.#lacksTurn(definition)) granted();
     else if (known !== undefined) known.granted = granted;
     else {
       const turn = { isOwn: false, granted, release: () => {} };
@@ -114,6 +115,15 @@ export class ChangePace {
       // `granted` may have cancelled the app's turn: release the slot in that case.
       if (this.#turns.get(name) !== turn) turn.release();
     }
+  }
+
+  /** Whether a change that began now would queue behind another app. */
+  wouldQueue(definition: AppDefinition): boolean {
+    return this.#turns.size > 0 && this.#lacksTurn(definition);
+  }
+
+  #lacksTurn({ name, check, confirm }: AppDefinition): boolean {
+    return (check !== undefined || confirm?.link === true) && this.#turns.get(name)?.isOwn !== true;
   }
 
   endTurn(app: string): void {

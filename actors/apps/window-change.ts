@@ -31,8 +31,9 @@ export function windowOf(
   const state = parts.windows.stateOf(param);
   // A hold may end at any hour, so a held app takes no values either.
   if (state.is === 'open' && row.hold === null) return { param, state, gate: null };
-  // An app may have run with its defaults before its machine joined the grove.
+  // An app may have run with its defaults before its machine joined the grove. A healed node has no history either, but is not new.
   if (
+    parts.ports.store.notes().healing == null &&
     !occasion.bringsDefinition &&
     apps.listing.rows([app], 1)[0]?.runsSeq === null &&
     areFirstValues(parts, begun)

@@ -42,9 +42,15 @@ export function ownRetries(
           isConcerned(row) && retries.some((one) => one.restart === restart && names(one, row, store.apps)),
       )
       .map(({ definition }) => definition.name);
+  // g[impl window.never-waits]
+  // A retry for a group or a fleet is meant for those that failed, and must not restart the others by day.
+  const isHurried = ({ definition: { name, window }, hold }: AppRow) =>
+    hold === null &&
+    (window !== undefined || (notes.windowWaits ?? []).some(({ app }) => app === name)) &&
+    retries.some(({ app, on, restart }) => app === name && on === fingerprint && !restart);
   return {
     retries,
-    apps: named(hasSomethingToRetry),
+    apps: named((row) => hasSomethingToRetry(row) || isHurried(row)),
     restartedApps: named(canRestart, true),
     // A restore with a clock that is years ahead must not swallow every later restart.
     notes: { retriesTaken: [...taken, ...own.map(retryId)].slice(-rememberedMax), restoredAt: null },

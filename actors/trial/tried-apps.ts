@@ -44,8 +44,17 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   )
     .filter((app) => !mappings.has(app))
     .map((app) => triedStatusOf(app, bystanderSigns(needs, trial, app)));
+  // g[impl window.trial]
+  // New hours run nothing. They are proved when they can be read.
+  const hours = [...windows].flatMap(([app, window]) =>
+    trial.names.has(window.param) && (tried.length === 0 || window.state.is === 'unreadable')
+      ? [triedStatusOf(app, windowSigns({ ...window, wait: null }))]
+      : [],
+  );
   const troublesOf = (word: string) =>
-    [...tried, ...bystanders].flatMap(({ is, trouble }) => (is === word && trouble ? [trouble] : []));
+    [...tried, ...hours, ...bystanders].flatMap(({ is, trouble }) =>
+      is === word && trouble ? [trouble] : [],
+    );
   const [failing, waiting] = [troublesOf('failing'), troublesOf('waiting')];
   // A closed window comes last, so the leader knows that the member waits for nothing else.
   const busy = waiting.filter(({ code }) => code !== 'window-closed');
@@ -56,7 +65,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
   const deferrals = retried.length - failedPrepares;
   return {
     id: trial.id,
-    followed: tried.filter(({ is }) => is === 'followed').length,
+    followed: [...tried, ...hours].filter(({ is }) => is === 'followed').length,
     waiting: waiting.length,
     failing: failing.length,
     ...(failedChecks === 0 ? {} : { failures: failedChecks }),

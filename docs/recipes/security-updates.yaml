@@ -30,11 +30,11 @@ on_change:
     - -ec
     - |
       export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
-      last=/var/lib/grove-update-round
-      test -s $last || printf '%s\n' "$PARAM_ROUND" >$last
-      # An undo, a repair and a restart come at any hour.
+      rounds=/var/lib/grove-update-rounds
+      test -s $rounds || printf '%s\n' "$PARAM_ROUND" >$rounds
+      # An undo, a repair, a restart and the abort of a trial come at any hour, so no round runs twice.
       case $REASON in undo | drift) exit ;; esac
-      test "$(cat $last)" != "$PARAM_ROUND" || exit 0
+      if grep -qxF -e "$PARAM_ROUND" $rounds; then exit; fi
       # 75 asks for another try within the window: apt may be locked, or the line may be down.
       dpkg --force-confold --configure -a && apt-get update --error-on=any || exit 75
       apt-cache policy | grep -q l=Debian-Security || { echo "apt's sources lack Debian's security archive"; exit 1; }
@@ -49,7 +49,7 @@ on_change:
         touch /run/grove-awaits-reboot
         systemd-run --on-active=15 --timer-property=AccuracySec=1 systemctl reboot
       fi
-      printf '%s\n' "$PARAM_ROUND" >$last
+      printf '%s\n' "$PARAM_ROUND" >>$rounds
   timeout_ms: 3600000
 # The boot empties /run, so a machine that does not come back never confirms the round.
 confirm:

@@ -97,11 +97,16 @@ it('a trial prefers the member whose window is open now, and its wait for the ot
 });
 
 // g[verify window.never-waits]
-it('a restart runs at once without the waiting value, and a retry hurries no app that works', async () => {
+it('a restart runs at once without the waiting value, and a retry hurries only the member that it names', async () => {
   await run('set release 2');
   expect((await run('restart shop --on annex --wait')).exitCode).toBe(0);
   expect(await run('retry shop --wait')).toMatchObject(waits);
   expect(annex.hooks.runs.map(({ environment }) => environment.PARAM_VALUE)).toEqual(['1', '1']);
+  expect(await run('retry shop --on annex --wait')).toMatchObject({
+    exitCode: 0,
+    said: expect.stringContaining('asked to try again: annex'),
+  });
+  expect(annex.hooks.runs.at(-1)?.environment.PARAM_VALUE).toBe('2');
 });
 
 // i[verify window.undo]

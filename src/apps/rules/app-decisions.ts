@@ -313,7 +313,9 @@ function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
   const isRunDue = app.owed === 'run' && app.phase.is !== 'probation';
   const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || isRunDue;
   const works = app.hasGoodValues && !isNewMachine && !needsRun && !occasion.isUnhealthy;
-  const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack;
+  const isHurried =
+    app.isRetryDue === true && app.definition.window !== undefined && !hasSomethingToRetry(app);
+  const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack && !isHurried;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
 }
 

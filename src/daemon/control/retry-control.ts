@@ -9,6 +9,7 @@ import {
   hasUndoneParam,
   type JudgedMember,
   lacksSiteRequests,
+  listedApp,
   listsName,
   mayHaveApp,
   narrowedTo,
@@ -38,6 +39,7 @@ export async function retriedMembers(
     heard === null || heard.report.apps.failing === 0 ? [] : troublesToRetry(heard.report, app);
   const fails = (member: JudgedMember) =>
     codesOf(member).some((code) => code !== 'on-hold') ||
+    (member.fp === scope.on && listedApp(member.evidence.heard?.report, app)?.awaitsWindow === true) ||
     (param !== undefined && vanishedWhileTaking(member, param));
   const isHeld = (member: JudgedMember) =>
     codesOf(member).includes('on-hold') && (param === undefined || !(fails(member) || cannotRetry(member)));

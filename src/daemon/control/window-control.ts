@@ -51,7 +51,7 @@ export function windowNotes(
     .join(' and ');
   return [
     ...waits.slice(0, notesMax),
-    `To hurry a member, run ${commands}, and undo that afterwards. \`seedling-ctl rollout\` lists all who wait.`,
+    `To hurry a member, run ${commands}, and undo that afterwards. For one app, run \`seedling-ctl retry APP --on MEMBER\`. \`seedling-ctl rollout\` lists all who wait.`,
   ];
 }
 

@@ -145,6 +145,15 @@ describe('a change outside the window', () => {
     expect([runs.at(-1), seen()?.state]).toEqual(['2', 'up-to-date']);
   });
 
+  it('is taken without its spread by a retry that names its app and its member', async () => {
+    await install({ ...shop, spread_ms: day });
+    await set('release', '2');
+    await leader.change({ kind: 'retry', scope: { app: 'shop', on: site.fingerprint } });
+    grove.advance(10_000);
+    await set('release', '3');
+    expect([runs, seen()?.state]).toEqual([['2'], 'applying']);
+  });
+
   it('waits with a new secret too', async () => {
     const setSecret = async (value: string) => {
       const secrets = [{ name: 'token', kind: 'password' as const }];
@@ -212,6 +221,16 @@ describe('a window that closes', () => {
     expect([runs, seen()?.problems]).toEqual([['2', '1'], ['app-rolled-back']]);
     await set('release', '1');
     expect([runs.length, seen()?.state]).toEqual([2, 'up-to-date']);
+  });
+
+  it('lets no app begin that has queued behind another one', async () => {
+    const checked = { ...shop, on_change: command('slow'), check: command('check') };
+    await install(checked);
+    for (const name of ['till', 'web']) await install({ ...checked, name, render: [] });
+    manners['on_change 2'] = { ms: 6 * minute };
+    await set('release', '2');
+    waitUntil('12:50');
+    expect([runs, seen()?.window_opens_at]).toEqual([['2', '2'], '2026-05-08T12:30:00+00:00']);
   });
 
   it('lets the steps follow a prepare that has begun', async () => {
@@ -341,6 +360,17 @@ describe('a trial', () => {
       expect([runs, seen()?.state]).toEqual([['2', '1', '1', 'untried'], 'up-to-date']);
     },
   );
+
+  it.each([
+    ['Sun', ['started', 'passed', 'promoted']],
+    ['at night', ['started', 'paused']],
+  ])('of the hours "%s" runs nothing, and has the steps %s', async (value, expected) => {
+    await install();
+    const tryOn = { members: [site.fingerprint], bakeSeconds: 10, promotes: true };
+    await leader.change({ kind: 'settings', set: [{ name: 'quiet-hours', kind: 'text', value }], tryOn });
+    grove.advance(3 * minute);
+    expect([runs, steps()]).toEqual([[], expected]);
+  });
 
   it.each([
     ['abort', ['2', '1']],

@@ -120,6 +120,20 @@ it.each(['by restore', 'by hand'])(
   },
 );
 
+// g[verify window.waits]
+it('a change that waits for its window goes on waiting after a healing', async () => {
+  const { leader, site, conf, read } = await groveWithTill('site', { window: 'quiet-hours' });
+  await leader.run('set', 'quiet-hours', new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3));
+  expect((await leader.attempt('set', 'release', '2', '--wait')).exitCode).toBe(6);
+  await site.close();
+  destroyDatabase(site.dataDir);
+  rmSync(conf);
+  await again(site);
+  await soon(() => expect(existsSync(conf)).toBe(true));
+  expect(read()).toBe('1');
+  await soon(() => expect(rowOf(leader)).toMatchObject({ healed: {}, window_opens_at: expect.any(String) }));
+});
+
 // g[verify healing.apps]
 it.each([
   ['short', 'x'],
