@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storedApp } from '../../../actors/apps/app-values.ts';
 import type { HealthRecords } from '../../../actors/apps/health-records.ts';
-import { actuatorName } from '../../../machines/index.ts';
+import { actorOfApp, actuatorName } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import { formatTimestamp } from '../../../src/protocol/index.ts';
@@ -631,6 +631,14 @@ describe('the health of an app', () => {
     expect(health()).toBe('unchecked');
     grove.advance(2_000);
     expect(health()).toBe('unhealthy');
+  });
+
+  it('is not judged while a long change runs, and is in its chart for the inspector', async () => {
+    await begin(watched(1_000));
+    machine.manners.restart = { ms: minuteMs };
+    await publish('new', 2 * minuteMs);
+    const { checks } = actorOfApp(member.system.supervisor.system, 'web')?.getSnapshot().context ?? {};
+    expect([member.told('AppUnhealthy'), checks]).toEqual([[], { health: 'healthy', recentFailures: 0 }]);
   });
 
   // g[verify actuation.isolated]
