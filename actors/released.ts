@@ -4,3 +4,4 @@ export { AppPace } from '../src/released/app-pace.ts';
 export { type AppSafety, phaseOfSafety } from '../src/released/app-trial.ts';
 export { completeHealthListener, completeSystem } from '../src/released/complete-node.ts';
 export { completePorts, completeStore } from '../src/released/complete-ports.ts';
+export { storingFindings } from '../src/released/file-findings.ts';

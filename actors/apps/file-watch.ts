@@ -21,13 +21,13 @@ import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/
 import type { LeftFile } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { type Inbox, unsupervisedInbox } from '../inbox.ts';
+import { storingFindings } from '../released.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
 import type { ChangePace } from './change-pace.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
-import { storeApp, writeFor } from './phase-writer.ts';
 
 interface FileWatchParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
@@ -89,13 +89,9 @@ export class FileWatch {
     this.#lookAtAll();
   }
 
-  /** `start` outside a node, where apps have no actors. `differs` gets the name of an app whose files are to be repaired. */
+  /** @deprecated `start` outside a node, where apps have no actors. `differs` gets the name of an app whose files are to be repaired. */
   begin(differs: (app: string) => void, stateChanged: (() => void) | null = null): void {
-    const tell: WatchOwner['tell'] = (row, finding) => {
-      const write = writeFor(row, finding);
-      if (write !== null) storeApp(this.#parts.ports.store.apps, write);
-      if (write?.bringsWork) differs(row.definition.name);
-    };
+    const tell = storingFindings(this.#parts.ports.store.apps, differs);
     this.start({ inbox: unsupervisedInbox(), tell, stateChanged: () => stateChanged?.() });
   }
 
