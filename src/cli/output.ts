@@ -48,7 +48,7 @@ const columnsMin = 40;
 /** From so many members on, a terminal shows equal rows as one. */
 export const groupedMin = 5;
 const groupedLabelsMax = 100;
-const valueCharactersMax = 120;
+export const valueCharactersMax = 120;
 const messageCharactersMax = 2_000;
 /** For a sentence of the node. */
 export const sentenceCharactersMax = messageCharactersMax;

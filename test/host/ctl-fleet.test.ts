@@ -162,3 +162,12 @@ it('a value that each site has for itself does not hide how many run each releas
   expect(stdout).toContain('3 × tag=1.5.0; 1 × tag=1.6.0');
   expect(stdout).toContain(`tag=1.6.0, address=10.0.0.${westport.number}`);
 });
+
+it('long values that all sites share hide no release, and stay in the JSON', async () => {
+  await installShop([nelson, westport], { api: 'a'.repeat(55), cdn: 'c'.repeat(55), dns: 'd', tag: '1.5.0' });
+  await run('set tag 1.6.0 --on westport');
+  settle();
+  expect((await run('apps fleet')).stdout).toMatch(/1 × tag=1.5.0.*; 1 × tag=1.6.0/);
+  const { apps } = await json('apps fleet shop');
+  expect(apps[0].members[0].values).toMatchObject(['tag', 'api', 'cdn', 'dns'].map((name) => ({ name })));
+});

@@ -15,6 +15,7 @@ import {
   sentenceCharactersMax,
   table,
   terminalText,
+  valueCharactersMax,
 } from '../output.ts';
 
 type Fleet = AnswerOf<'/grove/apps'>;
@@ -82,11 +83,21 @@ function summaryRow({ app, members_count, states, running }: FleetApp): readonly
   const shown = running.slice(0, runningShownMax);
   const others = members_count - shown.reduce((sum, one) => sum + one.members_count, 0);
   const stateCells = Object.entries(states).map(([state, members]) => `${members} ${fleetStateWord(state)}`);
-  const runCells = [
-    ...shown.map((one) => `${one.members_count} × ${one.runs}`),
-    ...(others === 0 ? [] : [`${others} × other values`]),
+  const runCell = (textOf: (runs: string) => string) =>
+    [
+      ...shown.map((one) => `${one.members_count} × ${textOf(one.runs)}`),
+      ...(others === 0 ? [] : [`${others} × other values`]),
+    ].join('; ');
+  // A long cell is cut at its end, which would hide the second release. So each entry gets its share.
+  const share = Math.floor((valueCharactersMax - runCell(() => '…').length) / shown.length);
+  const whole = runCell((runs) => runs);
+  const isCut = shown.length > 1 && whole.length > valueCharactersMax;
+  return [
+    app,
+    String(members_count),
+    stateCells.join(', '),
+    isCut ? runCell((runs) => safe(runs, share)) : whole,
   ];
-  return [app, String(members_count), stateCells.join(', '), runCells.join('; ')];
 }
 
 function showApp(

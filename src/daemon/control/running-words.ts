@@ -44,7 +44,14 @@ export class RunningWords {
 
   ofMember(all: FollowedValues, app: Version): Running {
     const chosen = this.#choose(all);
-    return { values: chosen.map(shownValue), runs: this.#textOf(chosen) || versionText(app) };
+    // Scripts find the first params by name in `values`, whether or not they differ.
+    const first = [false, true].flatMap((isDefault) =>
+      all.filter(({ source }) => (source === 'default') === isDefault).slice(0, valuesMin),
+    );
+    return {
+      values: [...new Set([...chosen, ...first])].map(shownValue),
+      runs: this.#textOf(chosen) || versionText(app),
+    };
   }
 
   /** The text by which the members are counted. */
