@@ -55,7 +55,7 @@ export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
   ];
 }
 
-function commandsOf(definition: AppDefinition): readonly (readonly [Path, AppCommand])[] {
+export function commandsOf(definition: AppDefinition): readonly (readonly [Path, AppCommand])[] {
   const fields = ['prepare', 'install', 'on_change', 'on_first_undo', 'diagnose', 'check'] as const;
   const commands: readonly (readonly [Path, AppCommand | null | undefined])[] = [
     ...fields.map((field) => [[field], definition[field]] as const),

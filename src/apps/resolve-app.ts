@@ -1,8 +1,9 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
-import { isSealed, memberLabelName } from '../protocol/index.ts';
+import { isSealed, memberLabelName, utf8Length } from '../protocol/index.ts';
 import type { SealedValue, Value } from '../protocol/types.ts';
+import { commandsOf } from './definition-doubts.ts';
 import type { AppDefinition, AppParam, AppValues } from './rules/app-types.ts';
-import { boundValueProblem, type Finding, readWindow, secretMark } from './rules/index.ts';
+import { boundValueProblem, type Finding, hookValuesBytesMax, readWindow, secretMark } from './rules/index.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';
@@ -54,6 +55,7 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
     params,
     problems: [
       ...(problems.length > 0 ? problems : templateProblems(definition, params)),
+      ...sizeProblems(definition, params),
       ...windowProblems(definition.window, member.values),
     ],
   };
@@ -103,6 +105,15 @@ export function withoutValue({ name, required }: AppParam): string {
   return required
     ? 'the app cannot run. Set a value'
     : `the member is never up to date. Set a value, or give ${name} \`default_value: ""\``;
+}
+
+// g[impl capacity.bounds]
+/** A raised capacity holds more than the kernel gives to one command. */
+function sizeProblems(definition: AppDefinition, params: readonly ResolvedParam[]): readonly AppProblem[] {
+  const bytes = params.reduce((sum, { value }) => sum + utf8Length(value ?? ''), 0);
+  if (bytes <= hookValuesBytesMax || commandsOf(definition).length === 0) return [];
+  const text = `its values have more than ${hookValuesBytesMax} bytes together, so its commands may not start: shorten them, or divide them among several apps`;
+  return [{ code: 'refused-value', text }];
 }
 
 /** By definition, which never changes. Each is filled in for many members. */

@@ -87,6 +87,24 @@ describe('check', () => {
     expect(await check()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing is wrong') });
   });
 
+  // g[verify capacity.bounds]
+  it('names an app whose values a raised capacity holds, and the environment of its command does not', async () => {
+    const names = Array.from({ length: 16 }, (_, index) => `part-${index}`);
+    const each = (value: (name: string) => string) =>
+      Object.fromEntries(names.map((name) => [name, value(name)]));
+    const app = {
+      app: 'bulk',
+      user: 'root',
+      confirm: false,
+      params: names.map((name) => ({ name })),
+      follow: each(String),
+    };
+    const sites = { members: ['north'], set: { 'app-bulk': { kind: 'app', file: 'apps/bulk.yaml' } } };
+    write('settings.yaml', JSON.stringify({ set: each(() => 'x'.repeat(65_000)), groups: { sites } }));
+    write('apps/bulk.yaml', JSON.stringify({ ...app, on_change: ['/bin/true'] }));
+    expect(messagesIn((await check('--json')).stdout)).toEqual([expect.stringContaining('may not start')]);
+  });
+
   it('takes a name that looks like a password as text with --plain', async () => {
     write('settings.yaml', 'MAP_KEY=abcd\n');
     expect(await check('--plain', 'MAP_KEY')).toMatchObject({ exitCode: 0, stderr: '' });

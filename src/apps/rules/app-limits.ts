@@ -72,7 +72,7 @@ export const hookValuesBytesMax =
   otherBytesMax -
   2 * appParamsMax * ('OLD_'.length + variableNameBytesMax + 16);
 
-// The kernel's bound does not grow with a grove's capacity: an app whose own values pass it fails as `too_big`.
+// The kernel's bound does not grow with a grove's capacity: the leader warns of an app whose values come near it, and beyond it a command fails as `too_big`.
 assert(
   commandBytesMax + otherBytesMax + appParamsMax * (variableNameBytesMax + 16) + payloadBytesMax <=
     hookStartBytesMax,
