@@ -14,7 +14,14 @@ import {
   needsPrepare,
   prepareMark,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, AssignedText, AssignmentStore, Offer, OfferAnswer } from '../../src/ports/index.ts';
+import type {
+  AppRow,
+  AssignedText,
+  Assignment,
+  AssignmentStore,
+  Offer,
+  OfferAnswer,
+} from '../../src/ports/index.ts';
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
@@ -28,6 +35,7 @@ import { creationEvents, creationProblem, seedOf } from './registry-actor.ts';
 
 type OffersNeeds = Needs<'files' | 'log', 'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'>;
 type Round = OffersNeeds & { readonly assignments: AssignmentStore };
+type OpenAssignment = Exclude<Assignment, { is: 'taken' | 'withdrawn' }>;
 
 // g[impl signed.offered]
 export function offerDefinitionsActor({
@@ -54,17 +62,30 @@ export function offerDefinitionsActor({
       sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
     };
 
-    /** Reads the assignments anew each time, so the round also covers the payloads that arrive during it. */
+    const isVerified = ({ app, value }: AssignedText) => verified.get(app)?.signed?.value === value;
+    /** The apps that this pass over the assignments has yet to look at. */
+    let unseen: string[] = [];
+    /** A round ends only after a pass that finds nothing, so it also covers the payloads that arrive during it. */
+    const nextDue = (tried: readonly string[]): AssignedText | undefined => {
+      const isDue = (one: OpenAssignment) =>
+        !isVerified(one) && (one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app));
+      for (let app = unseen.shift(); app !== undefined; app = unseen.shift()) {
+        const one = assignments.of(app);
+        if (one !== null && isOpen(one) && isDue(one)) return one;
+      }
+      const [first, ...others] = assignments.all().filter(isOpen).filter(isDue);
+      unseen = others.map(({ app }) => app);
+      return first;
+    };
+
     const offerNext = (): void => {
-      const open = assignments.all().filter((one) => one.is !== 'taken' && one.is !== 'withdrawn');
       const tried = reporter.ownTrial()?.apps ?? [];
-      const isVerified = ({ app, value }: AssignedText) => verified.get(app)?.signed?.value === value;
-      const text = open.find(
-        (one) => !isVerified(one) && (one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app)),
-      );
+      const text = nextDue(tried);
       if (text === undefined) {
-        const current = open.filter(isVerified).map(({ app }) => app);
-        for (const app of verified.keys()) if (!current.includes(app)) verified.delete(app);
+        for (const app of verified.keys()) {
+          const one = assignments.of(app);
+          if (one === null || !isOpen(one) || !isVerified(one)) verified.delete(app);
+        }
         if (verified.size > 0) takeTogether(round, verified, announce);
         tell({ type: 'offers.answered', isAnyRefused: assignments.all().some(({ is }) => is === 'refused') });
         return;
@@ -95,6 +116,10 @@ export function offerDefinitionsActor({
       for (const cancel of cancels) cancel();
     };
   });
+}
+
+function isOpen(one: Assignment): one is OpenAssignment {
+  return one.is !== 'taken' && one.is !== 'withdrawn';
 }
 
 // g[impl signed.moved-files]
