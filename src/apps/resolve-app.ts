@@ -3,7 +3,13 @@ import { isSealed, memberLabelName, utf8Length } from '../protocol/index.ts';
 import type { SealedValue, Value } from '../protocol/types.ts';
 import { commandsOf } from './definition-doubts.ts';
 import type { AppDefinition, AppParam, AppValues } from './rules/app-types.ts';
-import { boundValueProblem, type Finding, hookValuesBytesMax, readWindow, secretMark } from './rules/index.ts';
+import {
+  boundValueProblem,
+  type Finding,
+  hookValuesBytesMax,
+  readWindow,
+  secretMark,
+} from './rules/index.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';

@@ -327,9 +327,11 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
 
 const otherCausesMax = 3;
 
-/** The failures that an undo of the likely cause would leave. */
+/** The failures that an undo of the likely cause would leave, one for each version. */
 function otherCauses({ causes = new Map<string, LikelyCause>(), likely }: Described): string {
-  const others = [...causes].filter(([, { seq }]) => seq !== likely?.seq).slice(0, otherCausesMax);
+  const others = [...causes]
+    .filter(([, { seq }], index, all) => seq !== likely?.seq && seq !== all[index - 1]?.[1].seq)
+    .slice(0, otherCausesMax);
   return others
     .map(([app, cause]) => `; ${app} has a cause of its own, likely ${versionText(cause)}`)
     .join('');
