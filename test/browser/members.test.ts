@@ -42,9 +42,13 @@ describe('the members view', () => {
     await page.locator('[data-member="site-2"] .chip', { hasText: 'north' }).waitFor();
     // Until all members have reported the change, rows move between pages, and a row that comes back is folded.
     await page.getByRole('button', { name: '60 up to date' }).waitFor();
-    await page.getByRole('button', { name: 'More about site-2', exact: true }).click();
+    // That count may still be the one from before the change.
+    const folded = page.getByRole('button', { name: 'More about site-2', exact: true, expanded: false });
     await expect
-      .poll(() => page.locator('[data-app-line="wireguard on site-2"] .mono').textContent())
+      .poll(async () => {
+        if (await folded.isVisible()) await folded.click();
+        return (await page.locator('[data-app-line="wireguard on site-2"] .mono').allTextContents()).join();
+      })
       .toMatch(/^vpn-address=10\.200\.0\.3/);
     await page.getByRole('button', { name: 'Groups of site-2' }).click();
     await page.getByLabel('Remove from a group').check();

@@ -2,11 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { unpackReleased } from '../released/program.ts';
 import { formGrove } from './publishing.ts';
 import { connectLocally, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
+
+// Verifying and installing 30 apps takes minutes on a busy machine.
+vi.setConfig({ testTimeout: 900_000 });
 
 const apps = Array.from({ length: 30 }, (_, index) => `role-${10 + index}`);
 const options = Array.from({ length: 20 }, (_, index) => `opt${10 + index}`);
@@ -60,7 +63,7 @@ function expectApps(leader: Daemon, site: Daemon, count: number, ofUndone: objec
     index < count ? { app, state: 'undone', ...ofUndone } : { app, state: 'unwatched' },
   );
   return expect
-    .poll(() => leader.ask('members', site.fingerprint), { timeout: deadlineMs, interval: 500 })
+    .poll(() => leader.ask('members', site.fingerprint), { timeout: deadlineMs, interval: 2_000 })
     .toMatchObject({ apps: states });
 }
 
@@ -71,7 +74,7 @@ async function expectGoodChange(leader: Daemon): Promise<void> {
 
 async function expectAllFollowers(leader: Daemon): Promise<void> {
   await expect
-    .poll(() => leader.ask('params'), { timeout: deadlineMs, interval: 500 })
+    .poll(() => leader.ask('params'), { timeout: deadlineMs, interval: 2_000 })
     .toContainEqual(expect.objectContaining({ name: 'role-39-opt29', followers: 1, followers_unknown: 0 }));
 }
 
