@@ -338,6 +338,22 @@ describe('a signed app', () => {
     expect(runs()).toEqual(['one 1', 'one 2']);
   });
 
+  // g[verify signed.signed-again]
+  it('runs nothing for a new or changed diagnose, which works at once and outlives its key', async () => {
+    const { assign, followed, run, row, node } = await start();
+    await assign(signed('one'), { size: '1' });
+    await followed();
+    for (const word of ['added', 'changed']) {
+      const value = key.sign(textOf({ ...web('one'), diagnose: shell(`echo ${word}`) }));
+      await assign(value);
+      await soon(row).toMatchObject({ definition: { signed: { value } } });
+      await followed();
+    }
+    trust(other);
+    expect(await run('diagnose', 'web', '--on', node.fingerprint)).toContain('changed');
+    expect(runs()).toEqual(['one 1']);
+  });
+
   const checking = (script: string, within = '1m') => ({
     confirm: { command: shell(script), for: '0s', within },
   });

@@ -50,6 +50,7 @@ describe('apps sign', () => {
   // i[verify signing.effect]
   it.each([
     ['app: shop', '# for the tills\napp: shop', 'nothing', 'runs nothing'],
+    ['app: shop', 'app: shop\ndiagnose: [df]', 'nothing', 'runs nothing'],
     ['confirm: false', 'confirm: {command: [id]}', 'probation', 'runs only the probation'],
     ['/etc/shop.conf', '/etc/store.conf', 'every-step', 'runs every step'],
   ])('says what members run when %j becomes %j', async (from, to, runs, words) => {

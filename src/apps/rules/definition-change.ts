@@ -165,13 +165,14 @@ export function definitionEffect(before: AppDefinition, after: AppDefinition): D
   return after.confirm === undefined || isSame(before.confirm, after.confirm) ? 'nothing' : 'probation';
 }
 
-/** Comments, layout, the order of fields, spelt-out defaults and the signature do not count. */
+/** Comments, layout, the order of fields, spelt-out defaults and the signature do not count. Nor does `diagnose`, which no change runs. */
 export function isSameParsed(one: AppDefinition, other: AppDefinition): boolean {
   return isSameButForConfirm(one, other) && isSame(one.confirm, other.confirm);
 }
 
 export function isSameButForConfirm(one: AppDefinition, other: AppDefinition): boolean {
-  const textOf = ({ signed: _signed, confirm: _confirm, ...rest }: AppDefinition) => definitionText(rest);
+  const textOf = ({ signed: _signed, confirm: _confirm, diagnose: _diagnose, ...rest }: AppDefinition) =>
+    definitionText(rest);
   return textOf(one) === textOf(other);
 }
 
