@@ -1,5 +1,5 @@
 /** Runs the `diagnose` commands of this node's apps, at a bounded rate. The output goes to the caller alone, and is never stored. */
-import { type AppValues, appValueProblem, hideMoreSecrets } from '../../src/apps/rules/index.ts';
+import { type AppValues, appValueProblem, hiddenTail } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../src/ports/index.ts';
 import {
   boundedDiagnosis,
@@ -59,15 +59,13 @@ export class DiagnoseRunner {
     if (definition.diagnose === undefined) return 'no-command';
     const held = readApp(needs, row);
     if (lostSecret(held) !== null) return 'unreadable';
-    const request = {
-      id: `diagnose-${id}`,
-      definition,
-      values: valuesOf(needs, row),
-      knownSecrets: knownSecrets(needs, held),
-    };
+    const values = valuesOf(needs, row);
+    const given = definition.params.flatMap(({ name, secret }) => (secret && values[name]) || []);
+    const ownSecrets = [...given, ...knownSecrets(needs, held)];
+    const request = { id: `diagnose-${id}`, definition, values };
     const ended = this.#inbox.callback('diagnose.ended', (outcome: ChangeOutcome) => {
       this.#running.delete(app);
-      done(this.#resultOf(outcome, request.knownSecrets));
+      done(this.#resultOf(outcome, ownSecrets));
     });
     // A thief of the leader can erase its audit log, but not this line.
     needs.log.warn('diagnose runs, and its output goes to the leader', { app, leader_fp: route[0] });
@@ -77,16 +75,20 @@ export class DiagnoseRunner {
   }
 
   // g[impl diagnose.hidden]
-  /** A journal also has the lines of other apps, and a secret may have changed while the command ran. */
-  #resultOf({ output, exitCode, failure }: ChangeOutcome, hidden: readonly string[]): DiagnosisResult {
+  /**
+   * A journal also has the lines of other apps, and a secret may have changed while the command ran. Secrets may overlap, so all are
+   * hidden in one pass. That happens here, because a process of this app's user must not get the secrets of other apps.
+   */
+  #resultOf({ output, exitCode, failure }: ChangeOutcome, ownSecrets: readonly string[]): DiagnosisResult {
     const needs = this.#needs;
     const secrets = this.#unlessUnreadable(() =>
       needs.ports.store.apps.apps().flatMap((row) => knownSecrets(needs, readApp(needs, row))),
     );
     if (secrets === 'unreadable') return { ok: false, reason: secrets };
+    const { text, isCut } = hiddenTail(output, [...new Set([...ownSecrets, ...secrets])]);
     const whole = {
-      output: hideMoreSecrets(output, hidden, secrets),
-      is_cut: false,
+      output: text,
+      is_cut: isCut,
       exit_code: exitCode,
       failure: failure?.message ?? null,
     };

@@ -1,5 +1,5 @@
 /** Collects the output of one run: its beginning, its end, and the number of bytes between them. */
-import { hideForms, secretMark } from './rules/index.ts';
+import { hideForms, outputGap, secretMark } from './rules/index.ts';
 import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';
 
 export interface KeptOutput {
@@ -39,8 +39,7 @@ export class HookOutput {
     }
     const start = fromBytesText(withoutBegun(hideForms(head, wanted), wanted));
     const end = fromBytesText(withoutEnded(hideForms(tail, wanted), wanted));
-    const between = `\n[… ${this.#droppedBytes} bytes left out …]\n`;
-    return { output: `${start}${between}${end}`, outputTruncated: true };
+    return { output: `${start}${outputGap(this.#droppedBytes)}${end}`, outputTruncated: true };
   }
 
   #pushTail(chunk: Buffer): void {

@@ -48,6 +48,16 @@ it('a diagnosis hides a secret at the cut, its earlier value, and the secret of 
   await leader.run('set', 'till-key', `{\n${address}\n}`, '--kind', 'password', '--wait');
   writeFileSync(log, `{ ${address} }`);
   expect(await leader.json('diagnose', 'shop', '--on', 'site')).toMatchObject({ output: '{ [secret] }' });
+  const overlapping = `ZZZZ-${'ö'.repeat(500)}-k8-W`;
+  await leader.run('set', 'till-key', overlapping, '--kind', 'password', '--wait');
+  writeFileSync(log, `(${present}${overlapping.slice(4, -4)}${earlier})`);
+  expect.soft(await leader.json('diagnose', 'shop', '--on', 'site')).toMatchObject({ output: '([secret])' });
+  // So little is left that the place shows at which the runner has cut the output, within a character.
+  writeFileSync(log, `${overlapping.repeat(100)}..`);
+  expect(await leader.json('diagnose', 'shop', '--on', 'site')).toMatchObject({
+    output: expect.stringMatching(/^(\[secret\])+\.\.$/),
+    is_cut: true,
+  });
   for (const command of ['diagnose', 'restart'])
     expect((await site.attempt(command, 'shop', '--on', 'office')).stderr).toContain('run this on office');
 });

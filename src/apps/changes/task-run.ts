@@ -285,6 +285,7 @@ export class TaskRun {
     news: HookNews,
     what: string = step,
   ): Steps<ChangeFailure | null> {
+    const ofValues = news.operation === 'diagnose' ? [] : secretsIn(this.definition, news);
     const run = {
       id: step === 'check' ? `${this.#id}-check` : this.#id,
       command,
@@ -292,7 +293,7 @@ export class TaskRun {
       stdin: new TextEncoder().encode(hookInput(news)),
       timeoutMs: timeout_ms,
       workingDirectory: working_directory,
-      secrets: [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)],
+      secrets: [...(this.secrets ?? this.#knownSecrets), ...ofValues],
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
     };
     const end = yield* this.#program<HookEnd | HookStartFailure>((resume) =>

@@ -65,25 +65,30 @@ export function hideSecrets(text: string, secrets: readonly string[]): string {
   return hideForms(text, secretForms(secrets));
 }
 
-/** For a command's output in which `hidden` are marks already, also where they are part of one of `secrets`. */
-export function hideMoreSecrets(
-  output: string,
-  hidden: readonly string[],
-  secrets: readonly string[],
-): string {
-  const hiddenForms = secretForms(hidden, secretLineCharactersMin);
-  const more = secrets.filter((secret) => !hidden.includes(secret));
-  const marked = more.map((secret) => hideForms(secret, hiddenForms));
-  return hideForms(output, secretForms([...new Set([...secrets, ...marked])], secretLineCharactersMin));
+/** Stands between the beginning and the end of a long output. */
+export const outputGap = (bytes: number) => `\n[… ${bytes} bytes left out …]\n`;
+/** With the rest of a character that the gap has cut. */
+const outputGapPattern = /\n\[… \d+ bytes left out …\]\n\uFFFD*/;
+
+/** A command's output without secrets. Of a long one only the part after its gap, which may begin within a secret. */
+export function hiddenTail(output: string, secrets: readonly string[]): { text: string; isCut: boolean } {
+  const forms = secretForms(secrets, secretLineCharactersMin);
+  const tail = output.split(outputGapPattern).at(-1) ?? '';
+  const isCut = tail !== output;
+  let cutLength = 0;
+  for (const form of isCut ? forms : [])
+    for (let length = form.length; length > cutLength; length -= 1)
+      if (tail.startsWith(form.slice(-length))) cutLength = length;
+  return { text: hideForms(tail, forms, cutLength), isCut };
 }
 
 /**
  * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a piece of it,
- * and a secret such as `sec` would be found in the marks.
+ * and a secret such as `sec` would be found in the marks. The first `cutLength` characters are hidden too.
  */
-export function hideForms(text: string, forms: readonly string[]): string {
+export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
-  const places: [start: number, end: number][] = [];
+  const places: [start: number, end: number][] = cutLength > 0 ? [[0, cutLength]] : [];
   for (const form of [secretMark, ...forms]) {
     for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
       places.push([at, at + form.length]);
