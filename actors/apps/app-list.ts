@@ -40,7 +40,9 @@ export function listApps(
   const troubleOf = new Map(troubles.toReversed().map((trouble) => [trouble.app, trouble]));
   const first = [...new Set([...troubles.map(({ app }) => app), ...statuses.keys()])].slice(0, listedAppsMax);
   const rows = new Map(apps.listing.rows(first, listedAppsMax).map((row) => [row.app, row]));
-  const listed = [...new Set([...first, ...rows.keys()])].map((app, index): ListedApp => {
+  const restarts = new Map(live.restartsBegun?.filter(([app]) => rows.has(app)));
+  const due = apps.dueRestarts();
+  const listed = [...new Set([...first, ...restarts.keys(), ...rows.keys()])].map((app, index): ListedApp => {
     const [row, trouble] = [rows.get(app), troubleOf.get(app)];
     const assignment = assigned.find((one) => one.app === app);
     const status = statuses.get(app) ?? well;
@@ -52,6 +54,7 @@ export function listApps(
         : null;
     const sealedReason = reason && live.seal(app, reason);
     const digest = state === 'running' ? undefined : otherDigest(apps, assignment);
+    const restartSeq = due.includes(app) ? live.seq : restarts.get(app);
     const isCurrent =
       state === 'running' && !isChanging && (assignment !== undefined || row?.follows.length !== 0);
     return {
@@ -62,6 +65,7 @@ export function listApps(
       ...entryParams(nameDigests(row?.follows.filter(isName))),
       ...failuresOf(live.checks.recordOf(app), live.nowMs),
       ...windowOf(live.windows?.get(app), status),
+      ...(restartSeq !== undefined && { restartSeq }),
       ...(digest !== undefined && { digest }),
       ...(sealedReason ? { sealedReason, hasOwnReason: true } : {}),
       ...(sealedReason && reason?.output !== null ? { tellsLeader: true } : {}),

@@ -39,7 +39,7 @@ import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../
 import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
-import { restartSeq } from '../payloads/own-retries.ts';
+import { noteRestartBegun, restartSeq } from '../payloads/own-retries.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import type { KeptAsk } from './app-resources.ts';
@@ -429,6 +429,7 @@ function proposalOf(
       decision.run === 'undo' ||
       (operation !== null && isJournalled(definition)),
   };
+  if (decided.isRestart && operation !== null) noteRestartBegun(ports, app);
   const deferred = noteWindow(
     parts,
     app,

@@ -1,4 +1,5 @@
 /** What a report needs to know about apps beyond the store. */
+import type { GroveNotes } from '../../src/ports/index.ts';
 import type { AppReason } from '../../src/protocol/index.ts';
 import type { AppWindow } from './app-windows.ts';
 import type { HealthReader } from './health-records.ts';
@@ -23,6 +24,7 @@ export interface LiveApps {
   readonly refusedFiles: readonly RefusedFile[];
   readonly checks: HealthReader;
   readonly windows?: ReadonlyMap<string, AppWindow> | undefined;
+  readonly restartsBegun?: GroveNotes['restartsBegun'];
   /** By the wall clock. */
   readonly nowMs: number;
   /** The params that this member took after the version `seq` and before a time of the wall clock, and that it has kept since. */

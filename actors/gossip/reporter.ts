@@ -218,6 +218,7 @@ export class Reporter {
       refusedFiles: this.refusedFiles ?? [],
       checks: healthRecords,
       windows: this.windows(),
+      restartsBegun: ports.store.notes().restartsBegun,
       nowMs: ports.clock.now(),
       takenBetween: (after, untilMs) => this.#takenBetween(after, untilMs - this.wallOffsetMs),
       seal: (app, reason) => (leaderKey === null ? null : sealReason(app, reason, leaderKey)),

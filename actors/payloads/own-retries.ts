@@ -85,6 +85,14 @@ export function restartSeq({ store, signer }: Pick<NodePorts, 'store' | 'signer'
   return (request ?? payload)?.seq ?? 0;
 }
 
+// g[impl restart.wait]
+/** An app that has skipped a restart may look as well as one that has run it, so the report needs this note. */
+export function noteRestartBegun({ store }: Pick<NodePorts, 'store'>, app: string): void {
+  const others = (store.notes().restartsBegun ?? []).filter(([name]) => name !== app);
+  const seq = store.inForce()?.payload.seq ?? 0;
+  store.keepNotes({ restartsBegun: [[app, seq] as const, ...others].slice(0, retriesMax) });
+}
+
 // g[impl retry.scope]
 /** A request for a param names the app whose signed definition it is, or the apps that follow it and lack its value. */
 function names(

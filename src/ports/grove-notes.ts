@@ -24,6 +24,8 @@ export interface GroveNotes extends HealingNotes {
   readonly retriesTaken?: readonly string[];
   /** When the node was restored from a backup, until the first such request reaches it. RFC 3339 UTC. */
   readonly restoredAt?: string | null;
+  /** For each app, the version in force when its last restart for the leader began. The newest first. */
+  readonly restartsBegun?: readonly (readonly [app: string, seq: number])[];
   readonly trials?: TrialNotes;
   /** On a member of a trial: the apps that were healthy when that trial reached it. */
   readonly healthyBeforeTrial?: { readonly trial: number; readonly apps: readonly string[] };

@@ -72,3 +72,65 @@ it('restart names whom it asks and whom it skips, and refuses an app that is not
   node.grove.advance(30_000);
   expect((await run('restart shop --on nelson')).stderr).toContain('or is held: nelson');
 });
+
+/** Restarts `shop`, calls `meanwhile` once the command waits, and then lets the grove run. */
+async function restartAndWait(options: string, meanwhile: () => unknown = () => {}) {
+  const { seq } = node.own;
+  const ended = run(`restart shop --wait ${options}`);
+  await expect.poll(() => node.own.seq).toBeGreaterThan(seq);
+  await meanwhile();
+  node.grove.advance(30_000);
+  return ended;
+}
+
+const notRestarted = { exitCode: 4, stderr: expect.stringContaining('has not succeeded on nelson') };
+
+// g[verify restart.wait]
+it('the wait for a restart that fails ends at once, with the reason', async () => {
+  site.hooks.manner = () => ({ exitCode: 7 });
+  expect(await restartAndWait('--on nelson')).toMatchObject({
+    ...notRestarted,
+    stdout: expect.stringMatching(/nelson.*shop.* 7/),
+  });
+});
+
+it('the wait for the restart of an unhealthy app outlasts its rest', async () => {
+  await install(site, 'shop', {
+    rest: '10m',
+    confirm: { command: ['health'], every: '10s', for: '1m', within: '2m' },
+    on_change: ['start'],
+  });
+  node.grove.advance(60_000);
+  const { manner } = site.hooks;
+  site.hooks.manner = ({ command }) => {
+    if (command[0] === 'start') site.hooks.manner = manner;
+    return { exitCode: Number(command[0] === 'health') };
+  };
+  node.grove.advance(60_000);
+  const words = ['--data-dir', node.directory, 'restart', 'shop', '--on', 'nelson', '--wait'];
+  const pauses = [30_000, 600_000];
+  const ended = await ctl(words, { onStderr: () => node.grove.advance(pauses.shift() ?? 0) });
+  expect([ended.exitCode, pauses, site.hooks.manner]).toEqual([0, [], manner]);
+});
+
+it('the wait for a restart passes the leader, and a member of the group without the app', async () => {
+  await install(node.own, 'shop');
+  await node.addMember('picton');
+  expect(await run('group add north office nelson picton')).toMatchObject({ exitCode: 0 });
+  expect(await restartAndWait('--on north')).toMatchObject({ exitCode: 0 });
+});
+
+// g[verify restart.wait]
+it('the wait for a restart fails for a member that has skipped it and is well', async () => {
+  expect(await restartAndWait('--on nelson')).toMatchObject({ exitCode: 0 });
+  await site.askApp('shop', { what: 'hold', forMs: 10_000, lastGood: false });
+  expect(await restartAndWait('--on nelson')).toMatchObject(notRestarted);
+});
+
+it('the wait for a restart fails for a member that is off, also if it leaves the group', async () => {
+  await run('group add north office nelson');
+  await site.stop();
+  node.grove.advance(600_000);
+  const leave = async () => expect(await run('group remove north nelson')).toMatchObject({ exitCode: 0 });
+  expect(await restartAndWait('--on north --timeout 1', leave)).toMatchObject(notRestarted);
+});

@@ -404,7 +404,7 @@ export async function finishPublish(
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showEnd(output, ended, ofWait);
-  failUnlessThrough(ended);
+  failUnlessThrough(ended, 'restart' in (answer as object) && options.all !== true);
 }
 
 // i[impl ctl.result-last]
@@ -485,7 +485,7 @@ export async function finishTrial(
 }
 
 /** Ends the command with exit code 4 or 6 unless the wait succeeded. */
-export function failUnlessThrough(ended: EndedRollout | null): void {
+export function failUnlessThrough(ended: EndedRollout | null, isRestart = false): void {
   if (ended === null || ended.isThrough) return;
   const { missing, lost, seq, overtaken = [] } = ended;
   if (overtaken.length > 0) {
@@ -503,7 +503,10 @@ export function failUnlessThrough(ended: EndedRollout | null): void {
   );
   const ofLost =
     blamed.length === 0 ? '' : ` Lost after this version, which is the likely cause: ${labelList(blamed)}.`;
-  const message = `version ${seq} is published, and these members are not up to date: ${labelList(missing)}.${ofLost} See \`seedling-ctl rollout\``;
+  const what = isRestart
+    ? 'the restart was skipped or has not succeeded on'
+    : 'these members are not up to date:';
+  const message = `version ${seq} is published, and ${what} ${labelList(missing)}.${ofLost} See \`seedling-ctl rollout\``;
   const details = { seq, members: missing, lost };
   throw new CtlError(exitCodes.unfollowed, 'not_followed', message, { details });
 }

@@ -99,7 +99,7 @@ async function progressOf(
   };
   const repeated = places !== undefined && { repeated: { payload: meant, places } };
   const progress =
-    retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now);
+    retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now, meant);
   // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
   const life = system.supervisor.getSnapshot();
   const isStopping = life.matches('stopping') || life.status === 'done';

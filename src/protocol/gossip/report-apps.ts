@@ -3,7 +3,7 @@
  *
  * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
  * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
- * first params, the start of its signed definition's digest, the digests of its other params, and its place in the field `windows`.
+ * first params, the start of its signed definition's digest, the digests of its other params, its place in the field `windows`, and the version of its last restart.
  * The version is empty when it is that of the report.
  * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
  */
@@ -56,6 +56,8 @@ export interface ListedApp {
   readonly window?: { readonly param: string; readonly opensAt?: string };
   /** A change waits for the window, and the app has no other trouble. */
   readonly awaitsWindow?: true;
+  /** A restart for the leader began under this version, or is still due under it. */
+  readonly restartSeq?: number;
 }
 
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
@@ -176,6 +178,7 @@ function entryOf(listed: ListedApp, reportSeq: number, windows: readonly string[
     digest.slice(0, digestDigits),
     alsoFollows === '' ? noOthers : (alsoFollows ?? ''),
     windows.indexOf(windowText(listed) ?? '') + 1 || '',
+    listed.restartSeq ?? '',
   ];
   return parts.join(':').replace(/:+$/, '');
 }
@@ -237,7 +240,7 @@ function readEntry(
   sealedReason: Json | undefined,
   windows: readonly ListedApp['window'][],
 ): ListedApp | null {
-  const [app = '', letters = '', version = '', follows = '', digest = '', others = '', place] =
+  const [app = '', letters = '', version = '', follows = '', digest = '', others = '', place, restart = ''] =
     entry.split(':');
   const window = windows[Number(place) - 1];
   const [state, health] = [states.get(letters.charAt(0)), healths.get(letters.charAt(1))];
@@ -255,6 +258,7 @@ function readEntry(
     ),
     ...(/^[0-9a-f]{12}$/.test(digest) && { digest }),
     ...(window && { window }),
+    ...(/^\d{1,15}$/.test(restart) && { restartSeq: Number(restart) }),
     ...(hasReason && { sealedReason }),
     ...(!hasReason && letters.charAt(2) === reasonLetter && { isReasonCut: true }),
   };

@@ -48,17 +48,22 @@ export function hasUndoneParam({ evidence: { heard } }: JudgedMember, name: stri
 }
 
 // g[impl retry.wait]
-/** The state `rolled-back` says that waiting is of no use for any awaited member. */
-export function judgeRetry(retry: Retry, now: Omit<GroveNow, 'payloadOf'>): ChangeProgress {
-  const isAsked = askedBy(retry, now.payload);
+/** The state `rolled-back` says that waiting is of no use for any awaited member. `published`: the payload of the request. */
+export function judgeRetry(
+  retry: Retry,
+  now: Omit<GroveNow, 'payloadOf'>,
+  published = now.payload,
+): ChangeProgress {
+  const isAsked = askedBy(retry, retry.restart ? published : now.payload);
+  const judge = retry.restart ? restartOutcomeOf : outcomeOf;
   const asked = now.members
     .filter(({ fp }) => isAsked(fp))
-    .map((member) => ({ fp: member.fp, member, outcome: outcomeOf(member, retry, now.hash) }));
+    .map((member) => ({ fp: member.fp, member, outcome: judge(member, retry, now.hash) }));
   const having = (...outcomes: readonly Outcome[]) =>
     asked.filter(({ outcome }) => outcomes.includes(outcome)).map(({ fp }) => fp);
   const awaited = having('open', 'failed');
   const windows = asked.flatMap(
-    ({ member, outcome }) => (outcome === 'open' && windowOfMember(member, now.hash)) || [],
+    ({ member, outcome }) => (outcome === 'open' && !retry.restart && windowOfMember(member, now.hash)) || [],
   );
   return {
     state: awaited.length === 0 ? 'confirmed' : having('open').length > 0 ? 'waiting' : 'rolled-back',
@@ -80,9 +85,30 @@ const lastingCodes: readonly string[] = [
   'mapping-incompatible',
 ];
 
-function outcomeOf(member: JudgedMember, { app, on, seq, restart }: Retry, hash: string): Outcome {
+// g[impl restart.wait]
+/** A member that is well may have skipped or missed the restart, so it passes only when its report names that restart. */
+function restartOutcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: string): Outcome {
   const { fp, verdict, evidence } = member;
-  if (restart && lacksSiteRequests(member) && mayHaveApp(member, app)) return 'failed';
+  const report = evidence.heard?.report;
+  // An app may have arrived since the last report of a member that is about to answer.
+  const isAnswerDue = report?.hash !== hash && verdict.state === 'applying';
+  if (!mayHaveApp(member, app)) return isAnswerDue ? 'open' : on === fp ? 'failed' : 'well';
+  if (lacksSiteRequests(member)) return 'failed';
+  if (report?.hash !== hash || verdict.cause === 'restarted') return 'open';
+  const listed = listedApp(report, app);
+  if (listed === undefined) return 'open';
+  if ((listed.restartSeq ?? 0) < seq) return 'failed';
+  const codes = troublesToRetry(report, app);
+  // A restart takes no change that waits for a window.
+  if (codes.length === 0 || listed.awaitsWindow)
+    return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
+  return codes.some((code) => [...lastingCodes, 'app-failing', 'app-held'].includes(code))
+    ? 'failed'
+    : 'open';
+}
+
+function outcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: string): Outcome {
+  const { fp, verdict, evidence } = member;
   if (verdict.hasConfirmed || (verdict.state === 'invited' && on !== fp)) return 'well';
   const report = evidence.heard?.report;
   const codes = report === undefined ? [] : troublesToRetry(report, app);
@@ -90,9 +116,7 @@ function outcomeOf(member: JudgedMember, { app, on, seq, restart }: Retry, hash:
     // An older program reports no trouble for a signed app that it lacks.
     const signed = app === undefined ? (evidence.assigned ?? []) : [paramOfApp(app)];
     if (cannotRetry(member) && cannotRunAny(evidence, signed)) return 'failed';
-    // A restart takes no change that waits for a window.
-    if (codes.length === 0 || (restart && listedApp(report, app)?.awaitsWindow))
-      return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
+    if (codes.length === 0) return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
     const isLasting = codes.every((code) => lastingCodes.includes(code));
     return isLasting || (cannotRetry(member) && verdict.state === 'failing') ? 'failed' : 'open';
   }

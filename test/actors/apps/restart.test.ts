@@ -126,6 +126,22 @@ it('a restart mends an unhealthy app, and one that fails is reported and tried a
   expect([runs, stateOfSite()]).toEqual([['old', 'old'], 'up-to-date']);
 });
 
+it.each([{}, { restart: true as const }])(
+  'a request %j that cannot mend an app backs off, and fails until the app works',
+  async (kind) => {
+    await install({ confirm: { ...confirm, every_ms: 10_000 } });
+    const { manner } = site.hooks;
+    site.hooks.manner = (run) => (run.command[0] === 'health' ? { exitCode: 1 } : manner(run));
+    grove.advance(60_000);
+    await leader.change({ kind: 'retry', scope: { app: 'web', on: site.fingerprint, ...kind } });
+    grove.advance(300_000);
+    expect([runs.length, stateOfSite()]).toEqual([4, 'failing']);
+    site.hooks.manner = manner;
+    grove.advance(300_000);
+    expect(stateOfSite()).toBe('up-to-date');
+  },
+);
+
 it('a restart in a trial runs the tried value, which stays undoable', async () => {
   await install();
   const tryOn = { members: [site.fingerprint], bakeSeconds: 3_600, promotes: false };
