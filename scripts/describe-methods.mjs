@@ -215,7 +215,10 @@ class Types {
       .filter((heading) => !isPart(heading))
       .map((heading) => {
         const shown = withParts(heading);
-        const code = shown.map((one) => this.#found.get(one)?.text).join('\n\n');
+        const code = shown
+          .map((one) => this.#found.get(one)?.text)
+          .join('\n\n')
+          .replace(/\/\*\* (.*) \*\/$/gm, '// $1');
         const others = new Set(
           shown.flatMap((one) => uses.get(one) ?? []).filter((one) => !shown.includes(one)),
         );
