@@ -14,13 +14,14 @@ describe('the runs of grove-sim', () => {
     expect(jobs('--scenario', 'thousand-nodes', '--seed', '7', '--seeds', '2')).toEqual(two);
   });
 
-  it('are of every scenario in turn, the large one with fewer nodes, when none is named', () => {
+  it('are of every scenario in turn, the large ones with fewer nodes, when none is named', () => {
     const found = jobs('--seeds', `${scenarios.length + 1}`);
     expect(found.map(({ scenario }) => scenario)).toEqual(
       [...scenarios, scenarios[0]].map((one) => one?.name),
     );
     expect(found.filter(({ nodes }) => nodes !== null)).toEqual([
       expect.objectContaining({ scenario: 'thousand-nodes', nodes: 60 }),
+      expect.objectContaining({ scenario: 'reference-fleet', nodes: 12 }),
     ]);
   });
 

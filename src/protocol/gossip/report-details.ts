@@ -23,7 +23,6 @@ export const programFeatures: readonly string[] = [
   'retry',
   'records',
   'capacity',
-  'chunks',
   'site',
 ];
 
@@ -208,9 +207,9 @@ export function lacksCapacity(report: Pick<ReportFacts, 'seq'> | undefined): boo
   return report !== undefined && detailsOf(report).features?.includes('capacity') !== true;
 }
 
-/** Whether the author's program reads and forwards attachments. */
+/** Whether the author's program reads and forwards attachments. They share the feature `capacity`, because each word lengthens every report. */
 export function knowsAttachments(report: Pick<ReportFacts, 'seq'>): boolean {
-  return detailsOf(report).features?.includes('chunks') === true;
+  return !lacksCapacity(report);
 }
 
 // g[impl report.mixed]

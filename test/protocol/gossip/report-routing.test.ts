@@ -422,7 +422,7 @@ it('reports with long attachments get a line each, and do not all leave at once'
 it('the leader tells at once of a member that drops attachments, and a member with attachments reports again', () => {
   const said = (author: string, count: number, more: object = {}) => ({
     ...reportOf(author, count),
-    features: ['chunks'],
+    features: ['capacity'],
     ...more,
   });
   const made = (report: ReturnType<typeof said>) => ({ type: 'report.made', report, now }) as const;
