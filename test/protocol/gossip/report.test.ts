@@ -119,7 +119,7 @@ it('a report names all params of its failing apps, or none', () => {
     signReport(facts, about, leader, { ...details, follows: names.slice(0, 200), failingFollows });
   expect(failsApartFrom(said(['motto']), ['release'])).toBe(true);
   expect(failsApartFrom(said(['motto', 'release']), ['release'])).toBe(false);
-  expect(failsApartFrom(said(names.slice(0, 200)), ['release'])).toBe(false);
+  expect(failsApartFrom(said(names), ['release'])).toBe(false);
   expect(failsApartFrom(report, ['release'])).toBe(false);
 });
 
