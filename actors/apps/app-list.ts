@@ -3,6 +3,7 @@ import {
   type AppStatus,
   appStatus,
   type HealthRecord,
+  hasSomethingToRetry,
   recentFailures,
   runningDefinition,
 } from '../../src/apps/rules/index.ts';
@@ -64,8 +65,8 @@ export function listApps(
       seq: isCurrent ? live.seq : earlierSeq(row, trouble),
       ...entryParams(nameDigests(row?.follows.filter(isName))),
       ...failuresOf(live.checks.recordOf(app), live.nowMs),
-      ...windowOf(live.windows?.get(app), status),
       ...(restartSeq !== undefined && { restartSeq }),
+      ...windowOf(apps, app, live.windows?.get(app), status),
       ...(digest !== undefined && { digest }),
       ...(sealedReason ? { sealedReason, hasOwnReason: true } : {}),
       ...(sealedReason && reason?.output !== null ? { tellsLeader: true } : {}),
@@ -76,14 +77,18 @@ export function listApps(
 
 // g[impl window.reported]
 function windowOf(
+  apps: CompleteAppStore,
+  app: string,
   window: AppWindow | undefined,
   { troubles }: AppStatus,
-): Pick<ListedApp, 'window' | 'awaitsWindow'> {
+): Pick<ListedApp, 'window' | 'awaitsWindow' | 'isRetryable'> {
   if (window === undefined) return {};
   const { param, state } = window;
+  const waiting = troubles[0]?.code === 'window-closed' ? apps.app(app) : null;
   return {
     window: { param, ...(state.is === 'closed' && { opensAt: state.opensAt }) },
-    ...(troubles[0]?.code === 'window-closed' && { awaitsWindow: true }),
+    ...(waiting && { awaitsWindow: true }),
+    ...(waiting && hasSomethingToRetry(waiting) && { isRetryable: true }),
   };
 }
 

@@ -109,6 +109,20 @@ it('a restart runs at once without the waiting value, and a retry hurries only t
   expect(annex.hooks.runs.at(-1)?.environment.PARAM_VALUE).toBe('2');
 });
 
+it('a waiting value does not hide an undone change from restart and retry', async () => {
+  await follow(annex, 'till', 'motto', {
+    window: 'quiet-hours',
+    confirm: { command: ['health'], for: '0s' },
+  });
+  annex.hooks.manner = ({ environment }) => ({ exitCode: Number(environment.PARAM_VALUE === 'bad') });
+  for (const words of ['set motto bad', 'retry till --on annex', 'set motto 2']) await run(words);
+  expect(await run('restart till --on annex --wait')).toMatchObject({
+    exitCode: 4,
+    said: expect.stringContaining('Not restarted'),
+  });
+  expect((await run('retry')).said).toContain('asked to try again: annex');
+});
+
 // i[verify window.undo]
 it('undo names the members that ran the change and will wait, and how to hurry them', async () => {
   await run('set release 2');

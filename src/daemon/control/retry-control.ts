@@ -10,6 +10,7 @@ import {
   type JudgedMember,
   lacksSiteRequests,
   listedApp,
+  listedAppsOf,
   listsName,
   mayHaveApp,
   narrowedTo,
@@ -39,7 +40,7 @@ export async function retriedMembers(
     heard === null || heard.report.apps.failing === 0 ? [] : troublesToRetry(heard.report, app);
   const fails = (member: JudgedMember) =>
     codesOf(member).some((code) => code !== 'on-hold') ||
-    (member.fp === scope.on && listedApp(member.evidence.heard?.report, app)?.awaitsWindow === true) ||
+    (param === undefined && isHurried(member, scope)) ||
     (param !== undefined && vanishedWhileTaking(member, param));
   const isHeld = (member: JudgedMember) =>
     codesOf(member).includes('on-hold') && (param === undefined || !(fails(member) || cannotRetry(member)));
@@ -48,6 +49,15 @@ export async function retriedMembers(
     held: named(asked.filter(isHeld)),
     unable: named(asked.filter(cannotRetry)),
   };
+}
+
+/** The retry ends the wait of one of the member's apps for its window. */
+function isHurried({ fp, evidence: { heard } }: JudgedMember, { app, on }: RetryScope): boolean {
+  return ((heard && listedAppsOf(heard.report))?.apps ?? []).some((listed) =>
+    listed.isRetryable
+      ? app === undefined || app === listed.app
+      : listed.awaitsWindow && app === listed.app && on === fp,
+  );
 }
 
 const notWorkingCodes: readonly string[] = [
@@ -70,7 +80,9 @@ export async function restartedMembers(
   const members = membersOf(parts, scope, (member) => mayHaveApp(member, app));
   const able = members.filter((member) => !lacksSiteRequests(member));
   const isSkipped = ({ evidence: { heard } }: JudgedMember) =>
-    heard !== null && troublesToRetry(heard.report, app).some((code) => notWorkingCodes.includes(code));
+    heard !== null &&
+    (listedApp(heard.report, app)?.isRetryable === true ||
+      troublesToRetry(heard.report, app).some((code) => notWorkingCodes.includes(code)));
   const value = {
     asked: named(able.filter((member) => !isSkipped(member))),
     skipped: named(able.filter(isSkipped)),

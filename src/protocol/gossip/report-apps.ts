@@ -58,6 +58,8 @@ export interface ListedApp {
   readonly awaitsWindow?: true;
   /** A restart for the leader began under this version, or is still due under it. */
   readonly restartSeq?: number;
+  /** With `awaitsWindow`: the last change has failed, so the app takes a retry and no restart. */
+  readonly isRetryable?: true;
 }
 
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
@@ -87,6 +89,7 @@ const flagLetters = {
   failsChecks: 'f',
   failedChecks: 'e',
   awaitsWindow: 'w',
+  isRetryable: 'y',
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */
