@@ -16,6 +16,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { readContainerfile } from './containerfile.mjs';
+import { downloadNode, NodeUnreachable } from './node-release.mjs';
 import { tryBadDays } from './package-tests/bad-days.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
@@ -102,11 +103,11 @@ const release = releases[options.debian] ?? fail(usage);
 const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
 
-if (options.isolated === undefined) prepare();
+if (options.isolated === undefined) await prepare();
 else await test(options.isolated);
 
 /** Builds what the test needs, and runs the test with a network, mounts and processes of its own. */
-function prepare() {
+async function prepare() {
   if (process.getuid?.() !== 0) fail('run it as root: it boots machines in directories of its own');
   const hasArm = parts.includes('arm');
   const programs = [
@@ -144,16 +145,7 @@ function prepare() {
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
-    const build = [
-      join(root, 'scripts/package.mjs'),
-      '--test-build',
-      '--revision',
-      '2',
-      '--out',
-      out,
-      ...(hasArm ? [] : ['--arch', 'x64']),
-    ];
-    if (options.packages === undefined) execFileSync(process.execPath, build, { stdio: 'inherit' });
+    if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
       fileURLToPath(import.meta.url),
@@ -170,6 +162,24 @@ function prepare() {
   } finally {
     rmSync(out, { recursive: true, force: true });
   }
+}
+
+/**
+ * Where the archive of Node's makers cannot be fetched, the packages are test builds.
+ *
+ * @param {string} out
+ * @param {readonly import('./node-release.mjs').Processor[]} processors
+ */
+async function buildPackages(out, processors) {
+  const flags = ['--revision', '2', '--out', out, ...processors.flatMap((name) => ['--arch', name])];
+  try {
+    for (const processor of processors) await downloadNode(processor);
+  } catch (error) {
+    if (!(error instanceof NodeUnreachable)) throw error;
+    console.log(`${error.message}\nmaking a test build instead`);
+    flags.push('--test-build');
+  }
+  execFileSync(process.execPath, [join(root, 'scripts/package.mjs'), ...flags], { stdio: 'inherit' });
 }
 
 /** @param {string} out */
