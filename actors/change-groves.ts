@@ -20,7 +20,7 @@ import type { SettledRequest } from './operators/request-desk.ts';
 import { storedVersions, trustedVersion } from './payloads/last-listing.ts';
 import type { GroveSystem } from './system.ts';
 
-type Answer = (verdict: SettledRequest) => void;
+type Answer = (result: SettledRequest) => void;
 
 // g[impl membership.instead]
 /** A member that follows the invite's grove already only learns addresses from it. */

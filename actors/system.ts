@@ -39,8 +39,8 @@ import type {
   Place,
   Refusal,
   RequestActor,
+  Result,
   SealedValue,
-  Verdict,
   Version,
 } from '../src/protocol/types.ts';
 import type { DiagnosisOutcome } from '../src/protocol/wire/diagnosis.ts';
@@ -139,7 +139,7 @@ export interface GroveSystem {
   /** Decrypts a secret for comparing or sealing again, never for display; null when this node cannot open the secret. */
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
-  preview(change: Change, secretValues: readonly string[]): Verdict<Payload | null, Refusal>;
+  preview(change: Change, secretValues: readonly string[]): Result<Payload | null, Refusal>;
   /** What the publisher would object to `change`, whose preview is `after`. */
   objections?(change: Change, after: Payload | null): Objections;
   /** The values that `after` puts in force, and that have failed on trial. */
@@ -149,17 +149,17 @@ export interface GroveSystem {
   /** See `noteLeftOut`. */
   noteLeftOut?(before: Payload, after: Payload, places: readonly Place[]): readonly Place[];
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
-  carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Verdict<CarriedGrove, Refusal>;
+  carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Result<CarriedGrove, Refusal>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
   resumeGrove(actor: RequestActor): void;
   /** Tells the members that an undone version was dismissed in the store. */
   tellDismissed(): void;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
-  ask(event: OperatorRequest, answer: (verdict: SettledRequest) => void, secret?: SecretInput): void;
+  ask(event: OperatorRequest, answer: (result: SettledRequest) => void, secret?: SecretInput): void;
   /** Like `ask`, as a promise that never rejects. `secretValues`: of the secrets that are set; they stay out of events. */
   request(event: OperatorRequest, secretValues?: SecretInput['value']): Promise<SettledRequest>;
   /** Sends a request about an app. Commands that it starts may still run after the answer. */
-  askApp(asked: AppAsked, answer: (verdict: SettledRequest) => void): void;
+  askApp(asked: AppAsked, answer: (result: SettledRequest) => void): void;
   requestApp(asked: AppAsked): Promise<SettledRequest>;
   /** Before a stop: gives the commands of apps a moment to exit. A run that fails from now on counts as interrupted. */
   awaitCommands?(): Promise<void>;
@@ -259,7 +259,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   bindResources(supervisor.system, resources);
   supervisor.start();
 
-  const ask = (event: OperatorRequest | AppRequest, answer: (verdict: SettledRequest) => void) => {
+  const ask = (event: OperatorRequest | AppRequest, answer: (result: SettledRequest) => void) => {
     const isActive = supervisor.getSnapshot().status === 'active';
     desk.take(event.requestId, answer, isActive ? () => supervisor.send(event) : null);
   };
@@ -269,16 +269,16 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   };
   const askWithSecret: GroveSystem['ask'] = (event, answer, secret) => {
     if (secret !== undefined) secretInputs.set(event.requestId, secret);
-    ask(event, (verdict) => {
+    ask(event, (result) => {
       secretInputs.delete(event.requestId);
-      answer(verdict);
+      answer(result);
     });
   };
   const askApp: GroveSystem['askApp'] = ({ requestId, app, ask: wanted, actor }, answer) => {
     asks.set(requestId, { ask: wanted, actor });
-    ask({ type: 'app.request', requestId, app, what: wanted.what }, (verdict) => {
+    ask({ type: 'app.request', requestId, app, what: wanted.what }, (result) => {
       asks.delete(requestId);
-      answer(verdict);
+      answer(result);
     });
   };
   const end = endOf(supervisor, () => {

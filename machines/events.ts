@@ -17,10 +17,10 @@ import type {
   Param,
   Refusal,
   RequestActor,
+  Result,
   Retry,
   Role,
   SecretEntry,
-  Verdict,
   Version,
 } from '../src/protocol/types.ts';
 import type { Candidate, CandidateJudged } from './peer/peer-events.ts';
@@ -362,7 +362,7 @@ export type OperatorToSupervisor =
 export type RequestSettled = {
   readonly type: 'request.settled';
   readonly requestId: string;
-  readonly verdict: Verdict<{ readonly [key: string]: Json }, Refusal>;
+  readonly verdict: Result<{ readonly [key: string]: Json }, Refusal>;
 };
 
 /** The bookkeeper stores which members say that this node was removed. */

@@ -6,9 +6,10 @@
  * A module that stayed then imports the one that has its former exports. So that this closes no wide circle of imports, each file of
  * `src/released/exports` serves one module, imports no more than that module does, and uses none of its values while it loads.
  */
-import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { movedExports, movedModules } from './moved-modules.mjs';
+import { declaredNames } from './declared-names.mjs';
+import { movedExports, movedModules, renamedExports } from './moved-modules.mjs';
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) throw new Error('forward-modules.mjs DIR: the folder of the compiled sources');
@@ -22,6 +23,16 @@ for (const [released, today] of Object.entries(movedModules)) {
 for (const [released, places] of Object.entries(movedExports)) {
   for (const [today, names] of Object.entries(places))
     forward(join(folder, released), specifier(released, today), names);
+}
+for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+  if (!file.endsWith('.d.ts')) continue;
+  const module = file.slice(0, -'.d.ts'.length);
+  const names = declaredNames(join(folder, module));
+  const aliases = renamedExports.filter((row) => {
+    const [today = '', released = ''] = row.replace(/^type /, '').split(' as ');
+    return names.includes(today) && !names.includes(released);
+  });
+  if (aliases.length > 0) forward(join(folder, module), specifier(module, module), aliases);
 }
 
 /**

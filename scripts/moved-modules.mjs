@@ -409,6 +409,14 @@ export const movedExports = {
   'src/apps/index': { 'src/released/exports/unread-variables': ['unreadVariables'] },
 };
 
+/** Exports that have another name, as `todaysName as releasedName`. Each module that exports today's name also gets the released one. */
+export const renamedExports = [
+  'type DraftResult as DraftVerdict',
+  'type EditResult as EditVerdict',
+  'type MessageResult as MessageVerdict',
+  'type Result as Verdict',
+];
+
 const oneWay = 'it served a way around the machines, and every payload passes through them now';
 const ordinaryPayloadExports = [
   'candidateAtOnce',

@@ -22,7 +22,7 @@ import {
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
-import type { Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Refusal, Result } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';
 import { definitionsToRun } from './file-owners.ts';
@@ -60,7 +60,7 @@ export interface AppPreview extends Omit<AppDifference, 'unit'> {
 
 export interface AppSurvey {
   difference(row: AppRow): Promise<AppDifference>;
-  preview(definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>>;
+  preview(definition: AppDefinition): Promise<Result<AppPreview, Refusal>>;
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
   /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
@@ -116,7 +116,7 @@ function systemctlWords({ action, unit }: AppRestart): string {
 }
 
 // g[impl apps.preview]
-async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<Verdict<AppPreview, Refusal>> {
+async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -146,10 +146,7 @@ async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<V
   };
 }
 
-async function previewNew(
-  ports: NodePorts,
-  definition: AppDefinition,
-): Promise<Verdict<AppPreview, Refusal>> {
+async function previewNew(ports: NodePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
   const follows = Object.entries(definition.follow ?? {});
   const refusal = targetProblem({ ports }, definition) ?? mappingsProblem({ ports }, follows.length);
   if (refusal !== null) return { ok: false, reason: refusal };

@@ -12,7 +12,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import type { Verdict } from '../../src/protocol/types.ts';
+import type { Result } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import type { ChangePace } from './change-pace.ts';
 
@@ -45,10 +45,10 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
   const app = definition.name;
   const values: { [name: string]: HeldValue } = {};
   for (const { name, value, toldValue, generation: changedAt } of store.apps.values(app)) {
-    const open = (sealed: string | null): Verdict<string | null, string> => {
+    const open = (sealed: string | null): Result<string | null, string> => {
       if (sealed === null || !isSecret(definition, name)) return { ok: true, value: sealed };
-      const verdict = secrets.open(sealed, { app, param: name });
-      return verdict.ok ? verdict : { ok: false, reason: verdict.reason.message };
+      const result = secrets.open(sealed, { app, param: name });
+      return result.ok ? result : { ok: false, reason: result.reason.message };
     };
     const opened = open(value);
     const told = open(toldValue);
@@ -142,16 +142,16 @@ export function sealValues(
   { ports }: WithPorts<'secrets'>,
   definition: AppDefinition,
   values: readonly { readonly name: string; readonly value: string | null }[],
-): Verdict<{ readonly name: string; readonly value: string | null }[], string> {
+): Result<{ readonly name: string; readonly value: string | null }[], string> {
   const sealed: { name: string; value: string | null }[] = [];
   for (const { name, value } of values) {
     if (value === null || !isSecret(definition, name)) {
       sealed.push({ name, value });
       continue;
     }
-    const verdict = ports.secrets.seal(value, { app: definition.name, param: name });
-    if (!verdict.ok) return { ok: false, reason: verdict.reason.message };
-    sealed.push({ name, value: verdict.value });
+    const result = ports.secrets.seal(value, { app: definition.name, param: name });
+    if (!result.ok) return { ok: false, reason: result.reason.message };
+    sealed.push({ name, value: result.value });
   }
   return { ok: true, value: sealed };
 }

@@ -36,7 +36,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, NewOperation } from '../../src/ports/index.ts';
 import { formatTimestamp, refusalOf, refuseWithSteps, run, say, step } from '../../src/protocol/index.ts';
-import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../../src/protocol/types.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { noteRestartBegun, restartSeq } from '../payloads/own-retries.ts';
@@ -188,7 +188,7 @@ function consider(
   request: KeptAsk | undefined,
   installAgain: boolean,
   closed?: ChangeWindow,
-): Verdict<Decided | 'ends', Refusal> {
+): Result<Decided | 'ends', Refusal> {
   const { store, clock } = parts.ports;
   const app = row.definition.name;
   // A restart is `apps run` with the state in force: the grove's newer values and definition keep their own pace.
@@ -293,7 +293,7 @@ function planOf(
   row: AppRow,
   { held, waiting, redefinition }: BegunChange,
   asked: AppRequestChange | null,
-): Verdict<AppPlan, Refusal> {
+): Result<AppPlan, Refusal> {
   const planWith = (more: AppPlan['values']) =>
     planChange(held, waiting, asked, [
       ...(redefinition?.stored ?? []),
@@ -516,7 +516,7 @@ function marksOf({ decision: { run }, wanted }: Decided): Omit<AppOperation, 'id
 }
 
 /** Turns an operator's request into a change of the app. A `map` request gets the grove param's current value. */
-function changeOf(parts: ChangeNeeds, ask: AppAsk, row: AppRow): Verdict<AppRequestChange | null, Refusal> {
+function changeOf(parts: ChangeNeeds, ask: AppAsk, row: AppRow): Result<AppRequestChange | null, Refusal> {
   const { ports } = parts;
   const { definition, installed } = row;
   const app = definition.name;

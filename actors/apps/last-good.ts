@@ -131,8 +131,8 @@ export function copyLastGood(
     if (value === null || sealed.has(param) || !isSecret(next, param)) return value;
     sealed.add(param);
     // The same key seals the app's own value in this step, and that failure is reported.
-    const verdict = needs.ports.secrets.seal(value, { app: definition.name, param });
-    return verdict.ok ? verdict.value : null;
+    const result = needs.ports.secrets.seal(value, { app: definition.name, param });
+    return result.ok ? result.value : null;
   });
   return { ...copy, values, sealed: [...sealed] };
 }

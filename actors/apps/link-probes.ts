@@ -14,7 +14,7 @@ import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rules/index.ts';
 import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
-import type { Verdict } from '../../src/protocol/types.ts';
+import type { Result } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { type Inbox, inboxOf, unsupervisedInbox } from '../inbox.ts';
 import type { LinkTable } from '../links/link-table.ts';
@@ -57,7 +57,7 @@ export class LinkProbes {
   findTarget(
     asker: AnyActorRef,
     inherited: LinkTarget | null,
-    done: (found: Verdict<LinkTarget, AppFailure>) => void,
+    done: (found: Result<LinkTarget, AppFailure>) => void,
   ): Cancel {
     if (inherited !== null)
       return this.probe(asker, inherited, (reason) =>

@@ -16,7 +16,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppChange, AppRow, AppStore } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
-import type { Verdict } from '../../src/protocol/types.ts';
+import type { Result } from '../../src/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
 import { handledEvent } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -43,7 +43,7 @@ interface Proposal {
 }
 
 /** The id of the operation that the step has begun, or why the store has failed. */
-export type StepAnswer = Verdict<number | null, string>;
+export type StepAnswer = Result<number | null, string>;
 
 type NeedsOf = (system: AnyActorRef['system']) => { readonly apps: AppStore; readonly log: GroveLog };
 

@@ -15,7 +15,7 @@ import {
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRedefinition, AppRow, PendingMapping } from '../../src/ports/index.ts';
-import type { Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { readApp } from './app-values.ts';
 import { rivalsOf, type VerifiedDefinitions } from './file-owners.ts';
@@ -43,7 +43,7 @@ export function redefineApp(
   row: AppRow,
   definition: AppDefinition,
   verified?: VerifiedDefinitions,
-): Verdict<BegunChange, Refusal> {
+): Result<BegunChange, Refusal> {
   const app = definition.name;
   const before = readApp(parts, row);
   const changed = changeDefinition(

@@ -17,7 +17,7 @@ import type { AppAsk, AppDefinition } from '../../src/apps/rules/app-types.ts';
 import { appsMax } from '../../src/apps/rules/index.ts';
 import type { AppRow, NewAppRow, OperationRow, PendingNotice } from '../../src/ports/index.ts';
 import { formatTimestamp, refuseWithSteps, say, step } from '../../src/protocol/index.ts';
-import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../../src/protocol/types.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -30,7 +30,7 @@ import { operationFinished } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
 import { isUnfinished, needsDecision, workAtStart } from './start-actor.ts';
 
-type Answer = Verdict<{ readonly [key: string]: Json }, Refusal>;
+type Answer = Result<{ readonly [key: string]: Json }, Refusal>;
 type Handled = {
   readonly verdict: Answer;
   readonly events: readonly GroveEvent[];

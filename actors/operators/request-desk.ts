@@ -3,20 +3,20 @@
  * stops.
  */
 import type { RequestSettled } from '../../machines/events.ts';
-import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
 
-export type SettledRequest = Verdict<{ readonly [key: string]: Json }, Refusal>;
+export type SettledRequest = Result<{ readonly [key: string]: Json }, Refusal>;
 
 export interface RequestDesk {
   /** Registers a request and sends it. `send` is null when the node accepts no more requests. */
-  take(requestId: string, answer: (verdict: SettledRequest) => void, send: (() => void) | null): void;
+  take(requestId: string, answer: (result: SettledRequest) => void, send: (() => void) | null): void;
   settle(settled: RequestSettled): void;
   /** Refuses all pending requests, because the node stops. */
   close(): void;
 }
 
 export function createRequestDesk(): RequestDesk {
-  const waiting = new Map<string, (verdict: SettledRequest) => void>();
+  const waiting = new Map<string, (result: SettledRequest) => void>();
 
   function settle({ requestId, verdict }: RequestSettled): void {
     const answer = waiting.get(requestId);

@@ -9,7 +9,7 @@ import {
   withLevels,
   withoutUnknownParts,
 } from '../../src/protocol/index.ts';
-import type { Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
+import type { Payload, Refusal, Result, Version } from '../../src/protocol/types.ts';
 import { lastListing, trustedVersion } from './last-listing.ts';
 import type { ShelvedPayload } from './payload-shelf.ts';
 
@@ -25,7 +25,7 @@ export function baseOfChange(
   change: PublishRequest['change'],
   before: ShelvedPayload,
   { store, signer }: { readonly store: GroveStore; readonly signer: Signer },
-): Verdict<ChangeBase, Refusal> {
+): Result<ChangeBase, Refusal> {
   const held = before.payload;
   if (change.kind === 'take-over' && change.recovery !== undefined) {
     // g[impl recovery.from]

@@ -7,7 +7,7 @@ import {
   draftPayload,
   type SecretToSet,
 } from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Member, Payload, Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { createSealer } from './secret-sealer.ts';
 
@@ -26,7 +26,7 @@ export function carryGrove(
   from: Payload,
   leader: Member,
   lost: readonly string[] = [from.leader_fp],
-): Verdict<CarriedGrove, Refusal> {
+): Result<CarriedGrove, Refusal> {
   const groveId = ports.random.uuid();
   const sealer = createSealer(ports, from, links.publicKeys());
   const next = { groveId, leader_fp: leader.fp, lost };

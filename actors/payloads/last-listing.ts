@@ -1,7 +1,7 @@
 /** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
 import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
 import { payloadView, unknownParts } from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal, Verdict, Version } from '../../src/protocol/types.ts';
+import type { Member, Payload, Refusal, Result, Version } from '../../src/protocol/types.ts';
 
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
 const readAtOnce = 2;
@@ -28,7 +28,7 @@ export function trustedVersion(
   store: GroveStore,
   fingerprint: string,
   from: number | string | undefined,
-): Verdict<LastListing, Refusal> {
+): Result<LastListing, Refusal> {
   if (from === undefined) {
     const listing = lastListing(store, fingerprint);
     if (listing !== null) return { ok: true, value: listing };
@@ -45,7 +45,7 @@ export function trustedVersion(
 
 // g[impl undone.readable]
 /** A number names the version of the history, or else a set-aside one. The beginning of a hash names a set-aside one. */
-export function namedVersion(store: GroveStore, name: number | string): Verdict<StoredVersion, Refusal> {
+export function namedVersion(store: GroveStore, name: number | string): Result<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
   if (stored !== null) return { ok: true, value: stored };
   const message = `version ${name} is not kept here: see \`history\``;

@@ -9,7 +9,7 @@ import {
   encodeMessage,
   encodePatchLine,
   encodeVersionLine,
-  type MessageVerdict,
+  type MessageResult,
   type PayloadDiff,
   type PayloadDigest,
   type PayloadLimits,
@@ -31,7 +31,7 @@ import type {
 export interface PayloadWork {
   /** The size limits of payloads and lines. */
   readonly limits: PayloadLimits;
-  parseMessage(line: Uint8Array): MessageVerdict;
+  parseMessage(line: Uint8Array): MessageResult;
   encodeMessage(message: GroveMessage): Uint8Array;
   digestPayload(
     payload: { readonly [key: string]: Json },

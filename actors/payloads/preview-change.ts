@@ -1,6 +1,6 @@
 /** Drafts a change as the publisher would, without signing or storing it. */
 import { draftPayload, refusalOf } from '../../src/protocol/index.ts';
-import type { Change, Payload, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Change, Payload, Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
@@ -11,7 +11,7 @@ export function previewChange(
   current: Payload | null,
   change: Change,
   secretValues: readonly string[],
-): Verdict<Payload | null, Refusal> {
+): Result<Payload | null, Refusal> {
   const { signer, clock } = ports;
   if (current !== null && current.leader_fp !== signer.fingerprint && secretValues.length > 0)
     return refusalOf('not-leader', current.leader_fp);

@@ -3,7 +3,7 @@
  * and back. None of them holds the value of a param: values stay in the store, and on the shelf of requests.
  */
 import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
-import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
 import type { GroveEvent } from '../grove-events.ts';
 
 export type AppAskKind =
@@ -95,7 +95,7 @@ export type SupervisorToActuator = AppRequest | ParamsChanged;
 export type AppSettled = {
   readonly type: 'app.settled';
   readonly requestId: string;
-  readonly verdict: Verdict<{ readonly [key: string]: Json }, Refusal>;
+  readonly verdict: Result<{ readonly [key: string]: Json }, Refusal>;
 };
 /** Events about an app for operators. */
 export type AppHappened = { readonly type: 'app.happened'; readonly events: readonly GroveEvent[] };

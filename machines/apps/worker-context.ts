@@ -2,7 +2,7 @@
  * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without param
  * values.
  */
-import type { Json, Refusal, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type {
   ActuatorToApp,
@@ -167,7 +167,7 @@ export function initialAppContext(seed: AppSeed): AppContext {
 
 export function settled(
   requestId: string,
-  verdict: Verdict<{ readonly [key: string]: Json }, Refusal>,
+  verdict: Result<{ readonly [key: string]: Json }, Refusal>,
 ): AppToActuator {
   return { type: 'app.settled', requestId, verdict };
 }

@@ -3,7 +3,7 @@
 import type { DoneActorEvent, ErrorActorEvent } from 'xstate';
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { Json, Refusal, RequestActor, Verdict } from '../../src/protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../../src/protocol/types.ts';
 import type { ActuatorToSupervisor, AppRequest, SupervisorToActuator } from '../apps/app-events.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import type {
@@ -220,7 +220,7 @@ export function initialContext(input: SupervisorInput): SupervisorContext {
 /** Answers a request. */
 export function settle(
   requestId: string,
-  verdict: Verdict<{ readonly [key: string]: Json }, Refusal>,
+  verdict: Result<{ readonly [key: string]: Json }, Refusal>,
 ): SupervisorEffect {
   return { do: 'emit', event: { type: 'request.settled', requestId, verdict } };
 }

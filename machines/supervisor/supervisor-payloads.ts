@@ -313,11 +313,11 @@ export function acceptJump(_context: SupervisorContext, event: JumpAccept): Supe
  */
 export function settleJump(context: SupervisorContext, { requestId, refusal }: JumpSettled): SupervisorStep {
   if (context.accepting !== requestId) return nothing;
-  const verdict =
+  const result =
     refusal === null
       ? { ok: true as const, value: heldValue(context) }
       : { ok: false as const, reason: refusal };
-  return { changes: { accepting: null }, effects: [settle(requestId, verdict)] };
+  return { changes: { accepting: null }, effects: [settle(requestId, result)] };
 }
 
 function answered({ publishing }: SupervisorContext, requestId: string): Partial<SupervisorContext> {

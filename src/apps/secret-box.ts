@@ -8,7 +8,7 @@ import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, ren
 import { join } from 'node:path';
 import { createFileDurably } from '../files/index.ts';
 import type { SecretBox, SecretFailure, SecretPlace } from '../ports/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 
 export const secretKeyFileName = 'apps.key';
 
@@ -20,7 +20,7 @@ const tagBytes = 16;
 const keyIdBytes = 6;
 const sealedPattern = /^s1\.([A-Za-z0-9_-]{8})\.([A-Za-z0-9_-]{16})\.([A-Za-z0-9_-]{22,})$/;
 
-type KeyVerdict = Verdict<Buffer | null, SecretFailure>;
+type KeyResult = Result<Buffer | null, SecretFailure>;
 type Refused = { readonly ok: false; readonly reason: SecretFailure };
 
 // i[impl app.secrets-at-rest]
@@ -67,7 +67,7 @@ export function openSecretBox(dataDirectory: string): SecretBox {
 }
 
 /** The key in a data directory. Null when its file is gone or has another size. */
-export function readSecretKey(dataDirectory: string): KeyVerdict {
+export function readSecretKey(dataDirectory: string): KeyResult {
   return readKey(join(dataDirectory, secretKeyFileName));
 }
 
@@ -83,7 +83,7 @@ interface Sealed {
   readonly place: SecretPlace;
 }
 
-function unseal(key: Buffer, { nonce, data, place }: Sealed): Verdict<string, SecretFailure> {
+function unseal(key: Buffer, { nonce, data, place }: Sealed): Result<string, SecretFailure> {
   const cipher = createDecipheriv(cipherName, key, nonce, { authTagLength: tagBytes });
   cipher.setAAD(boundTo(place));
   cipher.setAuthTag(data.subarray(-tagBytes));
@@ -110,7 +110,7 @@ function fromText(text: string): Buffer {
 }
 
 /** Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to others is noticed at once. */
-function readKey(path: string): KeyVerdict {
+function readKey(path: string): KeyResult {
   let descriptor: number;
   try {
     descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { type Document, isMap, isSeq, parseDocument, Scalar, type Tags } from 'yaml';
 import { fileReason, readTextFile } from '../files/index.ts';
-import { isName, paramOfApp, type SignedApp, type Verdict } from '../protocol/index.ts';
+import { isName, paramOfApp, type Result, type SignedApp } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import { writtenListProblem } from './app-signers.ts';
 import { assignedDefinition } from './assigned-definitions.ts';
@@ -64,7 +64,7 @@ export async function checkAppValue(
   param: string,
   value: string,
   environment: Environment,
-): Promise<Verdict<SignedApp, SignatureRefusal>> {
+): Promise<Result<SignedApp, SignatureRefusal>> {
   const verified = await verifySignedApp(value, 'any', environment);
   if (!verified.ok) return verified;
   const parsed = assignedDefinition(value);

@@ -8,11 +8,11 @@ import { text as readAll } from 'node:stream/consumers';
 import { isCode, isDiskFull } from '../files/index.ts';
 import {
   printable,
+  type Result,
   readSignedApp,
   type SignedApp,
   type SignerKey,
   signedAppNamespace,
-  type Verdict,
 } from '../protocol/index.ts';
 import { withLineFeeds } from '../text/index.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';
@@ -39,7 +39,7 @@ export async function verifySignedApp(
   value: string,
   signers: readonly SignerKey[] | 'any',
   environment: Environment,
-): Promise<Verdict<SignedApp, SignatureRefusal>> {
+): Promise<Result<SignedApp, SignatureRefusal>> {
   if (signers !== 'any' && signers.length === 0)
     return refuse('no-signers', 'cannot run: this machine trusts no signer');
   const read = readSignedApp(value);
@@ -109,10 +109,10 @@ function checkSignature({ text, signature }: SignedApp, trusted: SignerKey | nul
   });
 }
 
-async function inTemporaryDirectory<Result>(
-  work: (directory: string) => Promise<Result>,
+async function inTemporaryDirectory<Value>(
+  work: (directory: string) => Promise<Value>,
   parent = tmpdir(),
-): Promise<Result> {
+): Promise<Value> {
   const directory = await mkdtemp(join(parent, 'seedling-signature-'));
   try {
     return await work(directory);
@@ -151,6 +151,6 @@ async function sshKeygen(
   }
 }
 
-function refuse(code: SignatureRefusal['code'], message: string): Verdict<never, SignatureRefusal> {
+function refuse(code: SignatureRefusal['code'], message: string): Result<never, SignatureRefusal> {
   return { ok: false, reason: { code, message } };
 }

@@ -7,7 +7,7 @@
  */
 import Mustache from 'mustache';
 import { errorText, memberLabelName, nameInFile, printable } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import {
   bytesHelperName,
@@ -110,7 +110,7 @@ class ForeignTag extends Problem {
 
 // i[impl app.template-names]
 /** Finds what is wrong with a template whatever the values. */
-export function readTemplate(source: string, params: readonly string[]): Verdict<Template, TemplateProblem> {
+export function readTemplate(source: string, params: readonly string[]): Result<Template, TemplateProblem> {
   return attempt(source, () => {
     // As a comment of the same length, the request leaves no empty line and moves no position.
     const tokens = parse(source.replace(crlfRequest, '$1{{!crlf}}'));
@@ -119,7 +119,7 @@ export function readTemplate(source: string, params: readonly string[]): Verdict
   });
 }
 
-export function attempt<Value>(source: string, act: () => Value): Verdict<Value, TemplateProblem> {
+export function attempt<Value>(source: string, act: () => Value): Result<Value, TemplateProblem> {
   try {
     return { ok: true, value: act() };
   } catch (error) {

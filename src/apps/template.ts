@@ -1,6 +1,6 @@
 /** Fills a template with an app's values. Values are data, and are never read as a template. */
 import { isObject, looksLikeRecord, paramNameOf, readRecord } from '../protocol/index.ts';
-import type { Json, Verdict } from '../protocol/types.ts';
+import type { Json, Result } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
 import { bytesHelperName, decodedBytes, renderedBytesMax, withCrlf } from './rules/index.ts';
@@ -51,7 +51,7 @@ export function renderTemplate(
   template: string,
   values: AppValues,
   masked: readonly string[] = [],
-): Verdict<Rendered, TemplateProblem> {
+): Result<Rendered, TemplateProblem> {
   const read = readTemplate(template, Object.keys(values));
   if (!read.ok) return read;
   const filled = fillTemplate(read.value, values, masked);
@@ -65,7 +65,7 @@ export function fillTemplate(
   template: Template,
   values: AppValues,
   masked: readonly string[],
-): Verdict<Filled, TemplateProblem> {
+): Result<Filled, TemplateProblem> {
   return attempt(template.source, () => {
     const writer = new Writer(template, values, masked);
     writer.write(template.parts, null);

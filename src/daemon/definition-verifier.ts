@@ -62,16 +62,16 @@ function listedSigners(path: string): ReportedSigners | 'unreadable' | null {
 }
 
 function answerOf({ value }: Offer, answer: Answer): OfferAnswer {
-  const verdict = answer.type === 'offered' ? answer.verdict : null;
-  if (verdict?.ok === false) return verdict;
-  const [parsed, read] = [appDefinitionSchema.safeParse(verdict?.value), readSignedApp(value)];
+  const result = answer.type === 'offered' ? answer.verdict : null;
+  if (result?.ok === false) return result;
+  const [parsed, read] = [appDefinitionSchema.safeParse(result?.value), readSignedApp(value)];
   if (!parsed.success || !read.ok)
     return {
       ok: false,
       reason: {
         code: 'app-refused',
         message: `cannot be verified: ${problemOf(answer)}`,
-        ...(verdict === null && { isUnanswered: true }),
+        ...(result === null && { isUnanswered: true }),
       },
     };
   const { digest, signer } = read.value;

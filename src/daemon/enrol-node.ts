@@ -16,7 +16,7 @@ import {
   problemOf,
   shortFingerprint,
 } from '../protocol/index.ts';
-import type { RequestActor, Verdict } from '../protocol/types.ts';
+import type { RequestActor, Result } from '../protocol/types.ts';
 import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import type { NodeLog } from './log.ts';
@@ -117,7 +117,7 @@ function wasMember({ invite }: EnrolmentToken, store: EnrolNodeOptions['store'])
 }
 
 /** `join` is a token, or the full path of a file with one. */
-export function readToken(join: string): Verdict<EnrolmentToken, string> {
+export function readToken(join: string): Result<EnrolmentToken, string> {
   if (!join.startsWith('/')) return decodeEnrolmentToken(join);
   try {
     const token = decodeEnrolmentToken(readTextFile(join, tokenFileBytesMax));
@@ -143,7 +143,7 @@ export function askWithToken(
 async function joinWith(
   token: EnrolmentToken,
   options: EnrolNodeOptions,
-): Promise<Verdict<null, EnrolmentFailure>> {
+): Promise<Result<null, EnrolmentFailure>> {
   const { endpoint, control, log } = options;
   const enrolled = await askWithToken(token, options);
   if (!enrolled.ok) return enrolled;

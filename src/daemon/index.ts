@@ -14,6 +14,13 @@ export type {
 } from '../operator/settings/embedded.ts';
 export type * from '../operator/settings/types.ts';
 export type { TrialStatus } from '../operator/trial-control.ts';
-export type { Change, HistoryChange, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+export type {
+  Change,
+  HistoryChange,
+  Refusal,
+  RequestActor,
+  Result,
+  Result as Verdict,
+} from '../protocol/types.ts';
 export type { NodeLog } from './log.ts';
 export { type GroveNode, type NodeOptions, type StartedNode, startNode } from './node.ts';

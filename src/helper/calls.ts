@@ -19,7 +19,7 @@ import type {
   UndoRequest,
 } from '../ports/index.ts';
 import { printable } from '../protocol/index.ts';
-import type { Json, Verdict } from '../protocol/types.ts';
+import type { Json, Result } from '../protocol/types.ts';
 
 export type Call =
   | { readonly method: 'change'; readonly request: ChangeRequest }
@@ -36,7 +36,7 @@ export type Answer =
   | { readonly type: 'ended'; readonly outcome: ChangeOutcome }
   | { readonly type: 'compared'; readonly comparison: Comparison }
   | ({ readonly type: 'described' } & DescribedApps)
-  | { readonly type: 'offered'; readonly verdict: Verdict<Json, OfferRefusal> }
+  | { readonly type: 'offered'; readonly verdict: Result<Json, OfferRefusal> }
   /** Nothing was run or written. */
   | { readonly type: 'refused'; readonly message: string }
   /** The other process ended during the call. */

@@ -28,7 +28,7 @@ import {
   syncDirectory,
 } from '../files/index.ts';
 import type { OfferRefusal, RunningTask } from '../ports/index.ts';
-import { paramOfApp, printable, readSignedApp, type SignedApp, type Verdict } from '../protocol/index.ts';
+import { paramOfApp, printable, type Result, readSignedApp, type SignedApp } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import { ownUsers } from './accounts.ts';
 import { type Answer, type Call, type Hear, needsNoProbation, type Perform, refuseCall } from './calls.ts';
@@ -132,7 +132,7 @@ export class SignedApps {
     method,
     app,
     signed = '',
-  }: OfferRequest | AppRequest): Promise<Verdict<Admitted, OfferRefusal>> {
+  }: OfferRequest | AppRequest): Promise<Result<Admitted, OfferRefusal>> {
     const read = readSignedApp(signed);
     if (!read.ok) return refuse('app-refused', read.reason);
     const { text, digest, signature, signer } = read.value;
@@ -182,9 +182,9 @@ export class SignedApps {
     const path = appSignersPath(environment);
     const unsafe = existsSync(path) ? pathProblem(path, ownUsers()) : null;
     const { keys, problems } = unsafe === null ? readAppSigners(path) : { keys: [], problems: [unsafe] };
-    const verdict = await verifySignedApp(value, keys, environment);
-    if (verdict.ok) return null;
-    const { code, message } = verdict.reason;
+    const result = await verifySignedApp(value, keys, environment);
+    if (result.ok) return null;
+    const { code, message } = result.reason;
     if (code !== 'no-signers' && code !== 'untrusted-key') return refuse('app-refused', message);
     return refuse(`app-${code}`, problems.length === 0 ? message : `${message} (${problems[0]})`);
   }
@@ -240,7 +240,7 @@ export class SignedApps {
 
   #carryOut(
     request: AppRequest,
-    admitted: Verdict<Admitted, OfferRefusal>,
+    admitted: Result<Admitted, OfferRefusal>,
     local: LocalApp | null,
     hear: Hear,
   ): RunningTask {

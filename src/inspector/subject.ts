@@ -1,6 +1,6 @@
 /** The subject of a page: a node in this process or in another one, or the trace of a simulation. */
 import type { LineStream } from '../operator/index.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import type { About } from './contract.ts';
 import type { FeedHub } from './feed/feed-hub.ts';
 import type { InspectedNode } from './inspected-node.ts';
@@ -23,7 +23,7 @@ export interface Subject {
 export interface RemoteNode {
   /** The node as it is now, and the rights of the operator's key. */
   describe(): Promise<Omit<About, 'contract' | 'now'>>;
-  openFeed(): Promise<Verdict<LineStream, Refusal>>;
+  openFeed(): Promise<Result<LineStream, Refusal>>;
 }
 
 export class NodeUnreachable extends Error {}

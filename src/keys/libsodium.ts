@@ -1,7 +1,7 @@
 /** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on each hop. */
 import { createRequire } from 'node:module';
 import { decodeHex } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import { type Ed25519Library, seedOf } from './ed25519-library.ts';
 
 interface Sodium {
@@ -14,15 +14,15 @@ const publicKeyBytes = 32;
 const secretKeyBytes = 64;
 const signatureBytes = 64;
 
-let loaded: Verdict<Ed25519Library, string> | null = null;
+let loaded: Result<Ed25519Library, string> | null = null;
 
 /** The library, or why this machine cannot load it. Tried once in the life of the process. */
-export function loadLibsodium(): Verdict<Ed25519Library, string> {
+export function loadLibsodium(): Result<Ed25519Library, string> {
   loaded ??= load();
   return loaded;
 }
 
-function load(): Verdict<Ed25519Library, string> {
+function load(): Result<Ed25519Library, string> {
   try {
     return { ok: true, value: libraryOf(createRequire(import.meta.url)('sodium-native') as Sodium) };
   } catch (error) {

@@ -2,7 +2,7 @@
 
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import type { AppHealth } from '../protocol/index.ts';
-import type { Json, ParamKind, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+import type { Json, ParamKind, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { ValueSource } from './settings/types.ts';
 
 /**
@@ -159,21 +159,21 @@ export interface MappingView extends Partial<ValueSource> {
 export interface AppsControl {
   /** Ascending by name. */
   list(): readonly AppSummary[];
-  show(app: string): Verdict<AppView, Refusal>;
-  diff(app: string): Promise<Verdict<AppDifferenceView, Refusal>>;
-  preview(definition: AppDefinition): Promise<Verdict<AppPreviewView, Refusal>>;
+  show(app: string): Result<AppView, Refusal>;
+  diff(app: string): Promise<Result<AppDifferenceView, Refusal>>;
+  preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
   /** Warnings about a definition that only this machine can give. */
   doubts?(definition: AppDefinition): readonly string[];
   /** Newest first. */
-  overwritten(app: string): Promise<Verdict<readonly OverwrittenView[], Refusal>>;
+  overwritten(app: string): Promise<Result<readonly OverwrittenView[], Refusal>>;
   /** Its text, without the values of secrets. */
-  overwrittenText(app: string, name: string): Promise<Verdict<string, Refusal>>;
+  overwrittenText(app: string, name: string): Promise<Result<string, Refusal>>;
   /** Refuses with `not_found` when the node is in no grove. */
-  mappings(): Verdict<readonly MappingView[], Refusal>;
+  mappings(): Result<readonly MappingView[], Refusal>;
   /** Resolves with the method's result and never rejects. Commands that it starts may still run. */
   ask(
     app: string,
     ask: AppAsk,
     actor: RequestActor,
-  ): Promise<Verdict<{ readonly [key: string]: Json }, Refusal>>;
+  ): Promise<Result<{ readonly [key: string]: Json }, Refusal>>;
 }

@@ -1,6 +1,6 @@
 /** One whole message over one half of a stream: how a request or an answer is read to its end, and written. */
 import { closeCodes } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import { ByteQueue } from '../transport/index.ts';
 import type { Stream } from '../transport/types.ts';
 import { writeChunkBytesMax } from './limits.ts';
@@ -10,7 +10,7 @@ export type BodyFailure = 'too_large' | 'too_slow' | 'aborted';
 
 export interface Body {
   /** All bytes that the other side sent, or the reason why some are missing. */
-  readonly received: Promise<Verdict<Uint8Array, BodyFailure>>;
+  readonly received: Promise<Result<Uint8Array, BodyFailure>>;
   /**
    * Queues everything, waiting for room as needed, and finishes our side. False: the stream broke off
    * or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
@@ -33,13 +33,13 @@ export function openBody(stream: Stream, options: BodyOptions): Body {
 }
 
 class StreamBody implements Body {
-  readonly received: Promise<Verdict<Uint8Array, BodyFailure>>;
+  readonly received: Promise<Result<Uint8Array, BodyFailure>>;
   readonly #stream: Stream;
   readonly #options: BodyOptions;
   readonly #deadline: unknown;
   readonly #arrived = new ByteQueue();
   /** Set until what is to be received is settled. */
-  #settle: ((verdict: Verdict<Uint8Array, BodyFailure>) => void) | null = null;
+  #settle: ((result: Result<Uint8Array, BodyFailure>) => void) | null = null;
   #broken = false;
   #peerEnded = false;
   #lingering: unknown;
@@ -110,9 +110,9 @@ class StreamBody implements Body {
   }
 
   /** Only the first call counts. */
-  #finish(verdict: Verdict<Uint8Array, BodyFailure>): void {
+  #finish(result: Result<Uint8Array, BodyFailure>): void {
     this.#options.timers.clearTimeout(this.#deadline);
-    this.#settle?.(verdict);
+    this.#settle?.(result);
     this.#settle = null;
     this.#arrived.take();
   }

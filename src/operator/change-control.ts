@@ -3,7 +3,7 @@
 import type { Finding } from '../apps/rules/index.ts';
 import type { ChangeProgress } from '../protocol/gossip/change-progress.ts';
 import type { Concern } from '../protocol/gossip/concerned-members.ts';
-import type { HistoryChange, Payload, Place, Refusal, RetryScope, Verdict } from '../protocol/types.ts';
+import type { HistoryChange, Payload, Place, Refusal, Result, RetryScope } from '../protocol/types.ts';
 
 export interface UnfollowedName {
   readonly name: string;
@@ -39,11 +39,11 @@ export interface ChangeControl {
    */
   retried(scope: RetryScope, before?: Payload): Promise<RetriedMembers>;
   /** Refused on a node that does not lead. */
-  restarted?(scope: RetryScope): Promise<Verdict<RestartedMembers, Refusal>>;
+  restarted?(scope: RetryScope): Promise<Result<RestartedMembers, Refusal>>;
   /** Whom these changes concern. Empty on a member, and while no app follows anything. */
   concerns(before: Payload, after: Payload, changes: readonly HistoryChange[]): readonly Concern[];
   /** How the change of this version stands. With `places`: the last change of one of these values up to that version. */
-  progress(seq: number, places?: readonly Place[]): Promise<Verdict<ChangeProgress, Refusal>>;
+  progress(seq: number, places?: readonly Place[]): Promise<Result<ChangeProgress, Refusal>>;
   /** Those of the names that no app is known to follow. Empty on a member, and while no app follows anything. */
   unfollowed(names: readonly string[]): readonly UnfollowedName[];
   /** A warning for each of these params that is empty in `payload` for a member that requires it. */

@@ -1,7 +1,7 @@
 /** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
 
 import { type Accepting, type Objections, standing } from '../protocol/index.ts';
-import type { Change, Json, Refusal, Verdict } from '../protocol/types.ts';
+import type { Change, Json, Refusal, Result } from '../protocol/types.ts';
 import type { ResultOf } from './contract/methods.ts';
 import type { Changed, Dismissed, Joined, MembersChanged } from './contract/results.ts';
 import type { GroveCommand } from './control.ts';
@@ -44,7 +44,7 @@ export async function change<Field extends string>(
   answered: readonly Field[],
   secretValues: readonly string[] = [],
   objections: Objections = [],
-): Promise<Verdict<SettledFields<Field> & Omit<Changed, 'seq'>, Refusal>> {
+): Promise<Result<SettledFields<Field> & Omit<Changed, 'seq'>, Refusal>> {
   const refusal = refuseGuarded(call, wanted, options, objections, secretValues);
   if (refusal !== null) return refusal;
   const { expect_seq, accept, force, request_id, message = '' } = options;
@@ -82,7 +82,7 @@ export async function execute<Field extends string>(
   call: Caller,
   command: GroveCommand,
   answered: readonly Field[],
-): Promise<Verdict<SettledFields<Field>, Refusal>> {
+): Promise<Result<SettledFields<Field>, Refusal>> {
   const outcome = await call.control.execute(command, call.actor);
   if (!outcome.ok) return outcome;
   const fields = Object.entries(outcome.value).filter(([name]) => answered.some((field) => field === name));

@@ -2,7 +2,7 @@
 
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes, isObject, longestArrivalMs, refusalOf } from '../protocol/index.ts';
-import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { openBody } from './body.ts';
@@ -23,7 +23,7 @@ export interface OperatorClient {
     method: string,
     params?: { readonly [key: string]: Json },
     actor?: RequestActor,
-  ): Promise<Verdict<Json, Refusal>>;
+  ): Promise<Result<Json, Refusal>>;
   /**
    * Events after `since` (null: only new ones), in order, until `close` is called or the connection ends.
    * `onEvent` gets each line as it is, gaps included. With `follow: false` only what the node has kept. One
@@ -33,9 +33,9 @@ export interface OperatorClient {
     since: string | null,
     onEvent: (event: EventLine) => void,
     options?: { readonly follow?: boolean },
-  ): Promise<Verdict<EventSubscription, Refusal>>;
+  ): Promise<Result<EventSubscription, Refusal>>;
   /** Opens the feed of one page. Throws as `request` does. */
-  openFeed?(): Promise<Verdict<LineStream, Refusal>>;
+  openFeed?(): Promise<Result<LineStream, Refusal>>;
   /** Resolves with the reason when the connection has closed. */
   readonly closed: Promise<OperatorError>;
   close(): void;
@@ -125,7 +125,7 @@ function clientOn(connection: Connection, options: Connected): Required<Operator
     user = undefined;
     return request(method, params, actor);
   };
-  async function openFeed(): Promise<Verdict<LineStream, Refusal>> {
+  async function openFeed(): Promise<Result<LineStream, Refusal>> {
     const arriving = new Promise<LineStream | null>((resolve) => {
       takeFeed = resolve;
     });
@@ -187,7 +187,7 @@ async function requestOn(
   request: { readonly method: string; readonly params: unknown },
   options: Connected,
   whyOver: WhyOver,
-): Promise<Verdict<Json, Refusal>> {
+): Promise<Result<Json, Refusal>> {
   // A join goes on while its payload arrives, which takes minutes on a slow line.
   const slowMs = request.method === '/grove/join' ? longestArrivalMs : 0;
   const deadlineMs = options.answerTimeoutMs ?? answerTimeoutMsDefault + slowMs;
@@ -225,7 +225,7 @@ async function lateReason(whyOver: WhyOver, options: Connected): Promise<Operato
 
 // i[impl client.answers]
 /** Checks the form of an answer, even though the node is authenticated. */
-export function parseAnswer(bytes: Uint8Array): Verdict<Json, Refusal> {
+export function parseAnswer(bytes: Uint8Array): Result<Json, Refusal> {
   const bad = (): OperatorError =>
     new OperatorError('bad_answer', 'the node answered with something else than an answer');
   let answer: unknown;

@@ -20,9 +20,9 @@ import type {
   Refusal,
   ReportedApps,
   RequestActor,
+  Result,
   Role,
   SealedValue,
-  Verdict,
 } from '../protocol/types.ts';
 import type { Diagnosis } from '../protocol/wire/diagnosis.ts';
 import type { AppsControl } from './app-control.ts';
@@ -360,16 +360,16 @@ export interface NodeControl extends TrialControl, SignersControl {
   readonly changes?: ChangeControl;
   readonly fleet?: FleetControl;
   /** On the leader: has a member run the `diagnose` command of an app. */
-  diagnose?(fingerprint: string, app: string): Promise<Verdict<Diagnosis, Refusal>>;
+  diagnose?(fingerprint: string, app: string): Promise<Result<Diagnosis, Refusal>>;
   /** Absent from controls that were written for an earlier release. */
   readonly recoveryKey?: RecoveryKeyControl;
   /** The problem `may-go-back` while an upgrade can still put earlier data back; else null. */
   wayBack?(): Problem | null;
   status(): GroveStatus;
   /** Each read refuses with `not_found` when the node is in no grove. */
-  members(): Verdict<readonly { fingerprint: string; label: string }[], Refusal>;
-  params(): Verdict<readonly ParamStatus[], Refusal>;
-  peers(): Verdict<readonly PeerStatus[], Refusal>;
+  members(): Result<readonly { fingerprint: string; label: string }[], Refusal>;
+  params(): Result<readonly ParamStatus[], Refusal>;
+  peers(): Result<readonly PeerStatus[], Refusal>;
   /** Answers outside a grove too. Times in its words are of the zone (an IANA name; default: the node's own). */
   rollout(timeZone?: string, failedParams?: readonly string[]): Rollout;
   /** The members of `rollout` that have these fingerprints. */
@@ -381,17 +381,17 @@ export interface NodeControl extends TrialControl, SignersControl {
   history(options: {
     readonly limit?: number;
     readonly beforeSeq?: number;
-  }): Promise<Verdict<readonly HistoryEntry[], Refusal>>;
+  }): Promise<Result<readonly HistoryEntry[], Refusal>>;
   /** Empty on a node that does not lead. */
-  undone(): Verdict<readonly UndoneVersion[], Refusal>;
+  undone(): Result<readonly UndoneVersion[], Refusal>;
   /** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
   payload(
     seq?: number | string,
-  ): Verdict<{ payload: Json; signature: string; leader_key: string | null }, Refusal>;
+  ): Result<{ payload: Json; signature: string; leader_key: string | null }, Refusal>;
   /** Like `payload`, as the typed view. */
-  version(seq?: number | string): Verdict<Payload, Refusal>;
+  version(seq?: number | string): Result<Payload, Refusal>;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
-  preview(change: Change, secretValues?: readonly string[]): Verdict<Payload | null, Refusal>;
+  preview(change: Change, secretValues?: readonly string[]): Result<Payload | null, Refusal>;
   /** What the publisher would object to `change`, whose preview is `after`. */
   objections?(change: Change, after: Payload | null): Objections;
   /** The text of a secret of this payload; null when this node cannot open it. It must reach no answer, event or log. */
@@ -408,7 +408,7 @@ export interface NodeControl extends TrialControl, SignersControl {
   execute(
     command: GroveCommand,
     actor: RequestActor,
-  ): Promise<Verdict<{ readonly [key: string]: Json }, Refusal>>;
+  ): Promise<Result<{ readonly [key: string]: Json }, Refusal>>;
   /**
    * Delivers events after `since` (null: only new ones; empty: everything that is kept), in order, until the returned function is called.
    * `deliver` returns false when the reader is full: it has taken that delivery and is given no other one until

@@ -1,12 +1,12 @@
 /** Finds the member that an operator named by label or fingerprint, for all methods and commands. */
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import type { Named } from '../text/index.ts';
 import type { NodeControl } from './control.ts';
 import { findNamed } from './find-named.ts';
 
 // i[impl grove.member-names]
 /** `text` is its label, its fingerprint, or the beginning of its fingerprint. */
-export function findMember(control: Pick<NodeControl, 'members'>, text: string): Verdict<Named, Refusal> {
+export function findMember(control: Pick<NodeControl, 'members'>, text: string): Result<Named, Refusal> {
   const members = control.members();
   return members.ok ? findNamed(text, members.value, '`members`') : members;
 }
@@ -16,7 +16,7 @@ export function findMember(control: Pick<NodeControl, 'members'>, text: string):
  * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A label means the member
  * that had it last, and not one that this member had replaced.
  */
-export function findRevoked(control: Pick<NodeControl, 'rollout'>, text: string): Verdict<Named, Refusal> {
+export function findRevoked(control: Pick<NodeControl, 'rollout'>, text: string): Result<Named, Refusal> {
   const revoked = control.rollout().members.filter(({ state }) => state === 'revoked');
   // The rollout lists the latest revocation first.
   const lastHolders = revoked.filter((one) => revoked.find((other) => isSameLabel(one, other)) === one);

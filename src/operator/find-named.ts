@@ -1,6 +1,6 @@
 /** Finds a member or a key by the name that an operator typed. The command line loads this file too, so it needs no schema. */
 import { printable, refuseField } from '../protocol/index.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import { findByName, type Named } from '../text/index.ts';
 import { refuse } from './errors.ts';
 
@@ -9,7 +9,7 @@ export function findNamed<Known extends Named>(
   text: string,
   known: readonly Known[],
   seeAlso: string,
-): Verdict<Known, Refusal> {
+): Result<Known, Refusal> {
   const found = findByName(text, known);
   if (found.ok) return found;
   const problem = printable(found.problem, problemCharactersMax);

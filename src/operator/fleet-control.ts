@@ -1,6 +1,6 @@
 /** What the members' reports say about their apps. The daemon implements it. */
 import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import type { FleetState } from '../text/fleet-words.ts';
 
 interface Named {
@@ -109,7 +109,7 @@ export interface FleetWanted {
 
 export interface FleetControl {
   /** Refused on a node that does not lead. */
-  apps(wanted: FleetWanted, showsOutput: boolean): Promise<Verdict<Fleet, Refusal>>;
+  apps(wanted: FleetWanted, showsOutput: boolean): Promise<Result<Fleet, Refusal>>;
   /** Null for a fingerprint that is no member's. */
   member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
 }

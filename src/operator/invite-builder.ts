@@ -9,7 +9,7 @@ import {
   parseNamedAddress,
   refusalOf,
 } from '../protocol/index.ts';
-import type { Json, Refusal, Verdict } from '../protocol/types.ts';
+import type { Json, Refusal, Result } from '../protocol/types.ts';
 import type { NodeControl, PeerStatus } from './control.ts';
 
 const ownAddressesMax = 8;
@@ -24,7 +24,7 @@ const earlyMembersMax = 3;
 export function buildInvite(
   node: { readonly control: NodeControl; dialableAddresses(): readonly string[] },
   invited?: string,
-): Verdict<Invite, Refusal> {
+): Result<Invite, Refusal> {
   const status = node.control.status();
   if (!status.is_member) return refusalOf('no-grove');
   const payload = node.control.payload();

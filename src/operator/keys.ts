@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { errorText } from '../protocol/index.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { type KeyLine, parseKeysFile, readKeysFile, replaceKeysFile, withoutKey } from './keys-file.ts';
 import { KeysWatch } from './keys-watch.ts';
@@ -44,9 +44,9 @@ export interface AuthorisedKeys {
   list(): readonly AuthorisedKey[];
   find(fingerprint: string): AuthorisedKey | null;
   /** With a role, a known key gets that role and label, and moves from the file to the database. */
-  authorise(key: StoredKey): Verdict<null, Refusal>;
+  authorise(key: StoredKey): Result<null, Refusal>;
   /** Removes the key from the database and from the file. */
-  revoke(fingerprint: string): Verdict<KeyLine, Refusal>;
+  revoke(fingerprint: string): Result<KeyLine, Refusal>;
   /** The authorised keys that came back with a restore, and that no operator has confirmed since. */
   unconfirmed(): readonly AuthorisedKey[];
   /** Confirms them. Idempotent. */
@@ -129,7 +129,7 @@ class KeyRing implements AuthorisedKeys {
   }
 
   // i[impl roles.change]
-  authorise(key: StoredKey): Verdict<null, Refusal> {
+  authorise(key: StoredKey): Result<null, Refusal> {
     const present = this.find(key.fingerprint);
     if (present !== null && key.role === undefined) {
       return refuse('already_installed', `this key is authorised already, as ${present.label}`);
@@ -148,7 +148,7 @@ class KeyRing implements AuthorisedKeys {
     return { ok: true, value: null };
   }
 
-  revoke(fingerprint: string): Verdict<KeyLine, Refusal> {
+  revoke(fingerprint: string): Result<KeyLine, Refusal> {
     this.#loadIfNew();
     const present = this.find(fingerprint);
     if (present === null)

@@ -1,7 +1,7 @@
 /** What a handler gets, and how it is tied to its entry in the contract. */
 
 import type * as z from 'zod';
-import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
 import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
 import type { Surroundings } from './contract/results.ts';
@@ -53,11 +53,11 @@ export interface MethodCall extends MethodNode {
 /** A call as its handler gets it. */
 type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
 
-export type MethodOutcome = Verdict<Json, Refusal>;
+export type MethodOutcome = Result<Json, Refusal>;
 
 /** For answers that are plain JSON, which their types do not express. */
-export function asJson(verdict: Verdict<unknown, Refusal>): MethodOutcome {
-  return verdict.ok ? { ok: true, value: verdict.value as Json } : verdict;
+export function asJson(result: Result<unknown, Refusal>): MethodOutcome {
+  return result.ok ? { ok: true, value: result.value as Json } : result;
 }
 
 export interface Method<Name extends string = string> {
@@ -66,16 +66,13 @@ export interface Method<Name extends string = string> {
 }
 
 /** Ties a handler to its entry in the contract. A result with a field that the contract lacks is no `Method`, and so does not compile. */
-export function implement<Name extends MethodName, Outcome extends Verdict<ResultOf<Name>, Refusal>>(
+export function implement<Name extends MethodName, Outcome extends Result<ResultOf<Name>, Refusal>>(
   name: Name,
   handle: (call: CompleteCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
 ): MethodUnless<Name, Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<ResultOf<Name>>>>;
 export function implement(
   name: MethodName,
-  handle: (
-    call: CompleteCall,
-    params: never,
-  ) => Verdict<unknown, Refusal> | Promise<Verdict<unknown, Refusal>>,
+  handle: (call: CompleteCall, params: never) => Result<unknown, Refusal> | Promise<Result<unknown, Refusal>>,
 ): unknown {
   return defineMethod<z.ZodType>(name, contract[name].params, async (call, params) =>
     asJson(await handle(call, params as never)),

@@ -1,7 +1,7 @@
 /** Reads a request: strict JSON, then the envelope. Each method checks its own `params`. */
 import * as z from 'zod';
 import { limitsOf, parseStrictJson, printable } from '../protocol/index.ts';
-import type { Json, Refusal, RequestActor, Verdict } from '../protocol/types.ts';
+import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import { refuse } from './errors.ts';
 import { ownWords } from './schema-words.ts';
 import { actorCharactersMax, actorSchema, refuseShape, userSchema } from './schemas.ts';
@@ -21,7 +21,7 @@ const envelopeSchema = z.strictObject({
 });
 
 // i[impl request.strict]
-export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Verdict<OperatorRequest, Refusal> {
+export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Result<OperatorRequest, Refusal> {
   const json = parseStrictJson(bytes, limitsOf(capacityBytes));
   if (!json.ok) return refuse('invalid_request', `the request is not strict JSON: ${json.reason.message}`);
   const envelope = envelopeSchema.safeParse(json.value, { error: ownWords });

@@ -1,6 +1,6 @@
 /** Which signing keys the members trust, by their reports. The daemon implements it. */
 import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
-import type { Refusal, Verdict } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 
 export interface NewestSigners extends ShownSigners {
   /** Of all keys, whatever their order and names. */
@@ -30,5 +30,5 @@ export interface GroveSigners {
 
 export interface SignersControl {
   /** Refused on a node that does not lead. */
-  signers?(): Verdict<GroveSigners, Refusal>;
+  signers?(): Result<GroveSigners, Refusal>;
 }

@@ -2,7 +2,7 @@
 
 import type { FailedValue, FirstWave, NextSteps } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
-import type { HistoryChange, Payload, Place, Refusal, Verdict, Wave, Widening } from '../protocol/types.ts';
+import type { HistoryChange, Payload, Place, Refusal, Result, Wave, Widening } from '../protocol/types.ts';
 
 /** These words are stable. */
 export type TrialState =
@@ -63,7 +63,7 @@ export interface TrialStatus extends NextSteps {
 /** The optional methods are those that a control written for 0.2.0 lacks. Its trials have one wave, and it remembers no failures. */
 export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
-  trial(id?: number): Promise<Verdict<TrialStatus | null, Refusal>>;
+  trial(id?: number): Promise<Result<TrialStatus | null, Refusal>>;
   trialOutputs?(trial: TrialStatus): NonNullable<TrialStatus['outputs']>;
   /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
   firstWave?(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
@@ -80,5 +80,5 @@ export interface TrialControl {
   /** Pauses the running trial if the key that began it may no longer publish. */
   recheckTrialKey?(mayPublish: (fingerprint: string) => boolean): void;
   /** @deprecated Use `firstWave`, which finds members for each level of a param. */
-  chooseTrialMembers(before: Payload, after: Payload, count: number): Verdict<readonly string[], Refusal>;
+  chooseTrialMembers(before: Payload, after: Payload, count: number): Result<readonly string[], Refusal>;
 }

@@ -3,7 +3,7 @@
  * text reveals only the length of its value, opens only for its own app and param, and stays valid after restarts
  * and upgrades.
  */
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 
 /** The param a value belongs to: a sealed text moved to another place does not open. */
 export interface SecretPlace {
@@ -30,6 +30,6 @@ export interface SecretFailure {
 
 export interface SecretBox {
   /** Plain ASCII text without white space. Two sealings of one value differ. */
-  seal(value: string, place: SecretPlace): Verdict<string, SecretFailure>;
-  open(sealed: string, place: SecretPlace): Verdict<string, SecretFailure>;
+  seal(value: string, place: SecretPlace): Result<string, SecretFailure>;
+  open(sealed: string, place: SecretPlace): Result<string, SecretFailure>;
 }

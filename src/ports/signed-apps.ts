@@ -1,7 +1,7 @@
 /** The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store. */
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import type { ReportedSigners } from '../protocol/signers/reported-signers.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 
 export interface OfferRefusal {
   /** The code of the member's problem. */
@@ -17,7 +17,7 @@ export interface OfferRefusal {
   readonly isUnanswered?: true;
 }
 
-export type OfferAnswer = Verdict<AppDefinition, OfferRefusal>;
+export type OfferAnswer = Result<AppDefinition, OfferRefusal>;
 
 export interface Offer {
   readonly app: string;

@@ -601,7 +601,7 @@ export interface RequestActor {
 }
 
 /** How a decision ends: a value, or a reason. Protocol functions return it instead of throwing. */
-export type Verdict<Value, Reason> =
+export type Result<Value, Reason> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly reason: Reason };
 

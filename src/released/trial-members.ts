@@ -2,7 +2,7 @@
 import { type NodeSystem, verdictsOf } from '../../actors/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { changedNames, likenessIn, refuseWithSteps, run, say, step } from '../protocol/index.ts';
-import type { Payload, Refusal, Verdict } from '../protocol/types.ts';
+import type { Payload, Refusal, Result } from '../protocol/types.ts';
 import { chooseMembers } from './exports/choose-members.ts';
 
 /** @deprecated Use `firstWave` of the node's control, which finds members for each level of a param. */
@@ -11,7 +11,7 @@ export function chooseTrialMembers(
   before: Payload,
   after: Payload,
   count: number,
-): Verdict<readonly string[], Refusal> {
+): Result<readonly string[], Refusal> {
   const [likenessBefore, likenessAfter] = [likenessIn(before), likenessIn(after)];
   const changes = new Map<string, readonly string[]>();
   const changedFor = (fp: string) => {

@@ -13,7 +13,7 @@ import {
   plainValue,
   printable,
 } from '../protocol/index.ts';
-import type { ParamKind, Payload, Place, Value, Verdict } from '../protocol/types.ts';
+import type { ParamKind, Payload, Place, Result, Value } from '../protocol/types.ts';
 import {
   type Found,
   type Named,
@@ -40,7 +40,7 @@ export interface PlanOptions extends SecretChoices {
   /** For a preview whose key may not compare secrets: none is read or sent. */
   readonly skipsSecrets?: boolean;
   /** The value, or why there is none, to end a sentence that begins with the param. */
-  readSource(source: ValueSource): Verdict<string, string>;
+  readSource(source: ValueSource): Result<string, string>;
 }
 
 /** Members are named by their fingerprints. */

@@ -5,7 +5,7 @@
  */
 import { createHash, createPublicKey, type KeyObject, sign } from 'node:crypto';
 import { keyOfSpki } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import type { ProvenKey } from './wire.ts';
 
 const sequence = 0x30;
@@ -52,7 +52,7 @@ export function selfSignedCertificate(privateKey: KeyObject, name: string): stri
 
 // t[impl identity.certificate-key]
 /** The key a peer's certificate carries, or why that key is refused. */
-export function keyOfCertificate(certificate: Uint8Array): Verdict<ProvenKey, string> {
+export function keyOfCertificate(certificate: Uint8Array): Result<ProvenKey, string> {
   const spki = subjectPublicKeyInfo(certificate);
   if (spki === null) return { ok: false, reason: 'the certificate is malformed' };
   const key = keyOfSpki(spki);

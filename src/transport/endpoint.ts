@@ -4,7 +4,7 @@
  */
 import type { DialFailure } from '../ports/transport.ts';
 import { assert, closeCodes } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import type { Carrier } from './carrier.ts';
 import { Dialler, shuttingDown } from './dialler.ts';
 import { EndpointCore } from './endpoint-core.ts';
@@ -232,7 +232,7 @@ class SharedEndpoint implements Endpoint {
 
 type QuicModule = typeof import('./quic/quic-carrier.ts');
 
-let loading: Promise<Verdict<QuicModule, string>> | null = null;
+let loading: Promise<Result<QuicModule, string>> | null = null;
 
 // t[impl carrier.optional]
 /**
@@ -240,12 +240,12 @@ let loading: Promise<Verdict<QuicModule, string>> | null = null;
  * so that programs without one do not need it.
  * Gives the carrier's code, or why this machine has no QUIC. Tried once in the life of the process.
  */
-export function loadQuic(): Promise<Verdict<QuicModule, string>> {
+export function loadQuic(): Promise<Result<QuicModule, string>> {
   loading ??= load();
   return loading;
 }
 
-async function load(): Promise<Verdict<QuicModule, string>> {
+async function load(): Promise<Result<QuicModule, string>> {
   try {
     await import('@matrixai/quic/native/index.js');
   } catch (error) {

@@ -4,7 +4,7 @@
  */
 import type { DialFailure } from '../ports/transport.ts';
 import { closeCodes, parseAddress } from '../protocol/index.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import { createEndpoint } from './endpoint.ts';
 import { createEphemeralIdentity } from './identity.ts';
 
@@ -15,14 +15,14 @@ export async function probeFingerprint(
   alpn: string,
   timeoutMs = 5_000,
   proxy?: string,
-): Promise<Verdict<string, DialFailure>> {
+): Promise<Result<string, DialFailure>> {
   const endpoint = await createEndpoint({
     identity: createEphemeralIdentity(),
     listen: [dialOnlyListen(address)],
     dialsOnly: true,
     proxy,
   });
-  const verdict = await new Promise<Verdict<string, DialFailure>>((resolve) => {
+  const result = await new Promise<Result<string, DialFailure>>((resolve) => {
     endpoint.dial(
       { alpn, address, fingerprint: null, timeoutMs },
       {
@@ -35,7 +35,7 @@ export async function probeFingerprint(
     );
   });
   await endpoint.close();
-  return verdict;
+  return result;
 }
 
 /** Where an endpoint that only dials `address` listens: any free port, of the family that is needed. */

@@ -3,7 +3,7 @@
  * directly, TCP by frames inside TLS. `CarriedConnection` behaves the same on both.
  */
 import type { LinkClosed } from '../ports/transport.ts';
-import type { Verdict } from '../protocol/types.ts';
+import type { Result } from '../protocol/types.ts';
 import type { CarrierName } from './types.ts';
 
 export interface WireEvents {
@@ -25,7 +25,7 @@ export interface ProvenKey {
 export interface WirePeer {
   readonly alpn: string;
   /** Or why the key is refused. */
-  readonly key: Verdict<ProvenKey, string>;
+  readonly key: Result<ProvenKey, string>;
 }
 
 /** The peer reset the stream or stopped reading it. The message contains the code. */

@@ -11,9 +11,9 @@ secretBoxContract('AES-256-GCM with a key file', () => openSecretBox(temporaryDi
 const place = { app: 'web', param: 'api-token' };
 
 function sealed(directory: string, value = 'hunter2'): string {
-  const verdict = openSecretBox(directory).seal(value, place);
-  if (!verdict.ok) throw new Error(verdict.reason.message);
-  return verdict.value;
+  const result = openSecretBox(directory).seal(value, place);
+  if (!result.ok) throw new Error(result.reason.message);
+  return result.value;
 }
 
 describe('the key file', () => {
@@ -50,8 +50,8 @@ describe('the key file', () => {
     const path = join(directory, secretKeyFileName);
     const text = sealed(directory);
     const kind = (): string => {
-      const verdict = openSecretBox(directory).open(text, place);
-      return verdict.ok ? 'opened' : verdict.reason.kind;
+      const result = openSecretBox(directory).open(text, place);
+      return result.ok ? 'opened' : result.reason.kind;
     };
     rmSync(path);
     expect(kind()).toBe('key_missing');

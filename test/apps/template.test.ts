@@ -29,14 +29,14 @@ const hostile = [
 ];
 
 function rendered(template: string, values: AppValues): string {
-  const verdict = renderTemplate(template, values);
-  if (!verdict.ok) throw new Error(`line ${verdict.reason.line}: ${verdict.reason.message}`);
-  return verdict.value.text;
+  const result = renderTemplate(template, values);
+  if (!result.ok) throw new Error(`line ${result.reason.line}: ${result.reason.message}`);
+  return result.value.text;
 }
 
 function refusal(template: string, values: AppValues): string {
-  const verdict = renderTemplate(template, values);
-  return verdict.ok ? 'rendered' : `${verdict.reason.kind} ${verdict.reason.line}: ${verdict.reason.message}`;
+  const result = renderTemplate(template, values);
+  return result.ok ? 'rendered' : `${result.reason.kind} ${result.reason.line}: ${result.reason.message}`;
 }
 
 describe('a template', () => {
@@ -63,13 +63,13 @@ describe('a template', () => {
   });
 
   it('returns the names of the params that the text contains', () => {
-    const verdict = renderTemplate('{{#a-a}}{{b-b}}{{/a-a}}{{^c-c}}{{d-d}}{{/c-c}}', {
+    const result = renderTemplate('{{#a-a}}{{b-b}}{{/a-a}}{{^c-c}}{{d-d}}{{/c-c}}', {
       'a-a': '1',
       'b-b': '2',
       'c-c': '3',
       'd-d': '4',
     });
-    expect(verdict).toEqual({
+    expect(result).toEqual({
       ok: true,
       value: { text: '2', used: ['b-b'], named: expect.arrayContaining(['b-b']) },
     });
@@ -207,14 +207,14 @@ describe('a value in a file', () => {
   it('is one variable of an environment file, or refused', () => {
     fc.assert(
       fc.property(texts, (value) => {
-        const verdict = renderTemplate('A=1\nVALUE={{v-v | env}}\nB=2\n', { 'v-v': value });
+        const result = renderTemplate('A=1\nVALUE={{v-v | env}}\nB=2\n', { 'v-v': value });
         // biome-ignore lint/suspicious/noControlCharactersInRegex: what must not be let through
         const breaks = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/.test(value);
-        expect(verdict.ok).toBe(!breaks);
-        if (!verdict.ok) return;
-        const script = `${verdict.value.text}printf %s "$A$B$VALUE"`;
+        expect(result.ok).toBe(!breaks);
+        if (!result.ok) return;
+        const script = `${result.value.text}printf %s "$A$B$VALUE"`;
         expect(execFileSync('/bin/sh', { input: script }).toString()).toBe(`12${value}`);
-        expect(verdict.value.text.split('\n')).toHaveLength(4);
+        expect(result.value.text.split('\n')).toHaveLength(4);
       }),
       { numRuns: 60 },
     );
@@ -242,6 +242,6 @@ describe('a value in a file', () => {
 });
 
 function refusalOr(template: string, value: string): string {
-  const verdict = renderTemplate(template, { 'v-v': value });
-  return verdict.ok ? verdict.value.text : verdict.reason.message;
+  const result = renderTemplate(template, { 'v-v': value });
+  return result.ok ? result.value.text : result.reason.message;
 }

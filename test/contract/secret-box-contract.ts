@@ -8,9 +8,9 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
     const place = { app: 'web', param: 'api-token' };
 
     const sealIn = (box: SecretBox, value: string): string => {
-      const verdict = box.seal(value, place);
-      if (!verdict.ok) throw new Error(verdict.reason.message);
-      return verdict.value;
+      const result = box.seal(value, place);
+      if (!result.ok) throw new Error(result.reason.message);
+      return result.value;
     };
 
     // i[verify app.secrets-at-rest]
@@ -52,15 +52,15 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
     it.each(['', 'hunter2', 's2.AAAAAAAA.AAAAAAAAAAAAAAAA.AAAAAAAAAAAAAAAAAAAAAAAA', 's1...', 's1'])(
       'does not take %j for a sealed text',
       (text) => {
-        const verdict = make().open(text, place);
-        expect(verdict).toMatchObject({ ok: false, reason: { kind: 'unknown_format' } });
+        const result = make().open(text, place);
+        expect(result).toMatchObject({ ok: false, reason: { kind: 'unknown_format' } });
       },
     );
 
     it('never shows the value in a refusal', () => {
       const box = make();
-      const verdict = box.open(sealIn(box, 'hunter2'), { app: 'web', param: 'other' });
-      expect(JSON.stringify(verdict)).not.toContain('hunter2');
+      const result = box.open(sealIn(box, 'hunter2'), { app: 'web', param: 'other' });
+      expect(JSON.stringify(result)).not.toContain('hunter2');
     });
   });
 }

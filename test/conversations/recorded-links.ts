@@ -67,9 +67,9 @@ function isOfReports(line: Uint8Array): boolean {
 }
 
 function messageText(bytes: Uint8Array, recording: Recording): string {
-  const verdict = parseMessage(bytes);
-  if (!verdict.ok) return `malformed: ${verdict.reason.detail}`;
-  const message = verdict.value;
+  const result = parseMessage(bytes);
+  if (!result.ok) return `malformed: ${result.reason.detail}`;
+  const message = result.value;
   switch (message.type) {
     case 'hello': {
       const { our_seq: seq, our_payload_hash: hash, push = 'unsaid', patches, grove_id } = message;

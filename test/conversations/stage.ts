@@ -183,9 +183,9 @@ export class Stage {
   }
 
   async #ask(name: string | undefined, request: (node: TestNode) => Promise<SettledRequest>): Promise<void> {
-    const verdict = await request(this.#running(name));
-    if (!verdict.ok) {
-      const { code, message } = verdict.reason;
+    const result = await request(this.#running(name));
+    if (!result.ok) {
+      const { code, message } = result.reason;
       this.#recording.note(`${name}: refused ${code}: ${message}`);
     }
   }

@@ -25,7 +25,7 @@ import {
   signAnswer,
   utf8Bytes,
 } from '../../src/protocol/index.ts';
-import type { Verdict } from '../../src/protocol/types.ts';
+import type { Result } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { withDatabase } from '../support/migrated-database.ts';
@@ -33,9 +33,9 @@ import { withDatabase } from '../support/migrated-database.ts';
 const closedPort = '127.0.0.1:1';
 const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 40_000, interval: 20 });
 
-function must<Value>(verdict: Verdict<Value, unknown>): Value {
-  if (!verdict.ok) throw new Error(JSON.stringify(verdict.reason));
-  return verdict.value;
+function must<Value>(result: Result<Value, unknown>): Value {
+  if (!result.ok) throw new Error(JSON.stringify(result.reason));
+  return result.value;
 }
 
 /** On TCP, where a closed port fails at once. */

@@ -18,8 +18,8 @@ const values = [
 ];
 
 function written(helper: string, value: string): string | null {
-  const verdict = renderTemplate(`{{value | ${helper}}}`, { value });
-  return verdict.ok ? verdict.value.text : null;
+  const result = renderTemplate(`{{value | ${helper}}}`, { value });
+  return result.ok ? result.value.text : null;
 }
 
 function json(program: string, ...words: readonly string[]) {
@@ -71,11 +71,11 @@ describe('a value in a .env file', () => {
   it.each([`\${HOME}`, 'a\\\\b', 'a\\', `it's "so"`, "it's $5", 'a\rb'])(
     'is refused, unshown: %j',
     (value) => {
-      const verdict = renderTemplate('{{value | dotenv}}', { value });
-      expect(verdict).toMatchObject({
+      const result = renderTemplate('{{value | dotenv}}', { value });
+      expect(result).toMatchObject({
         reason: { message: expect.stringContaining('readers of .env files disagree') },
       });
-      expect(JSON.stringify(verdict)).not.toContain(JSON.stringify(value).slice(1, -1));
+      expect(JSON.stringify(result)).not.toContain(JSON.stringify(value).slice(1, -1));
     },
   );
 });

@@ -37,9 +37,9 @@ const vector: Vector = JSON.parse(
 const signer = createPureSigner(vector.seed);
 
 function parsed() {
-  const verdict = parseStrictJson(new TextEncoder().encode(vector.written));
-  if (!verdict.ok || !isObject(verdict.value)) throw new Error('the vector must be readable');
-  return verdict.value;
+  const result = parseStrictJson(new TextEncoder().encode(vector.written));
+  if (!result.ok || !isObject(result.value)) throw new Error('the vector must be readable');
+  return result.value;
 }
 
 describe('the frozen payload', () => {
@@ -71,11 +71,8 @@ describe('the frozen payload', () => {
       groveId: null,
       canonicalBytes: digest.canonical.length,
     };
-    const verdict = validatePayload(parsed(), expectation);
-    expect(verdict.ok && verdict.value.members.map(({ label }) => label)).toEqual([
-      'clinic-1',
-      'Ōtautahi 🐑',
-    ]);
+    const result = validatePayload(parsed(), expectation);
+    expect(result.ok && result.value.members.map(({ label }) => label)).toEqual(['clinic-1', 'Ōtautahi 🐑']);
   });
 
   // g[verify message.version]

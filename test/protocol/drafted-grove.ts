@@ -56,9 +56,9 @@ export class Grove {
     const json = toJson(draft.value.payload);
     expect(unknownParts(json)).toEqual([]);
     const { grove_id: groveId, leader_fp: leaderFingerprint } = draft.value.payload;
-    const verdict = validatePayload(json, { groveId, leaderFingerprint, canonicalBytes: 1 });
-    if (!verdict.ok) throw new Error('a draft is valid');
-    this.payload = verdict.value;
+    const result = validatePayload(json, { groveId, leaderFingerprint, canonicalBytes: 1 });
+    if (!result.ok) throw new Error('a draft is valid');
+    this.payload = result.value;
     return 'published';
   }
 

@@ -211,8 +211,8 @@ describe('the certificate', () => {
         (at, value, length) => {
           const damaged = Buffer.from(raw.subarray(0, length));
           if (at < damaged.length) damaged[at] = value;
-          const verdict = keyOfCertificate(damaged);
-          return verdict.ok ? verdict.value.fingerprint.length === 64 : verdict.reason.length > 0;
+          const result = keyOfCertificate(damaged);
+          return result.ok ? result.value.fingerprint.length === 64 : result.reason.length > 0;
         },
       ),
     );

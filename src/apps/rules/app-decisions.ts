@@ -17,7 +17,7 @@
  */
 
 import { formatTimestamp, parseTimestamp, refuseWithSteps, run, say, step } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import {
   afterGoodFilesDrifted,
   cancelledDetail,
@@ -390,7 +390,7 @@ export function applyBrake(
   app: AppFacts,
   ask: AppAsk | null,
   nowMs: number,
-): Verdict<PhaseMove & Pick<AppFacts, 'hold'>, Refusal> {
+): Result<PhaseMove & Pick<AppFacts, 'hold'>, Refusal> {
   const { phase } = app;
   const { name } = app.definition;
   if (ask?.what === 'hold') {
@@ -453,6 +453,6 @@ function isOver({ until }: AppHold, nowMs: number): boolean {
   return until !== null && (parseTimestamp(until) ?? 0) <= nowMs;
 }
 
-function refuse(app: string, message: string): Verdict<never, Refusal> {
+function refuse(app: string, message: string): Result<never, Refusal> {
   return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
 }

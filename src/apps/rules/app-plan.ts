@@ -12,7 +12,7 @@ import {
   say,
   step,
 } from '../../protocol/index.ts';
-import type { ErrorCode, Json, Param, Refusal, Verdict } from '../../protocol/types.ts';
+import type { ErrorCode, Json, Param, Refusal, Result } from '../../protocol/types.ts';
 import { appValueProblem } from './app-safety.ts';
 import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
@@ -115,7 +115,7 @@ export function planChange(
   waiting: readonly WaitingValue[],
   request: AppRequestChange | null,
   more: AppPlan['values'] = [],
-): Verdict<AppPlan, Refusal> {
+): Result<AppPlan, Refusal> {
   const asked = request === null || request.kind === 'run' ? null : judgeRequest(app, request);
   const owed = request?.kind === 'run' ? 'run' : app.owed;
   if (asked !== null && !asked.ok) return asked;
@@ -237,7 +237,7 @@ function isUnreadable(held: Pick<HeldValue, 'unreadable'> | undefined): boolean 
 function judgeRequest(
   app: HeldApp,
   request: Exclude<AppRequestChange, { kind: 'run' }>,
-): Verdict<Wish | null, Refusal> {
+): Result<Wish | null, Refusal> {
   const name = request.kind === 'map' ? request.appParam : request.name;
   const param = app.definition.params.find((known) => known.name === name);
   const appName = app.definition.name;
@@ -272,7 +272,7 @@ function judgeRequest(
 function judgeMap(
   param: AppParam,
   { groveParam, groveValue }: Extract<AppRequestChange, { kind: 'map' }>,
-): Verdict<Wish | null, Refusal> {
+): Result<Wish | null, Refusal> {
   if (groveValue === null)
     return refuse('not_found', `the grove has no param ${groveParam}: set it on the leader first`, {
       name: groveParam,

@@ -1,6 +1,6 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import { type AppFacts, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
@@ -21,7 +21,7 @@ export interface DefinitionChange {
 }
 
 // g[impl apps.apply]
-export function changeDefinition(app: HeldApp, after: AppDefinition): Verdict<DefinitionChange, Refusal> {
+export function changeDefinition(app: HeldApp, after: AppDefinition): Result<DefinitionChange, Refusal> {
   const { definition: before, values, mappings } = app;
   const params = new Map(after.params.map((param) => [param.name, param]));
   const known = new Map(before.params.map((param) => [param.name, param]));
@@ -62,7 +62,7 @@ export function changeDefinition(app: HeldApp, after: AppDefinition): Verdict<De
 }
 
 // g[impl apps.secret-stays]
-function refuseReadable(app: string, name: string): Verdict<never, Refusal> {
+function refuseReadable(app: string, name: string): Result<never, Refusal> {
   const message = `${name} is a secret now, and everybody who sees the app could read its value if it were none: keep it one (kind: password, or secret: true), or run \`apps param unset ${app} ${name}\` first`;
   return { ok: false, reason: { code: 'requirements_invalid', message, details: { app, name } } };
 }

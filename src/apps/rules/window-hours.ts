@@ -5,7 +5,7 @@
  * an hour that comes twice is open twice.
  */
 import { isParamKind, isSecretKind } from '../../protocol/index.ts';
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 
 /** In minutes. `start` counts from Monday 00:00. */
 export type WindowHours = readonly { readonly start: number; readonly length: number }[];
@@ -29,7 +29,7 @@ export const alwaysOpen: WindowHours = [{ start: 0, length: weekMinutes }];
 /** `param`: null without a value. A reason ends a sentence that begins with the param's name, and never shows the value. */
 export function readWindow(
   param: { readonly kind: string; readonly value?: string } | null,
-): Verdict<WindowHours, string> {
+): Result<WindowHours, string> {
   if (param === null) return { ok: false, reason: 'has no value' };
   const { kind, value = '' } = param;
   if (isParamKind(kind) && isSecretKind(kind)) return { ok: false, reason: 'is a secret' };

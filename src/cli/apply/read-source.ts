@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { expandHome, readTextFile } from '../../files/index.ts';
 import { paramValueBytesMax } from '../../protocol/index.ts';
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 import type { ValueSource } from '../../settings/index.ts';
 import type { CtlIo } from '../context.ts';
 import { binaryRemedy } from '../read-input.ts';
@@ -12,7 +12,7 @@ const fileBytesMax = 4 * paramValueBytesMax + 2;
 
 // i[impl settings.secrets]
 /** Paths are relative to the folder of `settingsPath`; for `-`, standard input, that is the working directory. */
-export function readSource(io: CtlIo, settingsPath: string, source: ValueSource): Verdict<string, string> {
+export function readSource(io: CtlIo, settingsPath: string, source: ValueSource): Result<string, string> {
   if ('env' in source) {
     const value = io.env[source.env];
     return typeof value === 'string'

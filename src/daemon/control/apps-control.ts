@@ -21,7 +21,7 @@ import type {
   OperationRow,
 } from '../../ports/index.ts';
 import { formatTimestamp, refusalOf } from '../../protocol/index.ts';
-import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import { mappingViews } from './mapping-views.ts';
 import { ownSources, type Sources } from './own-values.ts';
 
@@ -78,8 +78,8 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
 
   async function ofApp<Value>(
     app: string,
-    read: (row: AppRow) => Promise<Verdict<Value, Refusal>>,
-  ): Promise<Verdict<Value, Refusal>> {
+    read: (row: AppRow) => Promise<Result<Value, Refusal>>,
+  ): Promise<Result<Value, Refusal>> {
     const row = apps.app(app);
     return row === null ? refusalOf('no-app', app) : read(row);
   }

@@ -10,7 +10,7 @@ import {
   refusalOf,
   refuse,
 } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { awaitFirstReports } from './older-programs.ts';
 
@@ -19,7 +19,7 @@ export async function diagnoseMember(
   parts: ControlSources,
   fingerprint: string,
   app: string,
-): Promise<Verdict<Diagnosis, Refusal>> {
+): Promise<Result<Diagnosis, Refusal>> {
   const { system, clock, ownFingerprint } = parts;
   if (system.standing?.role === 'follower') return refusalOf('not-leader', system.standing.leaderFingerprint);
   await awaitFirstReports(parts);

@@ -18,7 +18,7 @@ import {
   signedListProblem,
   signersText,
 } from '../../protocol/index.ts';
-import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
@@ -41,7 +41,7 @@ const states: readonly MemberSigners['state'][] = ['differs', 'unknown', 'curren
 const noKeys = reportedSigners({ serial: 0, keys: [] });
 
 // i[impl signers.compared]
-export function groveSigners(parts: ControlSources): Verdict<GroveSigners, Refusal> {
+export function groveSigners(parts: ControlSources): Result<GroveSigners, Refusal> {
   const payload = currentPayload(parts);
   if (payload === null) return refusalOf('no-grove');
   const { leader_fp } = payload;

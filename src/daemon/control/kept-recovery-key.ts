@@ -18,7 +18,7 @@ import {
   signerOfSeed,
   step,
 } from '../../protocol/index.ts';
-import type { Change, Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Change, Payload, Refusal, Result } from '../../protocol/types.ts';
 import { StoreError } from '../../store/index.ts';
 import type { NodeLog } from '../log.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -26,7 +26,7 @@ import { currentPayload } from './grove-view.ts';
 
 // g[impl terms.key-before-grant]
 /** The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk before a payload names it. */
-export function withRecoveryKey(parts: ControlSources, change: Change): Verdict<Change, Refusal> {
+export function withRecoveryKey(parts: ControlSources, change: Change): Result<Change, Refusal> {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
     return { ok: true, value: change };
   const payload = currentPayload(parts);

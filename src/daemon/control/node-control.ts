@@ -27,7 +27,7 @@ import {
   refuseField,
   shortFingerprint,
 } from '../../protocol/index.ts';
-import type { Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
 import { findProblems } from '../problems/problems.ts';
@@ -72,7 +72,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
   const named = new NamedRequests(system);
 
   /** Reads of a grove, refused outside one. */
-  function inGrove<Result>(read: (payload: Payload) => Result): Verdict<Result, Refusal> {
+  function inGrove<Value>(read: (payload: Payload) => Value): Result<Value, Refusal> {
     const payload = currentPayload(parts);
     return payload === null ? notMember : { ok: true, value: read(payload) };
   }
@@ -162,9 +162,9 @@ class NamedRequests {
     }
     const settled = start(requestId);
     this.#underWay.set(name, { requestId, settled });
-    const verdict = await settled;
+    const result = await settled;
     this.#underWay.delete(name);
-    return verdict;
+    return result;
   }
 
   /** The withdrawn request also gets its own answer: refused, or done if the publish finished first. */

@@ -2,7 +2,7 @@
 import { type GroveCommand, type NodeControl, type ResultOf, refuse } from '../../operator/index.ts';
 import type { Invite } from '../../protocol/index.ts';
 import { errorText } from '../../protocol/index.ts';
-import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import type { DefaultListening } from '../default-listening.ts';
 import { type AskingNode, askWithToken } from '../enrol-node.ts';
 
@@ -20,7 +20,7 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
   /** Joins that overlap share one move of the listening address, so the last of them settles it. */
   let overlapping: { count: number; succeeded: boolean; readonly groveBefore: string | null } | null = null;
 
-  async function inviteFor({ invite, secret, instead }: Join): Promise<Verdict<Invite, Refusal>> {
+  async function inviteFor({ invite, secret, instead }: Join): Promise<Result<Invite, Refusal>> {
     const status = control.status();
     const isNewcomer = !status.is_member || (instead === true && status.grove_id !== invite.grove_id);
     // The supervisor refuses a member of another grove, which must not open a port or use up the token.
@@ -39,8 +39,8 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     );
   }
 
-  function inviteUnlessWithdrawn(join: Join): Promise<Verdict<Invite, Refusal>> {
-    return new Promise<Verdict<Invite, Refusal>>((resolve, reject) => {
+  function inviteUnlessWithdrawn(join: Join): Promise<Result<Invite, Refusal>> {
+    return new Promise<Result<Invite, Refusal>>((resolve, reject) => {
       withdrawals.set(join.requestId, () =>
         resolve(refuse('requirements_invalid', 'the join was withdrawn', { withdrawn: true })),
       );

@@ -17,7 +17,7 @@ import {
   refusalOf,
   troublesToRetry,
 } from '../../protocol/index.ts';
-import type { Payload, Refusal, RetryScope, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result, RetryScope } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { awaitFirstReports } from './older-programs.ts';
@@ -72,7 +72,7 @@ const notWorkingCodes: readonly string[] = [
 export async function restartedMembers(
   parts: ControlSources,
   scope: RetryScope,
-): Promise<Verdict<RestartedMembers, Refusal>> {
+): Promise<Result<RestartedMembers, Refusal>> {
   const { standing } = parts.system;
   if (standing?.role === 'follower') return refusalOf('not-leader', standing.leaderFingerprint);
   await awaitFirstReports(parts);

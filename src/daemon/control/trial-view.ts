@@ -19,7 +19,7 @@ import {
   run,
   triedNames,
 } from '../../protocol/index.ts';
-import type { Payload, Refusal, Trial, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result, Trial } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { receivedMsOf } from './history-cache.ts';
@@ -33,7 +33,7 @@ type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFing
 export async function trialStatusOf(
   parts: TrialSources,
   id?: number,
-): Promise<Verdict<TrialStatus | null, Refusal>> {
+): Promise<Result<TrialStatus | null, Refusal>> {
   const before = currentPayload(parts);
   const runs = ({ trial }: Payload) => trial !== undefined && trial.id === (id ?? trial.id);
   const ended = before === null || runs(before) ? null : await lastEnded(parts, before, id);

@@ -11,7 +11,7 @@ import {
   shortHash,
   type UndoneValue,
 } from '../../protocol/index.ts';
-import type { Change, Json, Member, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Change, Json, Member, Refusal, Result } from '../../protocol/types.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
 import { dismissLoss } from './storage.ts';
@@ -115,8 +115,8 @@ function lostChanges(version: UndoneVersion, leader: string): LostChanges {
 export async function dismissUndone(
   parts: ControlSources,
   name: string,
-  publish: (change: Change) => Promise<Verdict<unknown, Refusal>>,
-): Promise<Verdict<{ readonly [key: string]: Json }, Refusal>> {
+  publish: (change: Change) => Promise<Result<unknown, Refusal>>,
+): Promise<Result<{ readonly [key: string]: Json }, Refusal>> {
   const { system, store } = parts;
   const { standing } = system;
   if (standing !== null && standing.role !== 'leader') {

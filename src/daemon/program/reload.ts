@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ResultOf } from '../../operator/index.ts';
 import { type MethodOutcome, refuse } from '../../operator/index.ts';
-import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Json, Refusal, Result } from '../../protocol/types.ts';
 import type { NodeLog } from '../log.ts';
 import type { ReloadableNode } from '../node.ts';
 import { settingRows, valueIn } from '../settings-table.ts';
@@ -52,7 +52,7 @@ export class ConfigurationReload {
     }
   }
 
-  async #reload(node: ReloadableNode): Promise<Verdict<ResultOf<'/server/reload'>, Refusal>> {
+  async #reload(node: ReloadableNode): Promise<Result<ResultOf<'/server/reload'>, Refusal>> {
     const { read, log } = this.#options;
     const configuration = read();
     const { warnings, logLevel, appsDir = null } = configuration;

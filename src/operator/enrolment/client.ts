@@ -18,7 +18,7 @@ import {
   sealEnrolment,
   utf8Bytes,
 } from '../../protocol/index.ts';
-import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Json, Refusal, Result } from '../../protocol/types.ts';
 import type { Endpoint } from '../../transport/types.ts';
 import { connectOver, parseAnswer } from '../client.ts';
 import { NotOfferedError, OperatorError } from '../operator-error.ts';
@@ -65,7 +65,7 @@ const gateIsShut = {
 
 // g[impl enrolment.pinned]
 /** Tries the addresses of the token one after the other. Rejects only when `machineId` throws. */
-export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled, EnrolmentFailure>> {
+export async function askToEnrol(options: AskOptions): Promise<Result<Enrolled, EnrolmentFailure>> {
   const { invite } = options.token;
   const failures: OperatorError[] = [];
   for (const { address, fingerprint } of invitersOf(invite)) {
@@ -79,7 +79,7 @@ export async function askToEnrol(options: AskOptions): Promise<Verdict<Enrolled,
 }
 
 /** The leader's answer, or why an address gave none. Null: this machine cannot seal a request. */
-type Asked = Verdict<Enrolled, EnrolmentFailure> | OperatorError | null;
+type Asked = Result<Enrolled, EnrolmentFailure> | OperatorError | null;
 
 async function askLeader(address: string, options: AskOptions): Promise<Asked> {
   try {
@@ -111,7 +111,7 @@ async function askMember(address: string, options: AskOptions): Promise<Asked> {
 }
 
 interface Answered {
-  readonly answer: Verdict<Json, Refusal>;
+  readonly answer: Result<Json, Refusal>;
   /** Of the node that was asked, as its handshake proved it. */
   readonly fingerprint: string;
 }

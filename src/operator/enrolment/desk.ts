@@ -17,7 +17,7 @@ import {
   shortFingerprint,
   tooOldForCapacity,
 } from '../../protocol/index.ts';
-import type { Change, Payload, Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Change, Payload, Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import type { ListedToken, RefusedMachine } from '../contract/results.ts';
 import type { PeerStatus } from '../control.ts';
 import { refuse } from '../errors.ts';
@@ -51,20 +51,20 @@ export interface DeskControl {
         readonly grove_id: string;
         readonly leader_fp: string;
       };
-  members(): Verdict<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
-  peers(): Verdict<
+  members(): Result<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
+  peers(): Result<
     readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
     Refusal
   >;
   /** Needed for that list, and for tokens with groups. */
-  version?(): Verdict<Payload, Refusal>;
+  version?(): Result<Payload, Refusal>;
 }
 
 export interface EnrolmentDeskOptions {
   readonly store: EnrolmentStore;
   readonly control: DeskControl;
   /** Calls `done` once, when the change is published or refused. No promise, because the simulation runs without the event loop. */
-  publish(change: Change, actor: RequestActor, done: (outcome: Verdict<unknown, Refusal>) => void): void;
+  publish(change: Change, actor: RequestActor, done: (outcome: Result<unknown, Refusal>) => void): void;
   readonly timers: Timers;
   /** Wall-clock time in milliseconds. */
   now(): number;
@@ -77,7 +77,7 @@ export interface EnrolmentDeskOptions {
   /** Whether the grove removed this member. */
   wasRevoked(fingerprint: string): boolean;
   /** What a new member dials. */
-  invite(): Verdict<Invite, Refusal>;
+  invite(): Result<Invite, Refusal>;
 }
 
 export interface NewToken {
@@ -92,7 +92,7 @@ export interface Admission {
   readonly invite: Invite;
 }
 
-type AdmissionVerdict = Verdict<Admission, Refusal>;
+type AdmissionResult = Result<Admission, Refusal>;
 
 type TokenVerdict = { readonly token: StoredToken } | { readonly reason: Refusal };
 
@@ -109,7 +109,7 @@ export interface Machine {
 }
 
 interface Applicant extends Machine {
-  readonly answer: (verdict: AdmissionVerdict) => void;
+  readonly answer: (result: AdmissionResult) => void;
 }
 
 type CompleteOptions = EnrolmentDeskOptions & {
@@ -191,7 +191,7 @@ export class EnrolmentDesk {
     expiresSeconds,
     labelPrefix,
     groups = [],
-  }: NewToken): Verdict<TokenView & { token: string }, Refusal> {
+  }: NewToken): Result<TokenView & { token: string }, Refusal> {
     const { control, now, randomBytes: random = randomBytes } = this.#options;
     const leading = this.#leading();
     if (!leading.ok) return leading;
@@ -383,7 +383,7 @@ export class EnrolmentDesk {
   #noteUnfitting(
     { hash, groups = [] }: StoredToken,
     applicants: readonly Applicant[],
-    outcome: Verdict<unknown, Refusal>,
+    outcome: Result<unknown, Refusal>,
   ): void {
     if (outcome.ok || (outcome.reason.details?.cap_bytes ?? outcome.reason.details?.values_max) === undefined)
       return;
@@ -407,7 +407,7 @@ export class EnrolmentDesk {
   #answer(
     hash: string,
     applicants: readonly Applicant[],
-    outcome: Verdict<unknown, Refusal>,
+    outcome: Result<unknown, Refusal>,
     groupsLeftOut: readonly string[],
   ): void {
     const { store, control } = this.#options;
@@ -447,7 +447,7 @@ export class EnrolmentDesk {
     return members.ok ? members.value.find((member) => member.fingerprint === fingerprint)?.label : undefined;
   }
 
-  #admission(label: string): AdmissionVerdict {
+  #admission(label: string): AdmissionResult {
     const invite = this.#options.invite();
     return invite.ok ? { ok: true, value: { label, invite: invite.value } } : invite;
   }
@@ -457,7 +457,7 @@ export class EnrolmentDesk {
   }
 
   /** The id of the grove that this node leads. */
-  #leading(): Verdict<string, Refusal> {
+  #leading(): Result<string, Refusal> {
     const status = this.#options.control.status();
     if (status.is_member && status.role === 'leader') return { ok: true, value: status.grove_id };
     return refuse(

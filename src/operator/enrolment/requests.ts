@@ -11,7 +11,7 @@ import {
   printable,
   shortFingerprint,
 } from '../../protocol/index.ts';
-import type { Json, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Json, Refusal, Result } from '../../protocol/types.ts';
 import type { Connection, Stream } from '../../transport/types.ts';
 import { openBody } from '../body.ts';
 import { refuse } from '../errors.ts';
@@ -22,7 +22,7 @@ import { enrolmentLimits } from './limits.ts';
 export const enrolMethod = '/enrol';
 export const machineIdBytes = 16;
 
-export type Outcome = Verdict<Json, Refusal>;
+export type Outcome = Result<Json, Refusal>;
 
 export const malformed = refuse('invalid_request', 'this is no request for enrolment');
 
@@ -112,7 +112,7 @@ export async function askDesk(
   if (!request.success) return malformed;
   const { secret, host, machine, features } = request.data;
   const name = printable(host, enrolmentLimits.hostCharactersMax) || shortFingerprint(fingerprint);
-  const admitted = await new Promise<Verdict<Admission, Refusal>>((answer) =>
+  const admitted = await new Promise<Result<Admission, Refusal>>((answer) =>
     desk.enrol(
       secret,
       { fingerprint, host: name, machineId: machine, from, isOlder: !features.includes(capacityFeature) },

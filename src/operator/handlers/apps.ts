@@ -4,7 +4,7 @@ import { definitionDoubts, definitionToJson, parseDefinitionFile, resolveApp } f
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import { boundValueProblem, withKnownFields } from '../../apps/rules/index.ts';
 import { memberLabelName, problemOf } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
 import { describeProblems, type FileProblem, shownPath } from '../../text/yaml/index.ts';
 import type { AppView } from '../app-control.ts';
@@ -33,7 +33,7 @@ export const appsMethods = [
     const { definition, warnings } = file;
     if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
     const left = filesLeft(call.control.apps.show(definition.name), definition);
-    const outcome: Verdict<ResultOf<'/apps/apply'>, Refusal> = dry_run
+    const outcome: Result<ResultOf<'/apps/apply'>, Refusal> = dry_run
       ? await call.control.apps.preview(definition)
       : await ask(call, definition.name, { what: 'apply', definition }, applied);
     return withWarnings(call, outcome, definition, placed(warnings), left);
@@ -91,7 +91,7 @@ async function create<Field extends keyof Settled>(
   definition: AppDefinition,
   answered: readonly Field[],
   doubts: readonly string[],
-): Promise<Verdict<Pick<Settled, Field> & Warned, Refusal>> {
+): Promise<Result<Pick<Settled, Field> & Warned, Refusal>> {
   if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
   const created = await ask(call, definition.name, { what: 'create', definition }, answered);
   return withWarnings(call, created, definition, doubts);
@@ -120,11 +120,11 @@ function unplacedDoubts(definition: AppDefinition): readonly string[] {
 /** Adds warnings about the parts of a definition that will probably not work as their author meant. */
 function withWarnings<Value extends object>(
   call: MethodCall,
-  outcome: Verdict<Value, Refusal>,
+  outcome: Result<Value, Refusal>,
   definition: AppDefinition,
   doubts: readonly string[],
   more: readonly string[] = [],
-): Verdict<Value & Warned, Refusal> {
+): Result<Value & Warned, Refusal> {
   const warnings = [
     ...more,
     ...call.control.apps.doubts(definition),
@@ -169,7 +169,7 @@ function falseSections({ control }: MethodCall, definition: AppDefinition): read
 
 // g[impl apps.left-file]
 /** A file that the new definition lacks goes on to be read by whatever read it. */
-function filesLeft(before: Verdict<AppView, Refusal>, { name, render }: AppDefinition): readonly string[] {
+function filesLeft(before: Result<AppView, Refusal>, { name, render }: AppDefinition): readonly string[] {
   const targets = before.ok ? before.value.definition.render.map(({ target }) => target) : [];
   return targets
     .filter((path) => !render.some(({ target }) => target === path))
@@ -184,7 +184,7 @@ async function ask<Field extends keyof Settled>(
   app: string,
   wanted: AppAsk,
   answered: readonly Field[],
-): Promise<Verdict<Pick<Settled, Field>, Refusal>> {
+): Promise<Result<Pick<Settled, Field>, Refusal>> {
   const outcome = await call.control.apps.ask(app, wanted, call.actor);
   if (!outcome.ok) return outcome;
   const fields = Object.entries(outcome.value).filter(([name]) => answered.some((field) => field === name));

@@ -10,7 +10,7 @@ import {
   refuseField,
   roomUseOf,
 } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { change, execute, joined, membership, numbered } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -34,7 +34,7 @@ const joinMethod = implement('/grove/join', async (call, params) => {
 
 // i[impl grove.join]
 /** The text of a token or an invite, or an invite in three fields. */
-function wayInOf(params: ParamsOf<'/grove/join'>): Verdict<{ invite: Invite; secret?: string }, Refusal> {
+function wayInOf(params: ParamsOf<'/grove/join'>): Result<{ invite: Invite; secret?: string }, Refusal> {
   const { invite, address, inviter_fp, leader_fp } = params;
   if (invite !== undefined) {
     const other = Object.keys({ address, inviter_fp, leader_fp }).find((field) => field in params);
@@ -122,7 +122,7 @@ export const groveMethods = [
 
 // g[impl dial.told]
 /** A member or, on a node that may have missed versions, a hub that only those versions list. */
-function findPeer({ control }: MethodCall, name: string): Verdict<{ readonly fingerprint: string }, Refusal> {
+function findPeer({ control }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(control, name);
   if (member.ok || member.reason.code !== 'not_found') return member;
   const [status, peers] = [control.status(), control.peers()];

@@ -1,7 +1,7 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
 
 import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../protocol/index.ts';
-import type { Member, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Member, Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
 import { change, counted, execute } from '../change.ts';
@@ -82,7 +82,7 @@ const inviteMethod = implement(
 );
 
 /** A name that fits two is refused: the operator has to say which. */
-function isUnclear(found: Verdict<unknown, Refusal>): boolean {
+function isUnclear(found: Result<unknown, Refusal>): boolean {
   return !found.ok && found.reason.code === 'invalid_request';
 }
 

@@ -1,5 +1,5 @@
 /** `/server/…`: the node itself. */
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import { entries } from '../contract/methods.ts';
 import type { DebugReport, Reloaded } from '../contract/results.ts';
 import { auditLinesDefault } from '../limits.ts';
@@ -59,6 +59,6 @@ export const serverMethods = [
       const summary = 'read the configuration again';
       call.control.record({ method: '/server/reload', summary, actor: call.actor });
     }
-    return outcome as Verdict<Reloaded, Refusal>;
+    return outcome as Result<Reloaded, Refusal>;
   }),
 ] satisfies Method[];

@@ -1,5 +1,5 @@
 /** `/grove/export` and `/grove/apply-file`: the params file for clients that cannot read or write one themselves, such as the page. */
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 import {
   changeWarnings,
   choicesProblem,
@@ -76,7 +76,7 @@ export const settingsFileMethods = [
 ] satisfies Method[];
 
 /** A key that may only publish must not get at the files and variables of the node's machine. */
-function refuseSource(): Verdict<string, string> {
+function refuseSource(): Result<string, string> {
   return {
     ok: false,
     reason: 'names a file or a variable, which only the command line reads: run `seedling-ctl apply`',

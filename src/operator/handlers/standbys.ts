@@ -8,7 +8,7 @@ import {
   usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
-import type { Change, Json, Refusal, Succession, Verdict } from '../../protocol/types.ts';
+import type { Change, Json, Refusal, Result, Succession } from '../../protocol/types.ts';
 import type { Named } from '../../text/index.ts';
 import { change, numbered } from '../change.ts';
 import type { Changed } from '../contract/results.ts';
@@ -71,7 +71,7 @@ async function aboutMember(
   member: string,
   options: Options,
   wanted: (fingerprint: string) => Change,
-): Promise<Verdict<Changed, Refusal>> {
+): Promise<Result<Changed, Refusal>> {
   const found = findMember(call.control, member);
   if (!found.ok) return found;
   const asked = wanted(found.value.fingerprint);
@@ -141,7 +141,7 @@ function grantsLead(asked: Change): boolean {
 
 function successionOf({
   control,
-}: MethodCall): Verdict<{ readonly leader: string; readonly fields: Succession }, Refusal> {
+}: MethodCall): Result<{ readonly leader: string; readonly fields: Succession }, Refusal> {
   const held = control.payload();
   if (!held.ok) return held;
   const payload = held.value.payload as { readonly [key: string]: Json };

@@ -16,7 +16,7 @@ import {
   usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
-import type { Refusal, Verdict } from '../../protocol/types.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
 import { refuse } from '../errors.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { tokenNotes } from '../secret-readers.ts';
@@ -97,7 +97,7 @@ async function checkGroups(
   { control }: MethodCall,
   named: readonly string[],
   accepting: Accepting,
-): Promise<Verdict<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
+): Promise<Result<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
   const older = named.length === 0 ? [] : await control.olderMembers();
   const held = control.version();
   // Outside a grove the desk has the refusal.

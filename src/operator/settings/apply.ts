@@ -13,7 +13,7 @@ import {
   placeOf,
   refuseField,
 } from '../../protocol/index.ts';
-import type { ParamKind, Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { ParamKind, Payload, Place, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import { standInProblem } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/params.ts';
@@ -35,7 +35,7 @@ type GivenValue = NonNullable<SettingsRequest['set']>[number];
 export async function applySettings(
   call: Caller,
   request: SettingsRequest,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const unmarked = request.dry_run === undefined ? request.set?.find(isUnmarkedSecret) : undefined;
@@ -64,7 +64,7 @@ export async function applySettings(
   return { ok: true, value: { ...published.value, ...(notes.length === 0 ? {} : { notes }) } };
 }
 
-export async function setParam(call: Caller, request: SetRequest): Promise<Verdict<ParamPublished, Refusal>> {
+export async function setParam(call: Caller, request: SetRequest): Promise<Result<ParamPublished, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const planned = planEdit(held.value, { set: [request] });
@@ -96,7 +96,7 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Verdi
 export async function unsetParam(
   call: Caller,
   { name, on, ...options }: UnsetRequest,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const planned = planEdit(held.value, { unset: [{ name, on }] });
@@ -109,7 +109,7 @@ async function publishOne(
   held: Payload,
   planned: PlannedEdit,
   options: SettingsOptions,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const { set = [], secrets = [], unset = [] } = planned.edit;
   const places = byPlace<Place>([...set, ...secrets, ...unset]);
   const leads = held.leader_fp === call.control.ownFingerprint;
@@ -139,7 +139,7 @@ function planEdit(
     dry_run,
   }: Omit<SettingsRequest, 'set'> & { readonly set?: readonly GivenValue[] | undefined },
   keptGroups: readonly string[] = [],
-): Verdict<PlannedEdit, Refusal> {
+): Result<PlannedEdit, Refusal> {
   const names = new Names(held);
   const lists = new Map<string, readonly string[]>();
   for (const group of groups ?? []) {
@@ -188,11 +188,7 @@ function planEdit(
 }
 
 // i[impl grove.secrets]
-function planValues(
-  held: Payload,
-  names: Names,
-  given: readonly GivenValue[],
-): Verdict<PlannedEdit, Refusal> {
+function planValues(held: Payload, names: Names, given: readonly GivenValue[]): Result<PlannedEdit, Refusal> {
   const set: NonNullable<SettingsEdit['set']>[number][] = [];
   const secrets: NonNullable<SettingsEdit['secrets']>[number][] = [];
   const secretValues: string[] = [];

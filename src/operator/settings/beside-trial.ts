@@ -13,7 +13,7 @@ import {
   placeKey,
   plainValue,
 } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, SecretEdit, Trial, Value, Verdict } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result, SecretEdit, Trial, Value } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import { placesOnHold, withLeftOut } from './left-out.ts';
 import { wantedMembers } from './plan-trial.ts';
@@ -29,7 +29,7 @@ export async function publishBesideTrial(
   held: Payload,
   planned: PlannedEdit,
   given: SettingsOptions,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const { trial } = held;
   if (trial === undefined) return publishSettings(call, held, planned, given);
   const guess = refuseGuesses(call, planned.edit);
@@ -141,7 +141,7 @@ async function previewAfterTrial(
   { id }: Trial,
   rest: PlannedEdit,
   accepting: Accepting,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const previewed = await publishSettings(
     call,
     held,

@@ -1,7 +1,7 @@
 /** The methods about params and groups as typed functions, for a program that runs a node inside itself. */
 
 import type * as z from 'zod';
-import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import {
   contract,
@@ -32,7 +32,7 @@ export type {
   ValuesRequest,
 } from '../contract/params.ts';
 
-type Answer<Name extends MethodName> = Verdict<ResultOf<Name>, Refusal>;
+type Answer<Name extends MethodName> = Result<ResultOf<Name>, Refusal>;
 
 /**
  * Each function takes the parameters of its operator method and gives that method's answer. Members are named by label or
@@ -43,7 +43,7 @@ export interface GroveSettings {
   /** This node's values, or with `on` those of a member or a group. */
   params(request?: ParamsOf<'/grove/params'>): Answer<'/grove/params'>;
   /** The text of this node's value of a secret, which `params` leaves empty. No operator method gives it. */
-  secret?(name: string): Verdict<string, Refusal>;
+  secret?(name: string): Result<string, Refusal>;
   /** The values of all levels. */
   values(request?: ParamsOf<'/grove/values'>): Answer<'/grove/values'>;
   set(request: RequestOf<'/grove/params/set'>, actor: RequestActor): Promise<Answer<'/grove/params/set'>>;
@@ -132,7 +132,7 @@ export function settingsOf(given: NodeControl): Required<GroveSettings> {
 /** The schema is built at the first request, because schemas take memory. */
 function parserOf<Name extends MethodName>(
   name: Name,
-): (request: unknown) => Verdict<ParamsOf<Name>, Refusal> {
+): (request: unknown) => Result<ParamsOf<Name>, Refusal> {
   let built: z.ZodType | null = null;
   return (request) => {
     built ??= contract[name].params();

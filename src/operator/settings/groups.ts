@@ -1,7 +1,7 @@
 /** Changes who is in a group. */
 
 import { groupsOf, refuseField } from '../../protocol/index.ts';
-import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -14,7 +14,7 @@ import { namedMember } from './views.ts';
 
 // i[impl settings.group-add]
 /** Makes the group if it is missing. */
-export async function addToGroup(call: Caller, request: GroupRequest): Promise<Verdict<Published, Refusal>> {
+export async function addToGroup(call: Caller, request: GroupRequest): Promise<Result<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const names = new Names(held.value);
@@ -39,7 +39,7 @@ export function misspeltGroupNotes({ groups = [] }: Payload, group: string): rea
 export async function removeFromGroup(
   call: Caller,
   request: GroupRequest,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const names = new Names(held.value);
@@ -64,7 +64,7 @@ export async function removeFromGroup(
 export async function moveBetweenGroups(
   call: Caller,
   request: ParamsOf<'/grove/groups/move'>,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const names = new Names(held.value);

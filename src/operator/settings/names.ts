@@ -1,6 +1,6 @@
 /** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
 import { printable } from '../../protocol/index.ts';
-import type { Payload, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { didYouMean, type Named, plainLabel } from '../../text/index.ts';
 import { refuse } from '../errors.ts';
 import { findNamed } from '../find-named.ts';
@@ -21,7 +21,7 @@ export class Names {
   }
 
   /** The name of a group that exists, or that `spellGroup` has seen. */
-  group(text: string): Verdict<string, Refusal> {
+  group(text: string): Result<string, Refusal> {
     const name = this.#groups.get(fold(text));
     if (name !== undefined) return { ok: true, value: name };
     const group = printable(text, nameCharactersMax);
@@ -41,7 +41,7 @@ export class Names {
   }
 
   /** The fingerprint, found like `findMember` does. */
-  member(text: string): Verdict<string, Refusal> {
+  member(text: string): Result<string, Refusal> {
     this.#members ??= indexMembers(this.#payload);
     const exact = this.#members.exact.get(text) ?? null;
     if (exact !== null) return { ok: true, value: exact };
@@ -50,7 +50,7 @@ export class Names {
   }
 
   /** Fingerprints, each once. */
-  members(texts: readonly string[]): Verdict<readonly string[], Refusal> {
+  members(texts: readonly string[]): Result<readonly string[], Refusal> {
     const found = new Set<string>();
     for (const text of texts) {
       const member = this.member(text);
@@ -61,7 +61,7 @@ export class Names {
   }
 
   /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
-  level(text: string | undefined): Verdict<{ readonly on?: string }, Refusal> {
+  level(text: string | undefined): Result<{ readonly on?: string }, Refusal> {
     if (text === undefined) return { ok: true, value: {} };
     const group = this.#groups.get(fold(text));
     if (group !== undefined) return { ok: true, value: { on: group } };
@@ -75,7 +75,7 @@ export class Names {
   }
 
   /** The named members and the members of the named groups, ascending. */
-  membersOfLevels(texts: readonly string[]): Verdict<readonly string[], Refusal> {
+  membersOfLevels(texts: readonly string[]): Result<readonly string[], Refusal> {
     const found = new Set<string>();
     for (const text of texts) {
       const level = this.level(text);

@@ -16,7 +16,7 @@ import {
   refuseField,
   someOf,
 } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, SettingsChange, Verdict, Wave } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result, SettingsChange, Wave } from '../../protocol/types.ts';
 import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
 import type { WaveRequest } from '../contract/params.ts';
 import type { Refused } from '../errors.ts';
@@ -39,7 +39,7 @@ export interface Previewed {
 }
 
 /** The change to publish, sentences for its answer, and the guards that it meets. */
-export type Settled = Verdict<
+export type Settled = Result<
   { readonly change: SettingsChange; readonly notes: readonly string[]; readonly objections: Objections },
   Refusal
 >;
@@ -53,7 +53,7 @@ export interface WantedMembers {
 const waveNameCharactersMax = 80;
 
 /** Null for a change without a trial. */
-export function wantedMembers(held: Payload, options: TryOptions): Verdict<WantedMembers | null, Refusal> {
+export function wantedMembers(held: Payload, options: TryOptions): Result<WantedMembers | null, Refusal> {
   const { try_on } = options;
   if (try_on === undefined) {
     const field = (['bake_secs', 'promote', 'waves'] as const).find(
@@ -73,7 +73,7 @@ export function wantedMembers(held: Payload, options: TryOptions): Verdict<Wante
 }
 
 /** A group stands for the members that it has now, so that renaming or removing it later skips no wave. */
-export function waveOf(held: Payload, request: WaveRequest): Verdict<Wave, Refusal> {
+export function waveOf(held: Payload, request: WaveRequest): Result<Wave, Refusal> {
   if (typeof request === 'number') return { ok: true, value: { name: `${request} more`, count: request } };
   if ('percent' in request) return { ok: true, value: { name: `${request.percent}%`, ...request } };
   const members = new Names(held).membersOfLevels(request);

@@ -18,7 +18,7 @@ import {
   secretsOf,
   standing,
 } from '../../protocol/index.ts';
-import type { Change, Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Change, Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import {
   type Caller,
   type ChangeOptions,
@@ -60,7 +60,7 @@ export interface SettingsOptions extends PublishOptions, TryOptions {}
 
 export type { PlannedEdit };
 
-type PublishVerdict = Verdict<Published, Refusal>;
+type PublishResult = Result<Published, Refusal>;
 
 // i[impl settings.one-way]
 /** `held`: the payload from which the edit was planned. */
@@ -69,7 +69,7 @@ export async function publishSettings(
   held: Payload,
   planned: PlannedEdit,
   options: SettingsOptions,
-): Promise<PublishVerdict> {
+): Promise<PublishResult> {
   const { edit, secretValues, aborts, isState = false, objections: met = [] } = planned;
   const refusal =
     refuseGuesses(call, edit) ??
@@ -119,7 +119,7 @@ function namesFailedParam(
   return [...set, ...secrets, ...unset].some(({ name }) => failed.has(name));
 }
 
-export function withNotes(published: PublishVerdict, notes: readonly string[]): PublishVerdict {
+export function withNotes(published: PublishResult, notes: readonly string[]): PublishResult {
   if (!published.ok || notes.length === 0) return published;
   return { ok: true, value: { ...published.value, notes: [...(published.value.notes ?? []), ...notes] } };
 }
@@ -138,19 +138,19 @@ export function publishChange(
   wanted: Change,
   options: ChangeOptions,
   more: { answered: typeof counted; objections?: Objections },
-): Promise<Verdict<Published & MembersChanged, Refusal>>;
+): Promise<Result<Published & MembersChanged, Refusal>>;
 export function publishChange(
   call: Caller,
   wanted: Change,
   options: PublishOptions,
   more?: PublishParts,
-): Promise<PublishVerdict>;
+): Promise<PublishResult>;
 export async function publishChange(
   call: Caller,
   wanted: Change,
   options: PublishOptions,
   { secretValues = [], answered = numbered, objections: met = [] }: PublishParts = {},
-): Promise<PublishVerdict> {
+): Promise<PublishResult> {
   const { control } = call;
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
@@ -222,7 +222,7 @@ function preview(
   wanted: Change,
   secretValues: readonly string[],
   { expect_seq }: ChangeOptions,
-): Verdict<Payload | null, Refusal> {
+): Result<Payload | null, Refusal> {
   if (expect_seq !== undefined && expect_seq !== held.seq)
     return refusalOf('came-first', { current: held.seq, expected: expect_seq });
   const after = call.control.preview(wanted, secretValues);
@@ -246,7 +246,7 @@ function foresee(
   after: Payload | null,
   accepting: Accepting,
   objections: Objections,
-): Verdict<Refusal | null, Refusal> {
+): Result<Refusal | null, Refusal> {
   const refused = standing(accepting, [...objections, ...control.objections(wanted, after)]);
   if (refused === null) return { ok: true, value: null };
   return guardsOf(refused.reason).every(isNoteInPreview) ? { ok: true, value: refused.reason } : refused;

@@ -9,7 +9,7 @@ import {
   readableValues,
   typedName,
 } from '../../protocol/index.ts';
-import type { Place, Refusal, Verdict } from '../../protocol/types.ts';
+import type { Place, Refusal, Result } from '../../protocol/types.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ParamsRequest, ValuesRequest } from '../contract/params.ts';
 import type { CompleteControl } from '../control.ts';
@@ -18,7 +18,7 @@ import { Names } from './names.ts';
 import type { GroupStatus, LevelParam, NamedMember, ValueStatus } from './types.ts';
 import { listGroups, listValues, showValue, valuesOn } from './views.ts';
 
-export function readGroups(control: CompleteControl): Verdict<readonly GroupStatus[], Refusal> {
+export function readGroups(control: CompleteControl): Result<readonly GroupStatus[], Refusal> {
   const held = control.version();
   return held.ok ? { ok: true, value: listGroups(held.value) } : held;
 }
@@ -27,7 +27,7 @@ export function readGroups(control: CompleteControl): Verdict<readonly GroupStat
 /** `groups` is absent for a member without any. */
 export function readMembers(
   control: CompleteControl,
-): Verdict<readonly (NamedMember & { readonly groups?: readonly string[] })[], Refusal> {
+): Result<readonly (NamedMember & { readonly groups?: readonly string[] })[], Refusal> {
   const held = control.version();
   if (!held.ok) return held;
   const groupsOf = groupsByMember(held.value.groups);
@@ -41,7 +41,7 @@ export function readMembers(
 export function readValues(
   control: CompleteControl,
   { name, seq, hash }: ValuesRequest,
-): Verdict<readonly ValueStatus[], Refusal> {
+): Result<readonly ValueStatus[], Refusal> {
   const version = control.version(hash ?? seq);
   return version.ok ? { ok: true, value: listValues(version.value, name) } : version;
 }
@@ -51,7 +51,7 @@ export function readValues(
 export function readParams(
   control: CompleteControl,
   { on: named }: ParamsRequest,
-): Verdict<readonly LevelParam[], Refusal> {
+): Result<readonly LevelParam[], Refusal> {
   const own = control.params();
   if (named === undefined || !own.ok) return own;
   const held = control.version();
@@ -76,7 +76,7 @@ export function readParams(
 
 // i[impl settings.embedded]
 /** No operator method may answer with this: only a program that embeds the node has the node's key anyway. */
-export function readOwnSecret(control: CompleteControl, name: string): Verdict<string, Refusal> {
+export function readOwnSecret(control: CompleteControl, name: string): Result<string, Refusal> {
   const held = control.version();
   if (!held.ok) return held;
   const secret = readableValues(held.value, control.ownFingerprint).get(typedName(name));
@@ -91,7 +91,7 @@ export function readOwnSecret(control: CompleteControl, name: string): Verdict<s
 export async function readProgress(
   control: CompleteControl,
   { seq, values }: ParamsOf<'/grove/rollout/change'>,
-): Promise<Verdict<ChangeProgress, Refusal>> {
+): Promise<Result<ChangeProgress, Refusal>> {
   if (values === undefined) return control.changes.progress(seq);
   const version = control.version(seq);
   if (!version.ok) return version;

@@ -1,6 +1,6 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
 import { allValues, describePlace, guarded, isSealed, placeOf } from '../../protocol/index.ts';
-import type { Payload, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import { refuse } from '../errors.ts';
@@ -13,7 +13,7 @@ import type { Published } from './types.ts';
 export async function renameGroup(
   call: Caller,
   request: ParamsOf<'/grove/groups/rename'>,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const version = call.control.version();
   if (!version.ok) return version;
   const held = version.value;

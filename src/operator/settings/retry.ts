@@ -7,7 +7,7 @@ import {
   isSameValue,
   type Objections,
 } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, RetryScope, Value, Verdict } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../text/index.ts';
 import { type Caller, change, namingTheLeader, numbered } from '../change.ts';
 import type { RetriedMembers } from '../change-control.ts';
@@ -24,7 +24,7 @@ import type { NamedMember, Published, Restarted, Retried } from './types.ts';
 export async function retryApps(
   call: Caller,
   { app, on, ...options }: ParamsOf<'/grove/retry'>,
-): Promise<Verdict<Retried, Refusal>> {
+): Promise<Result<Retried, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
@@ -42,7 +42,7 @@ export async function retryApps(
 export async function restartApp(
   call: Caller,
   { app, on, ...options }: ParamsOf<'/grove/restart'>,
-): Promise<Verdict<Restarted, Refusal>> {
+): Promise<Result<Restarted, Refusal>> {
   const held = call.control.version();
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
@@ -109,7 +109,7 @@ export async function retryValue(
   place: Place | Value,
   set: Published,
   options: PublishOptions,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const { name, on } = place;
   const answer = { ok: true, value: set } as const;
   const isUnchanged = set.changes.length === 0;
@@ -145,7 +145,7 @@ async function publishRetry(
   members: RetriedMembers,
   options: PublishOptions,
   objections: Objections = [],
-): Promise<Verdict<Retried, Refusal>> {
+): Promise<Result<Retried, Refusal>> {
   const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
   if (!published.ok) return published;
   const notes = obstacleNotes(members);

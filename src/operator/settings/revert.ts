@@ -14,11 +14,11 @@ import type {
   Payload,
   Place,
   Refusal,
+  Result,
   SealedValue,
   Secret,
   SettingsEdit,
   Value,
-  Verdict,
 } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { RevertRequest } from '../contract/params.ts';
@@ -52,7 +52,7 @@ interface Difference {
 export async function revertSettings(
   call: Caller,
   request: RevertRequest,
-): Promise<Verdict<Reverted, Refusal>> {
+): Promise<Result<Reverted, Refusal>> {
   const { control } = call;
   const { names, hash, seq: number, groups: withGroups = false } = request;
   const seq = hash ?? number;

@@ -1,7 +1,7 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
 import { guarded, underTrial } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, TrialChange, Verdict, Widening } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result, TrialChange, Widening } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { WidenRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
@@ -14,7 +14,7 @@ import type { Published } from './types.ts';
 export async function readTrial(
   call: Pick<Caller, 'control' | 'role'>,
   { id }: { readonly id?: number | undefined } = {},
-): Promise<Verdict<{ readonly trial: TrialStatus | null }, Refusal>> {
+): Promise<Result<{ readonly trial: TrialStatus | null }, Refusal>> {
   const status = await call.control.trial(id);
   if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
   const trial = status.value;
@@ -30,7 +30,7 @@ export async function takeStep(
   call: Caller,
   step: Exclude<TrialChange['step'], 'ask'>,
   request: WidenRequest,
-): Promise<Verdict<Published, Refusal>> {
+): Promise<Result<Published, Refusal>> {
   const status = await readTrial(call);
   if (!status.ok) return status;
   const { trial } = status.value;
@@ -82,7 +82,7 @@ function wideningOf(
   { control }: Caller,
   { id, verdict, reason, waves = [] }: TrialStatus,
   request: WidenRequest['wave'],
-): Verdict<Widening | null, Refusal> {
+): Result<Widening | null, Refusal> {
   if (verdict === 'failed')
     return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
   if (!control.canWiden)

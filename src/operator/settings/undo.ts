@@ -17,7 +17,7 @@ import {
   say,
   step,
 } from '../../protocol/index.ts';
-import type { Payload, Place, Refusal, SettingsEdit, Verdict } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { CompleteControl, HistoryEntry } from '../control.ts';
@@ -31,7 +31,7 @@ import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
 import type { Published, Undone } from './types.ts';
 
 type UndoRequest = ParamsOf<'/grove/undo'>;
-type Outcome = Promise<Verdict<Published, Refusal>>;
+type Outcome = Promise<Result<Published, Refusal>>;
 
 interface ThreeVersions {
   readonly before: Payload;
@@ -45,7 +45,7 @@ const versionsMax = 200;
 const recentMax = 20;
 
 // i[impl settings.undo]
-export async function undoVersion(call: Caller, request: UndoRequest): Promise<Verdict<Undone, Refusal>> {
+export async function undoVersion(call: Caller, request: UndoRequest): Promise<Result<Undone, Refusal>> {
   const { control } = call;
   const held = control.version();
   if (!held.ok) return held;
@@ -74,7 +74,7 @@ async function meantVersion(
   control: CompleteControl,
   held: Payload,
   { seq, failed_on }: UndoRequest,
-): Promise<Verdict<number, Refusal>> {
+): Promise<Result<number, Refusal>> {
   if (failed_on === undefined) {
     if (seq !== undefined) return { ok: true, value: seq };
     const newest =

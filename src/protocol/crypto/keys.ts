@@ -4,7 +4,7 @@
  */
 import { assert } from '../assert.ts';
 import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
-import type { Verdict } from '../types.ts';
+import type { Result } from '../types.ts';
 import { sha256Hex } from './hash.ts';
 
 export type KeyRefusal = 'malformed' | 'non_canonical' | 'small_order';
@@ -63,7 +63,7 @@ export function spkiOfKey(publicKey: string): Uint8Array {
 }
 
 /** The raw key (64 hex digits) in a SubjectPublicKeyInfo, if it is an Ed25519 key we accept. */
-export function keyOfSpki(spki: Uint8Array): Verdict<string, KeyRefusal> {
+export function keyOfSpki(spki: Uint8Array): Result<string, KeyRefusal> {
   const prefixMatches = spkiPrefix.every((byte, index) => spki[index] === byte);
   if (spki.length !== spkiBytes || !prefixMatches) return { ok: false, reason: 'malformed' };
   const publicKey = encodeHex(spki.subarray(spkiPrefix.length));

@@ -4,7 +4,7 @@
  * verified.
  */
 import { integerMax, jsonDepthMax, nonceDigitsMax, type PayloadLimits, payloadLimits } from '../limits.ts';
-import type { Json, Verdict } from '../types.ts';
+import type { Json, Result } from '../types.ts';
 
 export type JsonRefusalCode =
   | 'invalid_utf8'
@@ -42,7 +42,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function parseStrictJson(
   bytes: Uint8Array,
   limits: Limits = payloadLimits,
-): Verdict<Json, JsonRefusal> {
+): Result<Json, JsonRefusal> {
   const read = parse(bytes, false, limits);
   return read.ok ? { ok: true, value: read.value.value } : read;
 }
@@ -55,7 +55,7 @@ export function parseStrictJson(
 export function parseStrictJsonWithNonce(
   bytes: Uint8Array,
   limits: Limits = payloadLimits,
-): Verdict<JsonWithNonce, JsonRefusal> {
+): Result<JsonWithNonce, JsonRefusal> {
   return parse(bytes, true, limits);
 }
 
@@ -63,7 +63,7 @@ function parse(
   bytes: Uint8Array,
   nonceAsDigits: boolean,
   limits: Limits,
-): Verdict<JsonWithNonce, JsonRefusal> {
+): Result<JsonWithNonce, JsonRefusal> {
   const text = decodeStrictly(bytes);
   if (text === null) return refuse('invalid_utf8', 'the bytes are not UTF-8', null);
   if (text.charCodeAt(0) === 0xfeff)
@@ -72,7 +72,7 @@ function parse(
 }
 
 /** The same reader for text that `decodeStrictly` gave. */
-export function parseStrictText(text: string, limits: Limits): Verdict<JsonWithNonce, JsonRefusal> {
+export function parseStrictText(text: string, limits: Limits): Result<JsonWithNonce, JsonRefusal> {
   return new Reader(text, false, limits).read();
 }
 
@@ -144,7 +144,7 @@ class Reader {
     this.nonceAsDigits = nonceAsDigits;
   }
 
-  read(): Verdict<JsonWithNonce, JsonRefusal> {
+  read(): Result<JsonWithNonce, JsonRefusal> {
     let value = this.readValue(1);
     this.skipSpace();
     if (value !== refused && this.position < this.text.length)

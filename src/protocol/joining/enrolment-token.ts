@@ -7,7 +7,7 @@ import { sha256Hex } from '../crypto/hash.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { decodeHex, encodeHex } from '../encoding/hex.ts';
 import { inviteCharactersMax, pastedCharactersMax } from '../limits.ts';
-import type { Verdict } from '../types.ts';
+import type { Result } from '../types.ts';
 import { compactPaste, decodeInvite, encodeInvite, type Invite, invitePrefix, pastedMax } from './invite.ts';
 
 export interface EnrolmentToken {
@@ -34,7 +34,7 @@ export function encodeEnrolmentToken({ secret, invite }: EnrolmentToken): string
 
 // g[impl enrolment.token]
 /** Finds the token in what somebody pasted or saved. The reason of a refusal is a sentence for the operator. */
-export function decodeEnrolmentToken(text: string): Verdict<EnrolmentToken, string> {
+export function decodeEnrolmentToken(text: string): Result<EnrolmentToken, string> {
   const compact = text.length > pastedCharactersMax ? '' : compactPaste(text);
   const found = [...compact.matchAll(/grovetoken1:/gi)]
     .slice(0, pastedMax)
@@ -52,7 +52,7 @@ export function hasEnrolmentToken(text: string): boolean {
 }
 
 /** Reads the token at the beginning of `text`. Its invite ends with a JSON object, and other text may follow. */
-function readToken(text: string): Verdict<EnrolmentToken, string> {
+function readToken(text: string): Result<EnrolmentToken, string> {
   const head = text.slice(0, secretCharacters);
   const bytes = text[secretCharacters] === '.' ? decodeBase64url(head) : null;
   if (bytes === null) return damaged;

@@ -10,7 +10,7 @@ import { printable } from '../encoding/printable.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharactersMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
-import type { Json, Verdict } from '../types.ts';
+import type { Json, Result } from '../types.ts';
 
 interface Inviter {
   readonly address: string;
@@ -47,7 +47,7 @@ export interface InviteRefusal {
   readonly message: string;
 }
 
-type InviteVerdict = Verdict<Invite, InviteRefusal>;
+type InviteResult = Result<Invite, InviteRefusal>;
 
 export const invitePrefix = 'grove1:';
 const checksumDigits = 8;
@@ -63,11 +63,11 @@ export function encodeInvite(invite: Invite): string {
 
 // g[impl payload.invite] g[impl payload.invite-found]
 /** Finds the invitation in what an operator pasted: a mail, a chat, the whole line that `grove invite` printed. */
-export function decodeInvite(text: string): InviteVerdict {
+export function decodeInvite(text: string): InviteResult {
   if (text.length > pastedCharactersMax)
     return refuse('too_long', 'this is too long to look for an invite in: copy only the invite');
   const compact = compactPaste(text);
-  const found: InviteVerdict[] = [];
+  const found: InviteResult[] = [];
   for (const { index, 0: start } of compact.matchAll(/grove1(?::|%3a)/gi)) {
     if (found.length >= pastedMax) break;
     found.push(readInvite(compact.slice(index + start.length)));
@@ -92,7 +92,7 @@ export function compactPaste(text: string): string {
   return text.replace(lineBreaks, '').replace(quoteMarks, '').replace(blanks, '');
 }
 
-function withoutInvite(compact: string): InviteVerdict {
+function withoutInvite(compact: string): InviteResult {
   if (/grovetoken\d+:/i.test(compact))
     return refuse(
       'not_an_invite',
@@ -107,7 +107,7 @@ function withoutInvite(compact: string): InviteVerdict {
 }
 
 /** Reads the invite at the beginning of `text`. The end of its JSON object separates the invite from pasted text behind it. */
-function readInvite(text: string): InviteVerdict {
+function readInvite(text: string): InviteResult {
   const [body = ''] = /^[A-Za-z0-9_-]*/.exec(text.slice(0, inviteCharactersMax)) ?? [];
   const characters = lengthOfObject(body);
   if (characters === null)
@@ -140,7 +140,7 @@ function lengthOfObject(text: string): number | null {
   return null;
 }
 
-function refuseTwo(first: Invite, second: Invite): InviteVerdict {
+function refuseTwo(first: Invite, second: Invite): InviteResult {
   const [one, other] = [first, second].map(
     (invite) => `${invite.inviters[0]?.address} (leader ${shortFingerprint(invite.leader_fp)}…)`,
   );
@@ -157,7 +157,7 @@ export function inviteFromParts(
   address: string,
   inviterFingerprint: string,
   leaderFingerprint: string,
-): InviteVerdict {
+): InviteResult {
   const problem = peerAddressProblem(address);
   if (problem !== null) return refuse('bad_address', `${printable(address, 64)} ${problem}`);
   const inviter = [{ address: normalisePeerAddress(address) ?? address, fingerprint: inviterFingerprint }];
@@ -223,13 +223,13 @@ function invitersFromJson(list: Json | undefined): readonly Inviter[] | null {
 }
 
 /** An invite as one word has an IP address: programs that know no names need one. */
-function checkWritten(invite: Invite): InviteVerdict {
+function checkWritten(invite: Invite): InviteResult {
   if (invite.inviters.length > 0) return check(invite);
   return refuse('bad_address', 'an invite has at least one IP address, beside any names');
 }
 
 /** Checks that apply to every invite, pasted or built here. */
-function check(invite: Invite): InviteVerdict {
+function check(invite: Invite): InviteResult {
   const { inviters, names = [], leader_fp, leader_key, grove_id, recovery_key } = invite;
   if (inviters.length + names.length === 0 || inviters.length > inviteInvitersMax) {
     return refuse('bad_address', `an invite has 1 to ${inviteInvitersMax} addresses`);

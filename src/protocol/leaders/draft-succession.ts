@@ -18,10 +18,10 @@ import type {
   NextTerm,
   Payload,
   Refusal,
+  Result,
   Standby,
   Succession,
   SuccessionChange,
-  Verdict,
   Version,
 } from '../types.ts';
 import { chainHash, type GrantSigner, recoveryBytes, signGrant, successionOf } from './terms.ts';
@@ -35,7 +35,7 @@ export interface TermsSigner extends GrantSigner {
 
 /** Who leads after the change, and the fields about terms. Null: all stays as it is. */
 export type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
-type SuccessionVerdict = Verdict<SuccessionDraft, Refusal>;
+type SuccessionResult = Result<SuccessionDraft, Refusal>;
 
 /** A hand-over that was not accepted can be withdrawn after this time. */
 export const handOverMs = 60_000;
@@ -48,7 +48,7 @@ export function draftSuccession(
   current: Payload,
   change: SuccessionChange,
   { signer, now }: { readonly signer: TermsSigner; readonly now: number },
-): SuccessionVerdict {
+): SuccessionResult {
   if ('recoveryKey' in change && current.recovery_key === undefined) {
     const { now: _pending, standby: _granted, ...rest } = current;
     const succession = withRecoveryKey(current, change.recoveryKey, signer);
@@ -85,7 +85,7 @@ export function withoutStandbys(
   return staying.length === standby.length ? successionOf(current) : reissued(current, staying, signer);
 }
 
-function addStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionVerdict {
+function addStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionResult {
   const { standby = [] } = current;
   const problem = candidateProblem(current, fingerprint);
   if (problem !== null) return problem;
@@ -105,7 +105,7 @@ function addStandby(current: Payload, fingerprint: string, signer: TermsSigner):
   });
 }
 
-function removeStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionVerdict {
+function removeStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionResult {
   const isStandby = current.standby?.some(({ leader_fp }) => leader_fp === fingerprint) === true;
   if (!isStandby) {
     return refuse('not_found', `${labelOf(current, fingerprint)} is no standby: see \`standby list\``);
@@ -118,7 +118,7 @@ function handOver(
   current: Payload,
   { fp, recovery }: Extract<SuccessionChange, { kind: 'hand-over' }>,
   signer: TermsSigner,
-): SuccessionVerdict {
+): SuccessionResult {
   const problem = candidateProblem(current, fp);
   if (problem !== null) return problem;
   const others = (current.standby ?? []).filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== fp);
@@ -138,7 +138,7 @@ function handingOver(current: Payload, standby: readonly Standby[], signer: Term
 }
 
 // g[impl terms.recovery-key]
-function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): SuccessionVerdict {
+function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): SuccessionResult {
   if (current.recovery_key === key) return { ok: true, value: null };
   if (current.recovery_key !== undefined) {
     return refuse(
@@ -162,7 +162,7 @@ function takeOver(
   { recovery, after }: Extract<SuccessionChange, { kind: 'take-over' }>,
   signer: TermsSigner,
   now: number,
-): SuccessionVerdict {
+): SuccessionResult {
   const own = signer.fingerprint;
   if (recovery !== undefined) {
     const wrong = recoveryProblem(current, own, recovery, signer);
@@ -193,7 +193,7 @@ function begin(
   { rank, grant }: Standby,
   after: Version,
   signer: TermsSigner,
-): SuccessionVerdict {
+): SuccessionResult {
   const { terms, issue = 1 } = current;
   assert(terms !== undefined, 'a leader that names standbys names the terms too');
   if (terms.length >= termsMax) return chainIsFull;
@@ -204,14 +204,14 @@ function begin(
 
 // g[impl terms.former-leader]
 /** A former leader ends all later terms by withdrawing the grant on which they are based. */
-function leadAgain(current: Payload, index: number, after: Version, signer: TermsSigner): SuccessionVerdict {
+function leadAgain(current: Payload, index: number, after: Version, signer: TermsSigner): SuccessionResult {
   const [first, ...others] = current.terms ?? [];
   const successor = others[index];
   assert(first !== undefined && successor !== undefined, 'a former leader has a successor in the chain');
   return begun(current, [first, ...others.slice(0, index)], { issue: successor.issue + 1, after }, signer);
 }
 
-function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): SuccessionVerdict {
+function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): SuccessionResult {
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
@@ -231,7 +231,7 @@ function begun(
   terms: readonly [FirstTerm, ...NextTerm[]],
   reissue: { readonly issue: number; readonly after: Version } | null,
   signer: TermsSigner,
-): SuccessionVerdict {
+): SuccessionResult {
   const { recovery_key, standby = [] } = current;
   const leading = { grove_id: current.grove_id, terms };
   const others = standby.filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== signer.fingerprint);
@@ -336,7 +336,7 @@ function recoveryProblem(
   return refuse('requirements_invalid', 'another recovery came first: try again');
 }
 
-function kept(current: Payload, succession: Succession): SuccessionVerdict {
+function kept(current: Payload, succession: Succession): SuccessionResult {
   return { ok: true, value: { leader_fp: current.leader_fp, succession } };
 }
 

@@ -26,7 +26,7 @@ import { integerMax, standbysMax, termsMax } from '../limits.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { formatLine, type LineStep } from '../payload/payload-order.ts';
 import { afterWithoutRetries } from '../payload/retries.ts';
-import type { FirstTerm, Json, NextTerm, Standby, Succession, Verdict, Version } from '../types.ts';
+import type { FirstTerm, Json, NextTerm, Result, Standby, Succession, Version } from '../types.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
@@ -38,7 +38,7 @@ export interface MalformedField {
 
 // g[impl terms.optional]
 /** Reads the fields about terms, all of them optional. Checks their form; signatures are checked by `verifyTerms`. */
-export function readSuccession(payload: JsonObject): Verdict<Succession, MalformedField> {
+export function readSuccession(payload: JsonObject): Result<Succession, MalformedField> {
   const { issue, after, standby, terms, recovery_key, now } = payload;
   // Most groves have no terms, and their payloads lack all of these fields.
   if ((issue ?? after ?? standby ?? terms ?? recovery_key ?? now) === undefined) return noSuccession;
@@ -64,9 +64,9 @@ export function readSuccession(payload: JsonObject): Verdict<Succession, Malform
   };
 }
 
-const noSuccession: Verdict<Succession, MalformedField> = { ok: true, value: {} };
+const noSuccession: Result<Succession, MalformedField> = { ok: true, value: {} };
 
-function readStandbys(list: Json | undefined): Verdict<readonly Standby[] | undefined, MalformedField> {
+function readStandbys(list: Json | undefined): Result<readonly Standby[] | undefined, MalformedField> {
   if (list === undefined) return { ok: true, value: undefined };
   if (!Array.isArray(list) || list.length > standbysMax)
     return malformed('standby', `is not a list of at most ${standbysMax}`);
@@ -88,7 +88,7 @@ function readStandbys(list: Json | undefined): Verdict<readonly Standby[] | unde
 
 function readTerms(
   list: Json | undefined,
-): Verdict<readonly [FirstTerm, ...NextTerm[]] | undefined, MalformedField> {
+): Result<readonly [FirstTerm, ...NextTerm[]] | undefined, MalformedField> {
   if (list === undefined) return { ok: true, value: undefined };
   if (!Array.isArray(list) || list.length === 0 || list.length > termsMax)
     return malformed('terms', `is not a list of 1 to ${termsMax}`);

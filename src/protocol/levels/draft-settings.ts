@@ -32,11 +32,11 @@ import type {
   Payload,
   Place,
   Refusal,
+  Result,
   SecretEdit,
   SettingsEdit,
   Trial,
   Value,
-  Verdict,
 } from '../types.ts';
 import { editedGroups } from './level-members.ts';
 import { describePlace, levelsProblem, tooManyParams } from './level-rules.ts';
@@ -63,9 +63,9 @@ export interface Drafting {
 }
 
 /** The edited payload, still under its old number; null when the edit asks for what is already so. */
-export type EditVerdict = Verdict<Payload | null, Refusal>;
+export type EditResult = Result<Payload | null, Refusal>;
 
-export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Drafting): EditVerdict {
+export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Drafting): EditResult {
   // More never fit a payload, and sealing thousands would hold up the node for seconds.
   const { length: secretsCount } = edit.secrets ?? [];
   const secretsMax = scaledBound(paramsMax, current.capacity?.bytes);
@@ -90,7 +90,7 @@ export function draftSettings(current: Payload, edit: SettingsEdit, drafting: Dr
   return triedProblem(current, next) ?? levelsProblem(next) ?? { ok: true, value: next };
 }
 
-function editGroups(current: Payload, { groups: edits = [] }: SettingsEdit): EditVerdict {
+function editGroups(current: Payload, { groups: edits = [] }: SettingsEdit): EditResult {
   const stranger = strangerAmong(
     current,
     edits.flatMap(({ add }) => add),
@@ -149,7 +149,7 @@ function editPlainValues(
   current: Payload,
   { set = [], unset = [] }: SettingsEdit,
   drafting: Drafting,
-): EditVerdict {
+): EditResult {
   const removed = byPlace(unset);
   const changed: Value[] = [];
   const missing = unset.find((place) => valueAt(current, place) === undefined);
@@ -190,7 +190,7 @@ function setSecrets(
   current: Payload,
   { secrets = [] }: SettingsEdit,
   drafting: Drafting,
-): Verdict<Payload, Refusal> {
+): Result<Payload, Refusal> {
   const { seq, sealer, secretValues } = drafting;
   let next = current;
   const ofLevels: Value[] = [];
@@ -217,7 +217,7 @@ function setSecrets(
   };
 }
 
-function setGroveSecret(current: Payload, edit: SecretEdit, given: string, drafting: Drafting): EditVerdict {
+function setGroveSecret(current: Payload, edit: SecretEdit, given: string, drafting: Drafting): EditResult {
   const { name, kind } = edit;
   const change = {
     kind: 'secret',

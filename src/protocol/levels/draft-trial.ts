@@ -14,7 +14,7 @@ import type {
   TrialPlan,
   Value,
 } from '../types.ts';
-import { type Drafting, draftSettings, type EditVerdict, strangerAmong } from './draft-settings.ts';
+import { type Drafting, draftSettings, type EditResult, strangerAmong } from './draft-settings.ts';
 import { describePlace } from './level-rules.ts';
 import { openValue, sealValue } from './level-secrets.ts';
 import { concernedMembers } from './member-values.ts';
@@ -23,7 +23,7 @@ import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf, withoutT
 const runAbort = run(step('grove trial abort'));
 
 /** A change of params may abort the running trial and begin another, so that no member goes through the values in between. */
-export function changeSettings(current: Payload, change: SettingsChange, drafting: Drafting): EditVerdict {
+export function changeSettings(current: Payload, change: SettingsChange, drafting: Drafting): EditResult {
   const { aborts, tryOn } = change;
   if (aborts !== undefined && aborts !== current.trial?.id) return notRunning(aborts);
   const base = aborts === undefined ? current : withoutTrial(current);
@@ -39,7 +39,7 @@ export function beginTrial(
   edit: SettingsEdit,
   plan: TrialPlan,
   drafting: Drafting,
-): EditVerdict {
+): EditResult {
   const members = [...new Set(plan.members)].sort();
   const problem = strangerAmong(current, members) ?? bakeProblem(plan.bakeSeconds);
   if (problem !== null) return problem;
@@ -84,7 +84,7 @@ export function stepTrial(
   current: Payload,
   { id, step, bakeSeconds, widening }: TrialChange,
   drafting: Drafting,
-): EditVerdict {
+): EditResult {
   const { trial } = current;
   if (trial?.id !== id) return notRunning(id);
   switch (step) {
@@ -111,7 +111,7 @@ export function stepTrial(
 }
 
 /** Secrets keep the number of the trial, so that its members see no new value. */
-function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditVerdict {
+function promote(current: Payload, trial: Trial, { sealer }: Drafting): EditResult {
   const secrets: SecretEdit[] = [];
   const secretValues: string[] = [];
   for (const secret of trial.set.filter(isSealed)) {

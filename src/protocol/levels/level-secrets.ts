@@ -23,7 +23,7 @@ import {
   pendingKey,
   secretsOf,
 } from '../secrets/secrets.ts';
-import type { Payload, SealedValue, Value, Verdict, WrappedKey } from '../types.ts';
+import type { Payload, Result, SealedValue, Value, WrappedKey } from '../types.ts';
 import { valuesOf } from './member-values.ts';
 import { isSealed, onLevels, placeKey, placeOf, withLevels } from './places.ts';
 
@@ -148,7 +148,7 @@ export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: st
 
 // g[impl levels.no-lower-level]
 /** The text of a secret on any level, or why this node cannot have it, to end a sentence that begins with the param. */
-export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Verdict<string, string> {
+export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Result<string, string> {
   if (secret.for === undefined) return openSecret(payload, secret.name, own);
   if (awaitsKey(payload, secret, own.fingerprint)) return { ok: false, reason: keyIsAwaited };
   return openSecret({ ...payload, secrets: [secret] }, secret.name, own);

@@ -46,8 +46,8 @@ import type {
   Param,
   Payload,
   Refusal,
+  Result,
   Succession,
-  Verdict,
 } from '../types.ts';
 import { capacityOf, formatCapacity, moreRoom, withCapacity } from './capacity.ts';
 import { isFingerprint, labelProblem } from './names.ts';
@@ -80,7 +80,7 @@ export type PayloadDraft =
       readonly canonicalBytes: number;
     };
 
-export type DraftVerdict = Verdict<PayloadDraft, Refusal>;
+export type DraftResult = Result<PayloadDraft, Refusal>;
 
 interface Content {
   readonly members: readonly Member[];
@@ -110,7 +110,7 @@ export interface DraftOptions {
   readonly formerLabels?: readonly string[];
 }
 /** The changed content; null when the change has no effect. */
-type ContentVerdict = Verdict<Content | null, Refusal>;
+type ContentResult = Result<Content | null, Refusal>;
 
 // g[impl payload.draft] g[impl payload.refusals]
 /** Drafts the payload that follows `current`, dated `now` (milliseconds since the epoch). Refusals change nothing. */
@@ -118,7 +118,7 @@ export function draftPayload(
   current: Payload | null,
   change: Change | InitChange,
   options: DraftOptions,
-): DraftVerdict {
+): DraftResult {
   const { now, limits = payloadLimits } = options;
   if (change.kind === 'init') return draftFirst(current, change, options);
   if (current === null) return refusalOf('no-grove');
@@ -155,7 +155,7 @@ function apply(
   current: Payload,
   change: Change,
   options: DraftOptions & { readonly seq: number },
-): Verdict<Payload | null, Refusal> {
+): Result<Payload | null, Refusal> {
   const { seq, sealer, secretValue, secretValues = secretValue === undefined ? [] : [secretValue] } = options;
   const drafting = { seq, sealer, secretValues };
   switch (change.kind) {
@@ -203,7 +203,7 @@ function changeCapacity(
   current: Payload,
   bytes: number,
   options: DraftOptions,
-): Verdict<Payload | null, Refusal> {
+): Result<Payload | null, Refusal> {
   if (!isCapacity(bytes)) {
     const [least, most] = [payloadBytesLeaderMax, capacityBytesMax].map(formatCapacity);
     return refuse('invalid_request', `the capacity of a grove is from ${least} to ${most}`);
@@ -272,7 +272,7 @@ function hasSameKeys(one: Payload, other: Payload): boolean {
   return keysOf(one) === keysOf(other);
 }
 
-function draftFirst(current: Payload | null, init: InitChange, { now, signer }: DraftOptions): DraftVerdict {
+function draftFirst(current: Payload | null, init: InitChange, { now, signer }: DraftOptions): DraftResult {
   if (current !== null) return refuse('already_installed', 'this node is already in a grove: leave it first');
   const problem = memberProblem(init.leader);
   if (problem !== null) return problem;
@@ -302,7 +302,7 @@ function changeMembers(
   current: Payload,
   change: Exclude<Change, { kind: 'params' | 'secret' | 'settings' | 'trial' | 'retry' | 'capacity' }>,
   options: DraftOptions,
-): ContentVerdict {
+): ContentResult {
   const { now, signer } = options;
   const { members } = current;
   switch (change.kind) {
@@ -324,7 +324,7 @@ function changeMembers(
     default: {
       assert(signer !== undefined, 'who leads is changed with a key');
       const draft = draftSuccession(current, change, { signer, now });
-      if (!draft.ok || draft.value === null) return draft as ContentVerdict;
+      if (!draft.ok || draft.value === null) return draft as ContentResult;
       return { ok: true, value: { members, ...draft.value } };
     }
   }
@@ -370,7 +370,7 @@ function invite(
   current: Payload,
   change: Extract<Change, { kind: 'invite' }>,
   { signer, limits: { membersMax } = payloadLimits }: DraftOptions,
-): ContentVerdict {
+): ContentResult {
   const { member, replace = false } = change;
   const problem = memberProblem(member);
   if (problem !== null) return problem;
@@ -415,7 +415,7 @@ function rename(
   current: Payload,
   change: Extract<Change, { kind: 'rename' }>,
   signer: TermsSigner | undefined,
-): ContentVerdict {
+): ContentResult {
   const { fp, label, replace = false } = change;
   const problem = memberProblem({ fp, label });
   if (problem !== null) return problem;
@@ -434,7 +434,7 @@ function withoutHolder(
   current: Payload,
   { fp, label }: Member,
   { replace, signer }: { readonly replace: boolean; readonly signer: TermsSigner | undefined },
-): Verdict<Content, Refusal> {
+): Result<Content, Refusal> {
   const { members, leader_fp } = current;
   const holders = members.filter((member) => member.fp !== fp && isSameLabel(member.label, label));
   const [holder] = holders;
@@ -464,7 +464,7 @@ function isSameLabel(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
 
-function revoke(current: Payload, fp: string, signer: TermsSigner | undefined): ContentVerdict {
+function revoke(current: Payload, fp: string, signer: TermsSigner | undefined): ContentResult {
   if (fp === current.leader_fp) {
     return refuse('requirements_invalid', 'the leader cannot be revoked: it signs every version');
   }
@@ -509,7 +509,7 @@ function keysProblem(unwrapped: Payload, size: Size): Refused | null {
 function measured(
   drafted: Payload,
   size: Size,
-): Verdict<PayloadDraft & { readonly unchanged: false }, Refusal> {
+): Result<PayloadDraft & { readonly unchanged: false }, Refusal> {
   const whole = printed(drafted);
   const excess = whole.bytes - size.limits.payloadBytesLeaderMax;
   const { payload, json, bytes } =
@@ -517,16 +517,13 @@ function measured(
   const problem = sizeProblem(payload, bytes, size) ?? countProblem(payload, json, size);
   if (problem !== null) return problem;
   const { grove_id, leader_fp } = payload;
-  const verdict = validatePayload(json, {
+  const result = validatePayload(json, {
     leaderFingerprint: leader_fp,
     groveId: grove_id,
     canonicalBytes: bytes,
     limits: size.limits,
   });
-  assert(
-    verdict.ok,
-    verdict.ok ? '' : `a draft must be valid, but ${describePayloadRefusal(verdict.reason)}`,
-  );
+  assert(result.ok, result.ok ? '' : `a draft must be valid, but ${describePayloadRefusal(result.reason)}`);
   return { ok: true, value: { unchanged: false, payload, json, canonicalBytes: bytes } };
 }
 

@@ -21,7 +21,7 @@ import {
   payloadLimits,
 } from '../limits.ts';
 import { readSecrets } from '../secrets/secrets.ts';
-import type { AbortReason, Json, Member, NewerKind, Param, Payload, Succession, Verdict } from '../types.ts';
+import type { AbortReason, Json, Member, NewerKind, Param, Payload, Result, Succession } from '../types.ts';
 import { readCapacity } from './capacity.ts';
 import {
   isFingerprint,
@@ -62,7 +62,7 @@ type JsonObject = { readonly [key: string]: Json };
 export function validatePayload(
   parsed: JsonObject,
   expectation: PayloadExpectation,
-): Verdict<Payload, PayloadRefusal> {
+): Result<Payload, PayloadRefusal> {
   const { limits = payloadLimits } = expectation;
   const { membersMax } = limits;
   const capacity = readCapacity(parsed);
@@ -101,31 +101,31 @@ export function validatePayload(
  * What was said of payloads, by the object they were parsed into: a payload is judged several times on its way through
  * a node, and reading two thousand members is most of the work. What was parsed is never changed.
  */
-const judgedContents = new WeakMap<JsonObject, Verdict<Payload, PayloadRefusal>>();
+const judgedContents = new WeakMap<JsonObject, Result<Payload, PayloadRefusal>>();
 
-function contentOf(parsed: JsonObject, groveId: string, leader: string): Verdict<Payload, PayloadRefusal> {
+function contentOf(parsed: JsonObject, groveId: string, leader: string): Result<Payload, PayloadRefusal> {
   const known = judgedContents.get(parsed);
   if (known !== undefined) return known;
-  const verdict = readContent(parsed, groveId, leader);
-  judgedContents.set(parsed, verdict);
-  return verdict;
+  const result = readContent(parsed, groveId, leader);
+  judgedContents.set(parsed, result);
+  return result;
 }
 
 /** The same cache for member and param lists, which a patched payload shares with its base if they did not change. */
-const judgedMembers = new WeakMap<object, Verdict<Member[], PayloadRefusal>>();
-const judgedParams = new WeakMap<object, Verdict<Param[], PayloadRefusal>>();
+const judgedMembers = new WeakMap<object, Result<Member[], PayloadRefusal>>();
+const judgedParams = new WeakMap<object, Result<Param[], PayloadRefusal>>();
 
 function judgedList<Entry>(
-  judged: WeakMap<object, Verdict<Entry[], PayloadRefusal>>,
+  judged: WeakMap<object, Result<Entry[], PayloadRefusal>>,
   list: Json | undefined,
-  read: (list: Json | undefined) => Verdict<Entry[], PayloadRefusal>,
-): Verdict<Entry[], PayloadRefusal> {
+  read: (list: Json | undefined) => Result<Entry[], PayloadRefusal>,
+): Result<Entry[], PayloadRefusal> {
   if (!Array.isArray(list)) return read(list);
   const known = judged.get(list);
   if (known !== undefined) return known;
-  const verdict = read(list);
-  judged.set(list, verdict);
-  return verdict;
+  const result = read(list);
+  judged.set(list, result);
+  return result;
 }
 
 /** The part of the judgement that does not depend on the expected grove and leader. */
@@ -133,7 +133,7 @@ function readContent(
   parsed: JsonObject,
   grove_id: string,
   leader_fp: string,
-): Verdict<Payload, PayloadRefusal> {
+): Result<Payload, PayloadRefusal> {
   const { seq, created_at, secrets } = parsed;
   if (!isSeq(seq)) return malformed('seq', `is not a whole number from 1 to ${integerMax}`);
   if (typeof created_at !== 'string' || parseTimestamp(created_at) === null) {
@@ -223,12 +223,12 @@ export function payloadView(accepted: JsonObject): Payload {
     canonicalBytes: 0,
     limits: unlimited,
   };
-  const verdict = validatePayload(accepted, expectation);
+  const result = validatePayload(accepted, expectation);
   assert(
-    verdict.ok,
-    verdict.ok ? '' : `an accepted payload is valid, but ${describePayloadRefusal(verdict.reason)}`,
+    result.ok,
+    result.ok ? '' : `an accepted payload is valid, but ${describePayloadRefusal(result.reason)}`,
   );
-  return verdict.value;
+  return result.value;
 }
 
 /** Sequence numbers begin at 1. */
@@ -256,7 +256,7 @@ export function describePayloadRefusal(refusal: PayloadRefusal): string {
 }
 
 // g[impl payload.order]
-function readMembers(value: Json | undefined): Verdict<Member[], PayloadRefusal> {
+function readMembers(value: Json | undefined): Result<Member[], PayloadRefusal> {
   if (!Array.isArray(value)) return malformed('members', 'is not a list');
   const members: Member[] = [];
   let previous = '';
@@ -273,12 +273,12 @@ function readMembers(value: Json | undefined): Verdict<Member[], PayloadRefusal>
     members.push({ fp, label });
     previous = fp;
   }
-  const verdict = { ok: true, value: members } as const;
-  judgedMembers.set(members, verdict);
-  return verdict;
+  const result = { ok: true, value: members } as const;
+  judgedMembers.set(members, result);
+  return result;
 }
 
-function readParams(value: Json | undefined): Verdict<Param[], PayloadRefusal> {
+function readParams(value: Json | undefined): Result<Param[], PayloadRefusal> {
   if (!Array.isArray(value)) return malformed('params', 'is not a list');
   if (value.length > paramsMax)
     return malformed('params', `has ${value.length} entries, at most ${paramsMax} are allowed`);
@@ -297,7 +297,7 @@ function readParams(value: Json | undefined): Verdict<Param[], PayloadRefusal> {
 }
 
 // g[impl payload.secrets] g[impl payload.newer-kind]
-function readParam(entry: JsonObject, field: string): Verdict<Param, PayloadRefusal> {
+function readParam(entry: JsonObject, field: string): Result<Param, PayloadRefusal> {
   const { name, kind, value } = entry;
   if (typeof name !== 'string' || !isName(name)) return malformed(`${field}.name`, 'is not a name');
   if (typeof kind !== 'string' || !isKindWord(kind)) return malformed(`${field}.kind`, 'is not a kind');

@@ -7,7 +7,7 @@
 import { sha256Hex } from '../crypto/hash.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { decodeBase64, sshFingerprint, sshStrings } from '../signers/ssh-key.ts';
-import type { Verdict } from '../types.ts';
+import type { Result } from '../types.ts';
 import { isName } from './names.ts';
 
 /** Keeps a signature that was made for git or for a file from counting for an app. */
@@ -33,7 +33,7 @@ export interface SignedApp {
 }
 
 /** The reason of a refusal ends a sentence that begins with the name of the param or file. */
-export function readSignedApp(value: string): Verdict<SignedApp, string> {
+export function readSignedApp(value: string): Result<SignedApp, string> {
   const start = value.indexOf(`\n${signatureBegin}`) + 1;
   if (start === 0) return { ok: false, reason: 'has no signature' };
   const [signature, base64] = signaturePattern.exec(value.slice(start)) ?? [];

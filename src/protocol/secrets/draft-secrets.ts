@@ -18,11 +18,11 @@ import type {
   Payload,
   Place,
   Refusal,
+  Result,
   SealedValue,
   Secret,
   SecretEntry,
   Standby,
-  Verdict,
   WrappedKey,
 } from '../types.ts';
 import { groveKeyName, type KeyPlace, sealSecretValue, valueKeyBytes, wrapKeys } from './secret-values.ts';
@@ -130,7 +130,7 @@ class SecretDraft {
 
   // g[impl secret.for] g[impl secret.keeps-readers]
   /** Null when the secret has this value and these readers already. */
-  set(change: SecretChange, value: string): Verdict<true, Refusal> | null {
+  set(change: SecretChange, value: string): Result<true, Refusal> | null {
     const { name, secretKind: kind } = change;
     const before = this.#secrets.find((secret) => secret.name === name);
     const kept = change.keepsReaders === true ? before?.for?.map(({ fp }) => fp) : undefined;
@@ -361,7 +361,7 @@ export function draftSecret(
   sealer: SecretSealer | undefined,
   change: SecretChange,
   given: string,
-): Verdict<readonly SecretEntry[] | null, Refusal> {
+): Result<readonly SecretEntry[] | null, Refusal> {
   assert(sealer !== undefined, 'a secret is set with a key');
   const value = plainValue(change.secretKind, given);
   const problem = secretProblem(change, value);

@@ -9,7 +9,7 @@ import { canonicalBytes } from '../encoding/canonical.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { memoized } from '../memoized.ts';
 import { isFingerprint, isName, isParamKind, isSecretKind } from '../payload/names.ts';
-import type { GroveKey, Json, Param, Payload, Secret, SecretEntry, Verdict } from '../types.ts';
+import type { GroveKey, Json, Param, Payload, Result, Secret, SecretEntry } from '../types.ts';
 import { groveKeyName, openSecretValue, unwrapKey, wrappedKeyCharacters } from './secret-values.ts';
 
 /** The node's own key, as far as opening secrets needs it. */
@@ -145,7 +145,7 @@ export const keyIsAwaited =
 
 // g[impl secret.open]
 /** The value for a member, or why it cannot have it, to end a sentence that begins with the param. */
-export function openSecret(payload: Payload, name: string, own: OwnKey): Verdict<string, string> {
+export function openSecret(payload: Payload, name: string, own: OwnKey): Result<string, string> {
   const secret = secretsOf(payload).find((entry) => entry.name === name);
   if (secret === undefined) return { ok: false, reason: 'is no secret of the grove any more' };
   const wrapped = wrappedFor(payload, secret, own.fingerprint);

@@ -10,7 +10,7 @@
  * ever signed. So a machine takes a list only if the key that signed it stays trusted, the key from the safe stays trusted, and
  * no retired key can come back. The serial number orders the lists. It stands in a comment, so that OpenSSH reads the file too.
  */
-import type { Verdict } from '../types.ts';
+import type { Result } from '../types.ts';
 import { fingerprintOfSshKey, isSshKeyType } from './ssh-key.ts';
 
 export interface SignerKey {
@@ -66,7 +66,7 @@ export function parseAppSigners(text: string): AppSigners {
 }
 
 /** Reads a line of a `.pub` file, or a line of OpenSSH's allowed signers that has no options. */
-export function readSignerKey(line: string): Verdict<SignerKey, string> {
+export function readSignerKey(line: string): Result<SignerKey, string> {
   const refuse = (reason: string) => ({ ok: false, reason }) as const;
   const words = line.trim().split(/\s+/);
   const at = words.findIndex(isSshKeyType);

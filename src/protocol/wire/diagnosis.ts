@@ -20,7 +20,7 @@ import { printable } from '../encoding/printable.ts';
 import { isCount, isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { endOf } from '../gossip/report-reasons.ts';
 import { isFingerprint, isName, isUuid } from '../payload/names.ts';
-import type { Json, Verdict } from '../types.ts';
+import type { Json, Result } from '../types.ts';
 
 export const diagnosisBytesMax = 16_384;
 /** The sealed output in base64, a failure, and the longest route. */
@@ -63,9 +63,9 @@ export type Diagnosis = {
 const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] as const;
 /** Why a member runs nothing. */
 export type DiagnosisRefusal = (typeof refusals)[number];
-export type DiagnosisResult = Verdict<Diagnosis, DiagnosisRefusal>;
+export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 /** On the leader. `silent`: no challenge came. `lost`: no readable answer came after it. `busy`: this node has no room for the exchange, or stops. */
-export type DiagnosisOutcome = Verdict<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
+export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
 // g[impl message.diagnosis]
 /** Null when a field is not as it must be; `unknown` for a step of a later program. */

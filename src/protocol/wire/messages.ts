@@ -48,8 +48,8 @@ import type {
   PeersMessage,
   Report,
   ReportsMessage,
+  Result,
   Splice,
-  Verdict,
   VersionMessage,
   Writable,
 } from '../types.ts';
@@ -71,7 +71,7 @@ export interface MalformedLine {
   readonly detail: string;
 }
 
-export type MessageVerdict = Verdict<
+export type MessageResult = Result<
   | GroveMessage
   | PatchMessage
   | ProbeMessage
@@ -84,7 +84,7 @@ export type MessageVerdict = Verdict<
 >;
 
 type JsonObject = { readonly [key: string]: Json };
-type Read<Message> = Verdict<Message, MalformedLine>;
+type Read<Message> = Result<Message, MalformedLine>;
 
 /** The optional fields of a `reports` message. */
 const reportsNumbers = ['batch', 'confirms', 'asks'] as const;
@@ -104,7 +104,7 @@ function hasPayload(type: string): boolean {
 
 // g[impl message.one-object-a-line]
 /** Reads one line without its newline. */
-export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimits): MessageVerdict {
+export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimits): MessageResult {
   const capacity = peekCapacity(line);
   const limits = limitsOf(capacity, base);
   if (line.length > limits.lineBytesMax) return tooLong(line.length, limits.lineBytesMax);

@@ -4,7 +4,7 @@ import { holdEvents } from '../../../actors/apps/operator-events.ts';
 import type { GroveEvent } from '../../../machines/grove-events.ts';
 import { type AppAsk, applyBrake } from '../../apps/rules/index.ts';
 import type { AppRow, SafetyChange } from '../../ports/index.ts';
-import type { Refusal, RequestActor, Verdict } from '../../protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import { safetyOfPhase } from '../app-trial.ts';
 
 export interface HoldStep {
@@ -19,7 +19,7 @@ export function stepOfHold(
   row: AppRow,
   asked: { readonly ask: AppAsk; readonly actor: RequestActor } | undefined,
   nowMs: number,
-): Verdict<HoldStep | null, Refusal> {
+): Result<HoldStep | null, Refusal> {
   const braked = applyBrake(row, asked?.ask.what === 'cancel' ? null : (asked?.ask ?? null), nowMs);
   if (!braked.ok) return braked;
   const { phase } = braked.value;

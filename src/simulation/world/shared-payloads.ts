@@ -5,7 +5,7 @@
 import { type PayloadWork, plainWork, workWithin } from '../../../actors/index.ts';
 import type {
   MalformedLine,
-  MessageVerdict,
+  MessageResult,
   PayloadDiff,
   PayloadDigest,
   PayloadLimits,
@@ -19,7 +19,7 @@ import type {
   Payload,
   Report,
   ReportsMessage,
-  Verdict,
+  Result,
   VersionMessage,
 } from '../../protocol/types.ts';
 import type { PayloadCells } from '../../store/index.ts';
@@ -32,7 +32,7 @@ interface Kept {
 }
 
 /** A line as the checks see it: a patch stands for its payload. */
-export type WholeMessage = Verdict<GroveMessage | UnknownMessage, MalformedLine>;
+export type WholeMessage = Result<GroveMessage | UnknownMessage, MalformedLine>;
 
 export interface SharedPayloads {
   readonly work: PayloadWork;
@@ -51,7 +51,7 @@ export function sharePayloads(limits: PayloadLimits): SharedPayloads {
   };
 }
 
-function wholeMessage(message: MessageVerdict, library: PayloadLibrary, work: PayloadWork): WholeMessage {
+function wholeMessage(message: MessageResult, library: PayloadLibrary, work: PayloadWork): WholeMessage {
   if (!message.ok) return message;
   const { value } = message;
   // No check is about rosters, chunks, probes, diagnoses or enrolments that are passed on.
@@ -126,23 +126,23 @@ class ReportLines {
   }
 
   /** What parsing the line gives. The line was encoded from this message. */
-  verdictOn(line: Uint8Array, message: ReportsMessage): MessageVerdict {
+  verdictOn(line: Uint8Array, message: ReportsMessage): MessageResult {
     const fresh = message.entries.filter((report) => !this.#parsed.has(report));
     const isAllFresh = fresh.length === message.entries.length;
-    const verdict = this.#work.parseMessage(
+    const result = this.#work.parseMessage(
       isAllFresh ? line : this.#work.encodeMessage({ ...message, entries: fresh }),
     );
-    if (!verdict.ok || verdict.value.type !== 'reports') return verdict;
-    const read = verdict.value.entries;
+    if (!result.ok || result.value.type !== 'reports') return result;
+    const read = result.value.entries;
     for (const report of read) this.#parsed.add(report);
-    if (isAllFresh) return verdict;
+    if (isAllFresh) return result;
     const entries = message.entries.map((report) => read[fresh.indexOf(report)] ?? report);
-    return { ok: true, value: { ...verdict.value, entries } };
+    return { ok: true, value: { ...result.value, entries } };
   }
 }
 
 function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
-  const parsed = new WeakMap<Uint8Array, MessageVerdict>();
+  const parsed = new WeakMap<Uint8Array, MessageResult>();
   const patched = new WeakMap<PatchMessage, VersionMessage | null>();
   const reportLines = new WeakMap<object, Uint8Array>();
   const signed = new WeakMap<Report, Uint8Array>();
@@ -160,9 +160,9 @@ function sharedWork(library: PayloadLibrary, work: PayloadWork): PayloadWork {
     parseMessage: (line) => {
       const known = parsed.get(line);
       if (known !== undefined) return known;
-      const verdict = work.parseMessage(line);
-      parsed.set(line, verdict);
-      return verdict;
+      const result = work.parseMessage(line);
+      parsed.set(line, result);
+      return result;
     },
     // A node sends the same line over all of its links.
     encodeMessage: (message) => {

@@ -32,7 +32,7 @@ import type {
   UnitRequest,
   UnitStanding,
 } from '../../ports/index.ts';
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
 import { type ParamValues, Programs } from './programs.ts';
 import { renderedText, SimulatedFiles } from './simulated-files.ts';
@@ -335,12 +335,12 @@ export class SimulatedSecrets implements SecretBox {
   /** Set to lose the key. */
   lost = false;
 
-  seal(value: string, { app, param }: SecretPlace): Verdict<string, SecretFailure> {
+  seal(value: string, { app, param }: SecretPlace): Result<string, SecretFailure> {
     if (this.lost) return keyMissing;
     return { ok: true, value: Buffer.from(`${app} ${param} ${value}`).toString('base64') };
   }
 
-  open(sealed: string, { app, param }: SecretPlace): Verdict<string, SecretFailure> {
+  open(sealed: string, { app, param }: SecretPlace): Result<string, SecretFailure> {
     if (this.lost) return keyMissing;
     const place = `${app} ${param} `;
     const text = Buffer.from(sealed, 'base64').toString();

@@ -353,7 +353,7 @@ export class SimulatedNode {
   }
 
   /** Asks as an operator would. */
-  change(change: Change, answer: (verdict: SettledRequest) => void = () => {}, force = false): void {
+  change(change: Change, answer: (result: SettledRequest) => void = () => {}, force = false): void {
     const requestId = this.#requestId();
     this.#ask(
       { type: 'publish', requestId, change, expectSeq: null, force, actor: simulatedOperator },
@@ -374,7 +374,7 @@ export class SimulatedNode {
   join(
     through: readonly SimulatedNode[],
     leader: SimulatedNode,
-    answer: (verdict: SettledRequest) => void = () => {},
+    answer: (result: SettledRequest) => void = () => {},
   ): void {
     this.#ask(
       {
@@ -393,27 +393,27 @@ export class SimulatedNode {
     );
   }
 
-  leave(answer: (verdict: SettledRequest) => void = () => {}): void {
+  leave(answer: (result: SettledRequest) => void = () => {}): void {
     const requestId = this.#requestId();
     if (this.process !== null) this.mayBeOutside = true;
     this.#ask({ type: 'leave', requestId, force: false, actor: simulatedOperator }, answer);
   }
 
-  #ask(request: OperatorRequest, answer: (verdict: SettledRequest) => void): void {
+  #ask(request: OperatorRequest, answer: (result: SettledRequest) => void): void {
     if (this.process === null) return;
     this.process.system.ask(request, this.#answered(request.requestId, request.type, answer));
   }
 
   /** Asks for something of an app of this node. */
-  askApp(app: string, ask: AppAsk, answer: (verdict: SettledRequest) => void = () => {}): void {
+  askApp(app: string, ask: AppAsk, answer: (result: SettledRequest) => void = () => {}): void {
     if (this.process === null) return;
     this.hasApps = true;
     const requestId = this.#requestId();
     const asked = { requestId, app, ask, actor: simulatedOperator };
-    const answered = this.#answered(requestId, `${ask.what} ${app}`, (verdict) => {
+    const answered = this.#answered(requestId, `${ask.what} ${app}`, (result) => {
       // A new app has run no command yet.
-      if (ask.what === 'create' && verdict.ok) this.programs.told.delete(app);
-      answer(verdict);
+      if (ask.what === 'create' && result.ok) this.programs.told.delete(app);
+      answer(result);
     });
     this.process.system.askApp(asked, answered);
   }
@@ -423,12 +423,12 @@ export class SimulatedNode {
     return this.#answered(requestId, what, () => {});
   }
 
-  #answered(requestId: string, what: string, answer: (verdict: SettledRequest) => void) {
+  #answered(requestId: string, what: string, answer: (result: SettledRequest) => void) {
     this.unanswered.set(requestId, what);
-    return (verdict: SettledRequest) => {
+    return (result: SettledRequest) => {
       this.unanswered.delete(requestId);
-      this.#world.noted(this, 'answered', `${what} ${verdict.ok ? 'done' : verdict.reason.message}`);
-      answer(verdict);
+      this.#world.noted(this, 'answered', `${what} ${result.ok ? 'done' : result.reason.message}`);
+      answer(result);
     };
   }
 

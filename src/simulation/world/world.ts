@@ -240,8 +240,8 @@ export class World implements NodeWorld {
   /** The leader sets a param; the spread of that payload is followed. */
   publish(value: string, name = 'greeting'): void {
     this.#askedAt = this.time.now;
-    this.leader.change({ kind: 'params', set: [{ name, kind: 'text', value }], unset: [] }, (verdict) => {
-      if (!verdict.ok) this.noted(this.leader, 'refused', verdict.reason.message);
+    this.leader.change({ kind: 'params', set: [{ name, kind: 'text', value }], unset: [] }, (result) => {
+      if (!result.ok) this.noted(this.leader, 'refused', result.reason.message);
     });
   }
 

@@ -1,7 +1,7 @@
 /** A connection's wire over QUIC: quiche does the work, and datagrams go in and out here. */
 import type { LinkClosed } from '../../ports/transport.ts';
 import { formatAddress } from '../../protocol/index.ts';
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 import { keyOfCertificate } from '../certificate.ts';
 import { describeTransportError, printableReason } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
@@ -342,7 +342,7 @@ export class QuicWire implements Wire {
 
 // t[impl tls.no-resumption]
 /** Who the peer is, as TLS proved it. */
-function keyOf(native: NativeConnection): Verdict<ProvenKey, string> {
+function keyOf(native: NativeConnection): Result<ProvenKey, string> {
   if (native.isResumed()) return { ok: false, reason: 'TLS sessions are not resumed: make a full handshake' };
   const certificate = native.peerCertChain()?.[0];
   if (certificate === undefined) return { ok: false, reason: 'no certificate was presented' };

@@ -5,7 +5,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { LinkClosed } from '../../ports/transport.ts';
 import { closeCodes, formatAddress } from '../../protocol/index.ts';
-import type { Verdict } from '../../protocol/types.ts';
+import type { Result } from '../../protocol/types.ts';
 import { keyOfCertificate } from '../certificate.ts';
 import { describeTransportError, encodeReason, printableReason } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
@@ -349,7 +349,7 @@ function peerOf(socket: TLSSocket): WirePeer {
   return { alpn, key: keyOf(socket, alpn) };
 }
 
-function keyOf(socket: TLSSocket, alpn: string): Verdict<ProvenKey, string> {
+function keyOf(socket: TLSSocket, alpn: string): Result<ProvenKey, string> {
   if (alpn === '') return { ok: false, reason: 'no protocol was named (ALPN)' };
   if (socket.isSessionReused())
     return { ok: false, reason: 'TLS sessions are not resumed: make a full handshake' };

@@ -71,14 +71,14 @@ const map = (appParam: string, groveValue: (Param & { seq: number }) | null): Ap
 };
 
 function planned(app: HeldApp, values: readonly WaitingValue[], request: AppRequestChange | null): AppPlan {
-  const verdict = planChange(app, values, request);
-  if (!verdict.ok) throw new Error(verdict.reason.message);
-  return verdict.value;
+  const result = planChange(app, values, request);
+  if (!result.ok) throw new Error(result.reason.message);
+  return result.value;
 }
 
 function refusal(app: HeldApp, request: AppRequestChange) {
-  const verdict = planChange(app, [], request);
-  return verdict.ok ? null : verdict.reason;
+  const result = planChange(app, [], request);
+  return result.ok ? null : result.reason;
 }
 
 const nothing: AppPlan = { map: null, values: [], generation: 4, told: false, progress: [], run: null };

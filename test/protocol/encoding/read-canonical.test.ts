@@ -10,8 +10,8 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 
 /** Null where the strict reader refuses the text, too. */
 function readStrictly(text: Uint8Array): Json {
-  const verdict = parseStrictJson(text);
-  return verdict.ok ? verdict.value : null;
+  const result = parseStrictJson(text);
+  return result.ok ? result.value : null;
 }
 
 /** An object with nested arrays of this depth. */

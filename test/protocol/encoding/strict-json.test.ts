@@ -15,8 +15,8 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const read = (text: string) => parseStrictJson(bytes(text));
 
 function refusalOf(text: string): JsonRefusalCode | 'taken' {
-  const verdict = read(text);
-  return verdict.ok ? 'taken' : verdict.reason.code;
+  const result = read(text);
+  return result.ok ? 'taken' : result.reason.code;
 }
 
 describe('parseStrictJson', () => {
@@ -96,8 +96,8 @@ describe('parseStrictJson', () => {
     ['a stray byte', [0xff]],
     ['beyond Unicode', [0x22, 0xf5, 0x80, 0x80, 0x80, 0x22]],
   ])('refuses bytes that are not UTF-8: %s', (_, list) => {
-    const verdict = parseStrictJson(Uint8Array.from(list));
-    expect(verdict.ok ? 'taken' : verdict.reason.code).toBe('invalid_utf8');
+    const result = parseStrictJson(Uint8Array.from(list));
+    expect(result.ok ? 'taken' : result.reason.code).toBe('invalid_utf8');
   });
 
   // g[verify read.strict-json]
@@ -133,13 +133,13 @@ describe('parseStrictJson', () => {
       .map(bytes);
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), almostJson), (input) => {
-        const verdict = parseStrictJson(input);
-        if (!verdict.ok) {
-          expect(verdict.reason.message).not.toBe('');
+        const result = parseStrictJson(input);
+        if (!result.ok) {
+          expect(result.reason.message).not.toBe('');
           return;
         }
         // Every accepted text means the same to the platform's JSON parser.
-        expect(canonicalText(JSON.parse(new TextDecoder().decode(input)))).toBe(canonicalText(verdict.value));
+        expect(canonicalText(JSON.parse(new TextDecoder().decode(input)))).toBe(canonicalText(result.value));
       }),
       { numRuns: 2_000 },
     );
@@ -182,8 +182,8 @@ describe('parseStrictJsonWithNonce', () => {
   it.each(['{"nonce":1,"nonce":2}', '{"nonce":"a","nonce":2}', '{"nonce":2,"nonce":"a"}'])(
     'refuses the nonce twice: %s',
     (text) => {
-      const verdict = readNonce(text);
-      expect(verdict.ok ? 'taken' : verdict.reason.code).toBe('duplicate_key');
+      const result = readNonce(text);
+      expect(result.ok ? 'taken' : result.reason.code).toBe('duplicate_key');
     },
   );
 });

@@ -23,8 +23,8 @@ const invite: Invite = {
   grove_id: groveId,
 };
 const codeOf = (text: string) => {
-  const verdict = decodeInvite(text);
-  return verdict.ok ? 'taken' : verdict.reason.code;
+  const result = decodeInvite(text);
+  return result.ok ? 'taken' : result.reason.code;
 };
 
 describe('an invite', () => {
@@ -69,9 +69,9 @@ describe('an invite', () => {
   // g[verify payload.invite-found]
   it('is not chosen where two different ones were pasted: both are named', () => {
     const other = { ...invite, leader_fp: firstFp, leader_key: null };
-    const verdict = decodeInvite(`${encodeInvite(invite)}\n${encodeInvite(other)}`);
-    expect(verdict).toMatchObject({ ok: false, reason: { code: 'ambiguous' } });
-    expect(verdict.ok ? '' : verdict.reason.message).toMatch(
+    const result = decodeInvite(`${encodeInvite(invite)}\n${encodeInvite(other)}`);
+    expect(result).toMatchObject({ ok: false, reason: { code: 'ambiguous' } });
+    expect(result.ok ? '' : result.reason.message).toMatch(
       new RegExp(`${leader.fingerprint.slice(0, 8)}.* and .*${firstFp.slice(0, 8)}`),
     );
   });
@@ -128,8 +128,8 @@ describe('an invite', () => {
     const wrapped = fc.json().map((json) => `grove1:${encodeBase64url(new TextEncoder().encode(json))}`);
     fc.assert(
       fc.property(fc.oneof(fc.string(), wrapped), (text) => {
-        const verdict = decodeInvite(text);
-        expect(!verdict.ok && verdict.reason.message).toMatch(/\S/);
+        const result = decodeInvite(text);
+        expect(!result.ok && result.reason.message).toMatch(/\S/);
       }),
     );
   });

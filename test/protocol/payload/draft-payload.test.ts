@@ -19,16 +19,16 @@ const newFp = '99'.repeat(32);
 const otherFp = '77'.repeat(32);
 
 function draft(change: Change, current: Payload | null = example()): Payload {
-  const verdict = draftPayload(current, change, { now });
-  if (!verdict.ok) throw new Error(verdict.reason.message);
-  if (verdict.value.unchanged) throw new Error('unchanged');
-  return verdict.value.payload;
+  const result = draftPayload(current, change, { now });
+  if (!result.ok) throw new Error(result.reason.message);
+  if (result.value.unchanged) throw new Error('unchanged');
+  return result.value.payload;
 }
 
 function refusal(change: Change, current: Payload | null = example()) {
-  const verdict = draftPayload(current, change, { now });
-  if (verdict.ok) throw new Error('not refused');
-  return verdict.reason;
+  const result = draftPayload(current, change, { now });
+  if (result.ok) throw new Error('not refused');
+  return result.reason;
 }
 
 const setParams = (...set: Param[]): Change => ({ kind: 'params', set, unset: [] });
@@ -56,16 +56,16 @@ describe('draftPayload', () => {
     expect(draft(setParams(text('notice', 'x')), current).params).toEqual([unfit, text('notice', 'x')]);
     expect(draft({ kind: 'republish' }, current).params).toEqual([unfit]);
     expect(draft(unsetParams('contact'), current).params).toEqual([]);
-    const verdict = draftPayload(current, setParams(unfit), { now });
-    expect(verdict).toEqual({ ok: true, value: { unchanged: true } });
+    const result = draftPayload(current, setParams(unfit), { now });
+    expect(result).toEqual({ ok: true, value: { unchanged: true } });
   });
 
   // g[verify payload.draft]
   it('begins a grove with the leader alone under number 1', () => {
     const init = { kind: 'init' as const, groveId, leader: { fp: leader.fingerprint, label: 'clinic-1' } };
-    const verdict = draftPayload(null, init, { now });
+    const result = draftPayload(null, init, { now });
     const payload = example({ seq: 1, params: [], members: [{ fp: leader.fingerprint, label: 'clinic-1' }] });
-    expect(verdict).toEqual({
+    expect(result).toEqual({
       ok: true,
       value: {
         unchanged: false,

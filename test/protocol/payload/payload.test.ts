@@ -28,14 +28,14 @@ const judge = (payload: JsonObject) => validatePayload(payload, expectation);
 const [firstFp = '', secondFp = ''] = fingerprints;
 
 function refusalOf(payload: JsonObject, change: Partial<typeof expectation> = {}): unknown {
-  const verdict = validatePayload(payload, { ...expectation, ...change });
-  return verdict.ok ? 'valid' : verdict.reason;
+  const result = validatePayload(payload, { ...expectation, ...change });
+  return result.ok ? 'valid' : result.reason;
 }
 
 function fieldOf(payload: JsonObject): string {
-  const verdict = judge(payload);
-  if (verdict.ok) return 'valid';
-  return verdict.reason.code === 'malformed' ? verdict.reason.field : verdict.reason.code;
+  const result = judge(payload);
+  if (result.ok) return 'valid';
+  return result.reason.code === 'malformed' ? result.reason.field : result.reason.code;
 }
 
 const withMembers = (...members: Json[]) => ({
@@ -60,8 +60,8 @@ describe('validatePayload', () => {
       params: [{ name: 'greeting', kind: 'text', value: 'kia ora', note: 'kept' }],
     };
     const before = JSON.stringify(payload);
-    const verdict = judge(payload);
-    expect(verdict.ok && verdict.value.created_at).toBe('2026-05-07T12:34:56.123456789Z');
+    const result = judge(payload);
+    expect(result.ok && result.value.created_at).toBe('2026-05-07T12:34:56.123456789Z');
     expect(JSON.stringify(payload)).toBe(before);
   });
 
@@ -146,8 +146,8 @@ describe('validatePayload', () => {
       param({ kind: 'number', value: { of: 3 } }),
       param({ name: 'limit', kind: 'range', value: 'a' }),
     ];
-    const verdict = judge({ ...withParams(...params), secrets: [{ name: 'token' }, 7] });
-    expect(verdict.ok && verdict.value.params).toEqual([
+    const result = judge({ ...withParams(...params), secrets: [{ name: 'token' }, 7] });
+    expect(result.ok && result.value.params).toEqual([
       { name: 'greeting', kind: 'number', value: '{"of":3}' },
       { name: 'limit', kind: 'range', value: 'a' },
     ]);
@@ -208,8 +208,8 @@ describe('validatePayload', () => {
     );
     fc.assert(
       fc.property(fields, wireJson, (field, value) => {
-        const verdict = judge({ ...examplePayload(), [field]: value });
-        if (!verdict.ok) expect(abortReasonOf(verdict.reason)).toBeTruthy();
+        const result = judge({ ...examplePayload(), [field]: value });
+        if (!result.ok) expect(abortReasonOf(result.reason)).toBeTruthy();
       }),
     );
   });

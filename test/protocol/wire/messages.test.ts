@@ -26,8 +26,8 @@ const parse = (line: string) => parseMessage(bytes(line));
 const [firstFp = ''] = fingerprints;
 
 function refusalOf(line: string): MalformedLine['code'] | 'taken' {
-  const verdict = parse(line);
-  return verdict.ok ? 'taken' : verdict.reason.code;
+  const result = parse(line);
+  return result.ok ? 'taken' : result.reason.code;
 }
 
 const peers = (change: object = {}): PeersMessage => ({
@@ -81,8 +81,8 @@ describe('every message', () => {
     });
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 80 }), shaped), (line) => {
-        const verdict = parseMessage(line);
-        if (!verdict.ok) expect(verdict.reason.detail).not.toBe('');
+        const result = parseMessage(line);
+        if (!result.ok) expect(result.reason.detail).not.toBe('');
       }),
       { numRuns: 500 },
     );
@@ -117,8 +117,8 @@ describe('every message', () => {
   });
 
   it('does not repeat what the peer wrote when it refuses', () => {
-    const verdict = parse('{"type":"hello","grove_id":"\\u001b[31mgotcha"}');
-    expect(JSON.stringify(verdict)).not.toMatch(/gotcha/);
+    const result = parse('{"type":"hello","grove_id":"\\u001b[31mgotcha"}');
+    expect(JSON.stringify(result)).not.toMatch(/gotcha/);
   });
 });
 
@@ -188,8 +188,8 @@ describe('hello', () => {
   // g[verify message.push]
   it('may name the push mode that its sender wants; an unknown mode counts as none', () => {
     const pushOf = (push: string | undefined) => {
-      const verdict = parse(line({ push }));
-      return verdict.ok && verdict.value.type === 'hello' ? verdict.value.push : 'refused';
+      const result = parse(line({ push }));
+      return result.ok && result.value.type === 'hello' ? result.value.push : 'refused';
     };
     expect([pushOf('hello'), pushOf('version'), pushOf('carrier pigeon'), pushOf(undefined)]).toEqual([
       'hello',
@@ -250,8 +250,8 @@ describe('version', () => {
     ['leader_key', { leader_key: 'ab'.repeat(33) }],
     ['leader_key', { leader_key: null }],
   ])('is refused with a wrong %s', (field, change) => {
-    const verdict = parse(JSON.stringify({ ...versionOf(examplePayload()), ...change }));
-    expect(verdict.ok ? 'taken' : verdict.reason.detail).toContain(`version message's ${field}`);
+    const result = parse(JSON.stringify({ ...versionOf(examplePayload()), ...change }));
+    expect(result.ok ? 'taken' : result.reason.detail).toContain(`version message's ${field}`);
   });
 });
 
@@ -279,8 +279,8 @@ describe('a version that tells a payload as a patch', () => {
     ['signature', { signature: 'AB'.repeat(64) }],
     ['signature', { signature: undefined }],
   ])('is refused with a wrong %s', (field, change) => {
-    const verdict = parse(patch(change));
-    expect(verdict.ok ? 'taken' : verdict.reason.detail).toContain(`version message's ${field}`);
+    const result = parse(patch(change));
+    expect(result.ok ? 'taken' : result.reason.detail).toContain(`version message's ${field}`);
   });
 
   // g[verify message.patch]
@@ -340,8 +340,8 @@ describe('abort', () => {
   });
 
   it('keeps a bounded part of a long reason', () => {
-    const verdict = parse(`{"type":"abort","reason":{"other":"${'x'.repeat(3_000)}"}}`);
-    expect(JSON.stringify(verdict).length).toBeLessThan(400);
+    const result = parse(`{"type":"abort","reason":{"other":"${'x'.repeat(3_000)}"}}`);
+    expect(JSON.stringify(result).length).toBeLessThan(400);
   });
 });
 
