@@ -8,7 +8,7 @@ import type { Reporter } from './gossip/reporter.ts';
 import type { GroveCounters, GroveLog, NodePorts } from './grove-ports.ts';
 import type { WiredEnrolmentLines } from './links/enrolment-lines.ts';
 import type { LinkTable } from './links/link-table.ts';
-import type { PayloadShelf } from './payloads/payload-shelf.ts';
+import type { PayloadCache } from './payloads/payload-cache.ts';
 import type { PayloadWork } from './payloads/payload-work.ts';
 
 /** Secret values and keys for a change. They are passed outside events, which the inspector shows. */
@@ -23,7 +23,7 @@ export interface NodeResources extends AppResources {
   readonly work: PayloadWork;
   readonly links: LinkTable;
   readonly enrolments: WiredEnrolmentLines;
-  readonly shelf: PayloadShelf;
+  readonly shelf: PayloadCache;
   readonly reporter: Reporter;
   /** A version newer than the stored one, which this node held before its start and has lost; null if none was lost. */
   readonly lost: Version | null;

@@ -62,7 +62,7 @@ import { createRequestDesk, type SettledRequest } from './operators/request-desk
 import { type CarriedGrove, carryGrove } from './payloads/carry-grove.ts';
 import { guardDraft } from './payloads/guard-draft.ts';
 import { restoreOwnRows } from './payloads/own-values.ts';
-import { createPayloadShelf, type PayloadShelf } from './payloads/payload-shelf.ts';
+import { createPayloadCache, type PayloadCache } from './payloads/payload-cache.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
 import { prepareKeys } from './payloads/prepare-keys.ts';
 import { previewChange } from './payloads/preview-change.ts';
@@ -119,7 +119,7 @@ export interface GroveSystem {
   readonly events: EventLog;
   /** Messages about enrolments that members pass on. */
   readonly enrolments: WiredEnrolmentLines;
-  readonly shelf: PayloadShelf;
+  readonly shelf: PayloadCache;
   readonly reporter: Reporter;
   readonly counters: Readonly<GroveCounters>;
   /** @deprecated Has no effect: observing a node never changes it. */
@@ -178,7 +178,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   const { log, inspect } = options;
   const ports = completePorts(options.ports);
   const work = options.work ?? plainWork;
-  const shelf = createPayloadShelf(ports.store, ports.signer, work);
+  const cache = createPayloadCache(ports.store, ports.signer, work);
   const links = createLinkTable();
   const notices = (): Readonly<Notices> => noticesOf(supervisor.system);
   const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(() => notices().supervisor.standing);
@@ -192,7 +192,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   const kept = { patches: new WeakMap(), secretInputs, metered: options.metered ?? false, ...apps };
   const reporter: Reporter = new Reporter({
     ports,
-    shelf,
+    shelf: cache,
     triedApps: (trial) => triedApps({ ...apps, ports }, trial),
     healthRecords: apps.healthRecords,
     leftFiles: () => apps.files.leftFiles(),
@@ -202,17 +202,17 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => ({ input, ...notices().supervisor, ...notices().links }),
   });
-  const input = supervisorInput(options, { ports, shelf, work, reporter });
-  const stored = input.standing === null ? null : shelf.get(input.standing.version);
+  const input = supervisorInput(options, { ports, shelf: cache, work, reporter });
+  const stored = input.standing === null ? null : cache.get(input.standing.version);
   if (stored !== null) restoreOwnRows(ports, stored.payload);
   reporter.beginWith(input.standing);
-  const lost = input.standing === null ? null : lostVersion(ports.store, shelf, input.standing.version);
+  const lost = input.standing === null ? null : lostVersion(ports.store, cache, input.standing.version);
   const resources: NodeResources = {
     ports,
     work,
     links,
     enrolments,
-    shelf,
+    shelf: cache,
     reporter,
     lost,
     diagnoses: new Map(),
@@ -265,7 +265,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   };
   const held = () => {
     const { standing } = supervisor.getSnapshot().context;
-    return standing === null ? null : (shelf.get(standing.version)?.payload ?? null);
+    return standing === null ? null : (cache.get(standing.version)?.payload ?? null);
   };
   const askWithSecret: GroveSystem['ask'] = (event, answer, secret) => {
     if (secret !== undefined) secretInputs.set(event.requestId, secret);
@@ -293,7 +293,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     supervisor,
     events,
     enrolments,
-    shelf,
+    shelf: cache,
     reporter,
     counters,
     follow: () => {},
@@ -309,10 +309,10 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     openSecret: (payload, secret) => secretText(ports, payload, secret),
     preview: (change, secretValues) => previewChange(resources, held(), change, secretValues),
     objections: (change, after) => {
-      const { standing, revocationVoices } = supervisor.getSnapshot().context;
+      const { standing, revocationVoices: revocationReporters } = supervisor.getSnapshot().context;
       const payload = held();
       const current = standing && payload && { version: standing.version, payload };
-      const request = { change, ...(revocationVoices.length > 0 && { isToldRemoved: true as const }) };
+      const request = { change, ...(revocationReporters.length > 0 && { isToldRemoved: true as const }) };
       return guardDraft(resources, request, current, after).objections;
     },
     failedValues: (before, after) => failedValuesIn(ports, before, after),
@@ -388,8 +388,8 @@ function endOf(supervisor: GroveSystem['supervisor'], closed: () => void): (done
 }
 
 /** The floor of the grove lies above the payload in force when a damaged disk lost the newest one. */
-function lostVersion(store: GroveStore, shelf: PayloadShelf, held: Version): Version | null {
-  const signed = shelf.get(held)?.signed;
+function lostVersion(store: GroveStore, cache: PayloadCache, held: Version): Version | null {
+  const signed = cache.get(held)?.signed;
   const floor = signed === undefined ? null : floorOf(store, signed.payload);
   if (floor === null) return null;
   const { seqMax: seq, line } = floor;

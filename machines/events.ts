@@ -6,7 +6,7 @@
 import type { SavedRow } from '../src/protocol/dialling/book.ts';
 import type { Offer } from '../src/protocol/gossip/broadcast-tree.ts';
 import type { RelayState } from '../src/protocol/gossip/report-relay.ts';
-import type { WayToGrove } from '../src/protocol/index.ts';
+import type { RejoinRoute } from '../src/protocol/index.ts';
 import type { TermsPins } from '../src/protocol/leaders/terms.ts';
 import type {
   AbortReason,
@@ -335,7 +335,7 @@ export type ReopenDue = { readonly type: 'store.reopen-due' };
 /** The state of a store that was just opened. */
 export interface OpenedStore {
   /** How a member with a healed store reaches its grove, until it has its last confirmed version again. */
-  readonly wayBack: WayToGrove | null;
+  readonly rejoinRoute: RejoinRoute | null;
   /** Why the store is a copy in memory. */
   readonly unwritable: string | null;
   /** The damage that this opening has healed. */
@@ -343,7 +343,7 @@ export interface OpenedStore {
 }
 export type StoreReopened = { readonly type: 'store.reopened' } & OpenedStore &
   Omit<GroveResume, 'type' | 'actor'>;
-export type WayBackEnded = { readonly type: 'way-back.ended' };
+export type RejoinEnded = { readonly type: 'rejoin.ended' };
 /** Close every link and stop. */
 export type Shutdown = { readonly type: 'shutdown' };
 export type OperatorToSupervisor =
@@ -366,7 +366,7 @@ export type RequestSettled = {
 };
 
 /** The bookkeeper stores which members say that this node was removed. */
-export type VoicesSave = {
+export type RevocationReportsSave = {
   readonly type: 'voices.save';
   readonly voices: readonly string[];
 };

@@ -3,7 +3,10 @@ import type { LinkMemory } from './links/links-context.ts';
 import type { SupervisorContext } from './supervisor/supervisor-context.ts';
 
 /** By the supervisor. `book` is the address book as it was last saved. */
-export type LifeNotice = Pick<SupervisorContext, 'standing' | 'revoked' | 'degraded' | 'book' | 'wayBack'> & {
+export type LifeNotice = Pick<
+  SupervisorContext,
+  'standing' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute'
+> & {
   readonly ownFingerprint: string;
 };
 

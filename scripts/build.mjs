@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const sourceRooms = ['src', 'machines', 'actors'];
+const sourceFolders = ['src', 'machines', 'actors'];
 const sourceFiles = [
   'package.json',
   'package-lock.json',
@@ -100,8 +100,8 @@ function findCompiler() {
 /** SHA-256 over the names and contents of everything the build reads. */
 function fingerprint() {
   const hash = createHash('sha256');
-  const files = sourceRooms.flatMap((room) =>
-    readdirSync(join(root, room), { recursive: true, withFileTypes: true })
+  const files = sourceFolders.flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name)),
   );

@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 
 /** The letter of a rule's id says which book it is in. A book is a page and the folder of the same name. */
 const books = { t: 'transport', g: 'grove', i: 'operator', w: 'inspector' };
-const codeRooms = ['src', 'machines', 'actors', 'migrations'];
-const testRooms = ['test'];
+const codeFolders = ['src', 'machines', 'actors', 'migrations'];
+const testFolders = ['test'];
 const codeFile = /\.(ts|tsx|mjs|sql|css|html)$/;
 
 const ruleStart = /^\*\*([a-z]+)\[([^\]]*)\]\*\*(.*)$/;
@@ -34,10 +34,10 @@ export function checkSpec(root) {
   /** @type {Problem[]} */
   const problems = [];
   const rules = readRules(root, problems);
-  for (const file of listFiles(root, codeRooms)) {
+  for (const file of listFiles(root, codeFolders)) {
     readReferences(root, file, 'impl', rules, problems);
   }
-  for (const file of listFiles(root, testRooms)) {
+  for (const file of listFiles(root, testFolders)) {
     readReferences(root, file, 'verify', rules, problems);
   }
   for (const rule of rules.values()) {
@@ -140,13 +140,13 @@ function readReferences(root, file, expected, rules, problems) {
 
 /**
  * @param {string} root
- * @param {readonly string[]} rooms
+ * @param {readonly string[]} folders
  * @returns {string[]} paths relative to the root, with forward slashes, in order
  */
-function listFiles(root, rooms) {
-  return rooms
-    .filter((room) => existsSync(join(root, room)))
-    .flatMap((room) => readdirSync(join(root, room), { recursive: true, withFileTypes: true }))
+function listFiles(root, folders) {
+  return folders
+    .filter((folder) => existsSync(join(root, folder)))
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile() && codeFile.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'))
     .sort();

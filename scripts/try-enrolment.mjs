@@ -19,7 +19,7 @@ const execute = promisify(execFile);
 const programs = fileURLToPath(new URL('../dist/src/', import.meta.url));
 const count = readCount(process.argv[2]);
 /** Long enough for fifty processes on one busy processor. */
-const patienceSeconds = 1_200;
+const timeoutSeconds = 1_200;
 /** The exit code of `seedling-ctl` when a node does not answer. */
 const notReached = 3;
 
@@ -67,7 +67,7 @@ async function main() {
   say(`all ${count} are members, and their apps follow the grove`, began);
 
   const published = performance.now();
-  const wait = ['--wait', '--timeout', `${patienceSeconds}`];
+  const wait = ['--wait', '--timeout', `${timeoutSeconds}`];
   await ask(leader, 'grove', 'param', 'set', 'ntp-server', '192.0.2.2', ...wait);
   for (const { dataDir } of machines)
     assert.equal(readFileSync(join(dataDir, 'time.sources'), 'utf8'), 'server 192.0.2.2 iburst\n');
@@ -94,7 +94,7 @@ async function main() {
 
 /** @param {Running} leader */
 async function untilAllFollow(leader) {
-  const endMs = performance.now() + patienceSeconds * 1_000;
+  const endMs = performance.now() + timeoutSeconds * 1_000;
   for (;;) {
     const { members, sentences } = await ask(leader, 'grove', 'rollout');
     const following = members.filter((/** @type {Member} */ { apps }) => apps?.followed === 1);
@@ -156,7 +156,7 @@ function start(name, ...argv) {
  */
 async function ask({ dataDir }, ...argv) {
   const ctl = join(programs, 'cli/seedling-ctl.js');
-  const endMs = performance.now() + patienceSeconds * 1_000;
+  const endMs = performance.now() + timeoutSeconds * 1_000;
   for (;;) {
     try {
       const { stdout } = await execute(process.execPath, [ctl, '--data-dir', dataDir, '--json', ...argv]);

@@ -11,6 +11,7 @@ import {
   checkProblemCodes,
 } from './tidy/documents.ts';
 import { checkGlobals } from './tidy/globals.ts';
+import { checkImports } from './tidy/layers.ts';
 import { checkLinks } from './tidy/links.ts';
 import { checkPage } from './tidy/page.ts';
 import {
@@ -22,7 +23,6 @@ import {
   checkProvide,
   checkRegistryHosts,
 } from './tidy/repository.ts';
-import { checkImports } from './tidy/rooms.ts';
 import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
 import { checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkRawTimers, checkXState } from './tidy/xstate.ts';
@@ -39,7 +39,7 @@ describe('the project', () => {
   });
 
   it.each([
-    ['imports one way between its rooms, and packages only where they belong', checkImports],
+    ['imports one way between its layers, and packages only where they belong', checkImports],
     ['has no files that import each other', checkCircles],
     ['takes time, randomness and the environment from ports', checkGlobals],
     ['provides machines in one file', checkProvide],
@@ -157,16 +157,20 @@ describe('the check of imports', () => {
       "import { type A, b } from '../store/open.ts';",
     ],
     ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/operator/control.ts';"],
-    ['released code in a room that needs none', 'machines/a.ts', "import { b } from '../src/released/b.ts';"],
+    [
+      'released code in a layer that needs none',
+      'machines/a.ts',
+      "import { b } from '../src/released/b.ts';",
+    ],
     ['released code past its one importer', 'src/cli/a.ts', "import type { B } from '../released/b.ts';"],
-    ['a file in no room', 'src/elsewhere/a.ts', 'export const a = 1;'],
+    ['a file in no layer', 'src/elsewhere/a.ts', 'export const a = 1;'],
   ])('finds %s', (_title, path, text) => {
     expect(checkImports(treeOf({ [path]: `${text}\n` }))).toEqual([
       expect.stringMatching(new RegExp(`^${path}:1 `)),
     ]);
   });
 
-  it('lets types of contracts, doors and files of the same room pass', () => {
+  it('lets types of contracts, doors and files of the same layer pass', () => {
     const text = [
       "import type { NodeControl } from '../src/operator/control.ts';",
       "import type { Json } from '../src/protocol/types.ts';",
@@ -216,7 +220,7 @@ describe('the check of globals', () => {
     expect(checkGlobals(treeOf({ 'src/store/a.ts': text }))).toHaveLength(1);
   });
 
-  it('lets a port of the same name pass, a date of a given time, and the rooms that own the world', () => {
+  it('lets a port of the same name pass, a date of a given time, and the layers that own the world', () => {
     const port = 'clock.setTimeout(run, 5); const b = { setTimeout: c }; const d = new Date(5);';
     const types = 'interface Clock { setTimeout(run: () => void): number }';
     expect(checkGlobals(treeOf({ 'actors/a.ts': port, 'src/ports/a.ts': types }))).toEqual([]);

@@ -7,7 +7,7 @@ import {
   type FailureCode,
   failureCode,
   hasGoodStateInPlace,
-  isFirstWayBack,
+  isFirstRollback,
   missingValues,
   putBackIn,
   storedSigns,
@@ -83,7 +83,7 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
 function lastingFailure(row: AppRow): AppSigns {
   if (row.lastError === null || putBackIn(row.phase) !== null) return {};
   const isSound =
-    isFirstWayBack(row.phase) || (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase));
+    isFirstRollback(row.phase) || (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase));
   // A change that the grove took back has not failed.
   if (isSound) return row.failedStep === 'undo' ? { failure: undefined } : {};
   const { failure } = storedSigns(row, undefined);
@@ -181,7 +181,7 @@ function undeliveredParams(apps: CompleteAppStore, app: string): Pick<AppTrouble
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps
     .values(app)
-    .filter(({ value, toldValue }) => value !== toldValue)
+    .filter(({ value, toldValue: appliedValue }) => value !== appliedValue)
     .sort((left, right) => left.generation - right.generation)
     .flatMap(({ name }) => followed.get(name) ?? []);
   const named = withDefinition(apps, app, params);

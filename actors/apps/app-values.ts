@@ -44,17 +44,17 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
   const { definition, installed, generation, toldGeneration, attempts, owed } = row;
   const app = definition.name;
   const values: { [name: string]: HeldValue } = {};
-  for (const { name, value, toldValue, generation: changedAt } of store.apps.values(app)) {
+  for (const { name, value, toldValue: appliedValue, generation: changedAt } of store.apps.values(app)) {
     const open = (sealed: string | null): Result<string | null, string> => {
       if (sealed === null || !isSecret(definition, name)) return { ok: true, value: sealed };
       const result = secrets.open(sealed, { app, param: name });
       return result.ok ? result : { ok: false, reason: result.reason.message };
     };
     const opened = open(value);
-    const told = open(toldValue);
+    const applied = open(appliedValue);
     values[name] = {
       value: opened.ok ? opened.value : null,
-      toldValue: told.ok ? told.value : null,
+      toldValue: applied.ok ? applied.value : null,
       generation: changedAt,
       ...(opened.ok ? {} : { unreadable: opened.reason }),
     };
@@ -133,8 +133,8 @@ export function keepsGoodFiles({ phase, hold, failedStep, hasGoodValues }: AppRo
   return phase.is === 'undone' || (hasGoodValues && ['check', 'link', 'undo'].includes(failedStep ?? ''));
 }
 
-export function goodStampOf({ revision, toldGeneration }: AppRow): string {
-  return stampOf({ revision, generation: toldGeneration });
+export function goodStampOf({ revision, toldGeneration: appliedGeneration }: AppRow): string {
+  return stampOf({ revision, generation: appliedGeneration });
 }
 
 /** The values with secrets encrypted, ready for the store. */

@@ -20,17 +20,17 @@ import {
   decide,
   effectiveValues,
   type HeldApp,
-  isGoingBack,
   isInstallDue,
+  isRollingBack,
   mappingsMax,
   missingValues,
   needsPrepare,
-  type Occasion,
   type PhaseChange,
   type PhaseEvent,
   planChange,
   rollBack,
-  untoldChanges,
+  type Trigger,
+  undeliveredChanges,
   withRestart,
   withValues,
 } from '../../src/apps/rules/index.ts';
@@ -53,7 +53,7 @@ import {
   keepsValuesWaiting,
   triedDefinition,
 } from './assigned-change.ts';
-import { mendFollowedValues } from './followed-values.ts';
+import { repairFollowedValues } from './followed-values.ts';
 import { awaitedSecrets, groveValueOf, pendingValues } from './grove-value.ts';
 import { copyLastGood, isLastGood, lastGoodOf, withInForce } from './last-good.ts';
 import { groveActor, holdEvents, operationStarted } from './operator-events.ts';
@@ -101,7 +101,7 @@ export function decideChangeActor(parts: ChangeNeeds) {
       );
     };
     const decided = whenStoreFails<ChangeDone | Removed | Proposal>(() => {
-      mendFollowedValues(parts, input.app);
+      repairFollowedValues(parts, input.app);
       if (refuseOutdated(parts, input.app)) offerAgain(parts, self);
       return change(parts, input, failed);
     }, failed);
@@ -222,10 +222,10 @@ function consider(
   const hasSpread = definition.spread_ms !== undefined;
   const awaitsSecret = awaitedSecrets(parts, held, planned.value).length > 0;
   const isGood =
-    (hasSpread || definition.window !== undefined || awaitsSecret || isGoingBack(row.phase)) &&
+    (hasSpread || definition.window !== undefined || awaitsSecret || isRollingBack(row.phase)) &&
     isLastGood(parts, row, withValues(held, values, generation));
   const tried = isWithheld ? row.triedParams : triedParamsAfter(parts, row, held, planned.value, assignment);
-  const occasion: Occasion = {
+  const trigger: Trigger = {
     ask: ask?.what ?? null,
     plan: planned.value,
     installAgain,
@@ -243,13 +243,13 @@ function consider(
         ? takesChangeBack(parts, begun, planned.value)
         : takesDefinitionBack(parts, assigned)),
   };
-  const window = closed ?? (undo === null ? windowOf(parts, braked, begun, occasion) : null);
+  const window = closed ?? (undo === null ? windowOf(parts, braked, begun, trigger) : null);
   if (closed === undefined && window?.gate) return consider(parts, row, request, installAgain, window);
   const plain =
     (gate === 'roll-back' ? rollBack(braked) : undo) ??
     decide(
       { ...braked, definition, installed, revision: row.revision + (redefinition === null ? 0 : 1) },
-      occasion,
+      trigger,
     );
   const decision = withRestart(braked, plain, isRestart);
   const plan = decision.plan ?? {
@@ -267,7 +267,7 @@ function consider(
   const assignedSeq = isAssigning && assignment !== null && 'seq' in assignment ? assignment.seq : 0;
   const actor =
     request?.actor ??
-    (decision.run !== 'change' && isGoingBack(decision.phase)
+    (decision.run !== 'change' && isRollingBack(decision.phase)
       ? nodeActor(parts)
       : causeOf(parts, app, plan, installAgain, isRestart ? restartSeq(parts.ports, app) : assignedSeq));
   const marks = {
@@ -346,7 +346,7 @@ const otherAppsLookMs = 1_000;
 // g[impl trial.bystanders]
 function awaitsBystanders({ reporter, bystanders }: ChangeNeeds, { decision, request }: Decided): boolean {
   const { run, triedParams = [], phase } = decision;
-  if (run === null || triedParams.length === 0 || isGoingBack(phase) || request !== undefined) return false;
+  if (run === null || triedParams.length === 0 || isRollingBack(phase) || request !== undefined) return false;
   const trial = reporter.ownTrial();
   return trial !== null && bystanders.of(trial) === null;
 }
@@ -408,7 +408,7 @@ function proposalOf(
   );
   // A run that an operator asks for does not make an unconfirmed definition or template a confirmed one.
   const isRunDue = decided.isRunAsked && row.owed !== 'definition' && row.owed !== 'template';
-  const owed = redefinition?.owed ?? (isRunDue ? 'run' : null);
+  const pendingRun = redefinition?.owed ?? (isRunDue ? 'run' : null);
   const replaced = new Set([...plan.values.map(({ name }) => name), ...(redefinition?.dropped ?? [])]);
   const change = {
     app,
@@ -420,7 +420,7 @@ function proposalOf(
     told: plan.told,
     progress: plan.progress,
     operation,
-    ...(owed === null ? {} : { owed }),
+    ...(pendingRun === null ? {} : { owed: pendingRun }),
     ...(redefinition === null ? {} : { redefined: redefinition.redefined }),
     // After a power cut, only a stored operation shows that files may have to be put back.
     durable:
@@ -609,7 +609,7 @@ function operationOf(parts: ChangeNeeds, decided: Decided): NewOperation | null 
     const failures = last?.reason === 'prepare' && last.state !== 'succeeded' ? last.attempt : 0;
     return { ...plain, reason: 'prepare', attempt: failures + 1 };
   }
-  if (run === 'undo' && isGoingBack(phase)) {
+  if (run === 'undo' && isRollingBack(phase)) {
     const changes = undoneParams(parts, decided).map((name) => ({ name, seq: null, sha256: null }));
     return { ...plain, reason: 'undo', attempt: phase.failures + 1, changes };
   }
@@ -640,7 +640,7 @@ function operationOf(parts: ChangeNeeds, decided: Decided): NewOperation | null 
 /** The app's own values stay through an undo, as the record of what was undone. */
 function undoneParams(parts: ChangeNeeds, { row, wanted }: Decided): readonly string[] {
   const good = lastGoodOf(parts, row)?.values ?? effectiveValues(wanted.definition, {});
-  const undelivered = untoldChanges(wanted).map(({ name }) => name);
+  const undelivered = undeliveredChanges(wanted).map(({ name }) => name);
   return Object.entries(effectiveValues(wanted.definition, wanted.values)).flatMap(([name, value]) =>
     undelivered.includes(name) || value !== (good[name] ?? null) ? [name] : [],
   );

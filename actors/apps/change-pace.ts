@@ -10,9 +10,9 @@ import {
   type AppFailure,
   type AppHold,
   confirmSlackMsDefault,
-  isFirstWayBack,
-  isGoingBack,
+  isFirstRollback,
   isOnProbation,
+  isRollingBack,
   probationPauseMs,
   restMs,
   spreadShareMs,
@@ -140,13 +140,13 @@ export class ChangePace {
     const { clock } = this.#ports;
     const { definition, phase, hold, attempts } = app;
     const notes = this.of(definition.name);
-    const isFirstUndo = isFirstWayBack(phase);
+    const isFirstUndo = isFirstRollback(phase);
     // An undo keeps the turn until its steps have run once: what follows may go on failing, and must not keep other apps from changing.
     const isRetried = phase.is === 'probation' && phase.isRepair && attempts > 1;
     if (phase.is === 'probation' && hold === null && !isRetried) this.takeTurn(definition, () => {});
     else if (!isFirstUndo || phase.steps !== undefined) this.endTurn(definition.name);
     if (isOnProbation(app) && (hold === null || isFirstUndo)) {
-      const tries = isGoingBack(phase) ? phase.failures + 1 : isRetried ? attempts : 1;
+      const tries = isRollingBack(phase) ? phase.failures + 1 : isRetried ? attempts : 1;
       notes.probation ??= beginProbation(target, tries, clock.monotonicMs());
       const leftMs = Math.max(0, Math.ceil(notes.probation.endsMs - clock.monotonicMs()));
       return { phase: phase.is, probationMs: leftMs };
@@ -156,7 +156,7 @@ export class ChangePace {
     if (isFirstUndo || phase.is === 'promoted') return timedPhase;
     if (hold !== null || phase.is === 'stopped')
       return { ...timedPhase, holdMs: hold && holdLeftMs(hold, clock.now()) };
-    return isGoingBack(phase) || (phase.is === 'undone' && phase.retry === 'now')
+    return isRollingBack(phase) || (phase.is === 'undone' && phase.retry === 'now')
       ? { ...timedPhase, isRetried: true }
       : timedPhase;
   }
@@ -173,7 +173,7 @@ export class ChangePace {
 function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
   const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
   return {
-    endsMs: nowMs + withinMs + patienceMs(withinMs, tries),
+    endsMs: nowMs + withinMs + extraProbationMs(withinMs, tries),
     passingSinceMs: null,
     failure: null,
     probes: 0,
@@ -196,12 +196,12 @@ export function noteProbe(
   return leftMs > 0 ? Math.ceil(Math.min(leftMs, probationPauseMs(confirm ?? { within_ms: 0 }))) : null;
 }
 
-const patienceMsMax = 15 * 60_000;
+const extraProbationMsMax = 15 * 60_000;
 
 // g[impl change.repair]
 /** Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
-function patienceMs(withinMs: number, attempts: number): number {
-  return Math.min(patienceMsMax, withinMs * (2 ** Math.max(0, attempts - 1) - 1));
+function extraProbationMs(withinMs: number, attempts: number): number {
+  return Math.min(extraProbationMsMax, withinMs * (2 ** Math.max(0, attempts - 1) - 1));
 }
 
 /** The wall clock may be set meanwhile, so a long hold is looked at again after this time. */

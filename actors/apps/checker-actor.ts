@@ -20,9 +20,9 @@ import {
   type FailedCheck,
   type HealthRecord,
   healthCheckName,
-  isGoingBack,
   isOnProbation,
   isRepairing,
+  isRollingBack,
   recentFailures,
   uncheckedRecord,
 } from '../../src/apps/rules/index.ts';
@@ -288,7 +288,7 @@ export class Checker {
     const row = ports.store.apps.app(app);
     const { probation } = pace.of(app);
     if (row === null || this.#record === null || probation?.failure?.step === 'link') return;
-    if (!isGoingBack(row.phase) && !isRepairing(row.phase)) return;
+    if (!isRollingBack(row.phase) && !isRepairing(row.phase)) return;
     const failure = this.#failedProbe ?? { ...(probation?.failure ?? lateFailure(row)), output: '' };
     this.#checkedMs = ports.clock.monotonicMs();
     this.#post(afterFailedProbation(this.#record, failure, ports.clock.now()));

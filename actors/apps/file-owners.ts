@@ -4,7 +4,7 @@
  * The signed apps of a member take a version one by one, each in its own time. Judged by the definitions that they have now, a
  * file could never move from one app to another in one version. So a signed app owns the files of the definition that it is to run.
  */
-import { type AppDefinition, isGoingBack, resumed, undoneIn } from '../../src/apps/rules/index.ts';
+import { type AppDefinition, isRollingBack, resumed, undoneIn } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppTask, Assignment, CompleteAppStore } from '../../src/ports/index.ts';
 
 /** By app: the verified definitions of one version whose answers are not stored yet. */
@@ -50,7 +50,7 @@ export function filesOfOthers(
     const { definition, phase, lastGood, hasGoodValues } = row;
     if (definition.name === name) return [];
     const next = definitionToRun(row, assignments.get(definition.name));
-    const isBack = next === definition && (isGoingBack(resumed(phase)) || undoneIn(phase) !== null);
+    const isBack = next === definition && (isRollingBack(resumed(phase)) || undoneIn(phase) !== null);
     const inForce = isBack ? (hasGoodValues ? (lastGood?.definition ?? definition) : null) : next;
     return inForce?.render.map(({ target }) => target) ?? [];
   });

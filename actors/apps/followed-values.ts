@@ -8,7 +8,7 @@ import { readApp, sealValues, storedApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';
 
 // g[impl healing.followed-values]
-export function mendFollowedValues(parts: Needs<'log', 'store' | 'signer' | 'secrets'>, app: string): void {
+export function repairFollowedValues(parts: Needs<'log', 'store' | 'signer' | 'secrets'>, app: string): void {
   const { apps } = parts.ports.store;
   // Only mappings that are up to date can be compared with the payload: the others rightly hold an older value.
   const current = apps

@@ -5,7 +5,7 @@ import {
   type AppFailure,
   durationText,
   effectiveValues,
-  isGoingBack,
+  isRollingBack,
   missingValues,
   resumed,
   runningDefinition,
@@ -27,7 +27,7 @@ export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
 
 /** The `confirm` times of the definition that is being put in force, or else of the running definition. */
 export function checkedConfirm(row: AppFacts): AppConfirm | null {
-  const isJudged = row.phase.is === 'probation' || isGoingBack(row.phase);
+  const isJudged = row.phase.is === 'probation' || isRollingBack(row.phase);
   return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;
 }
 
@@ -45,7 +45,7 @@ export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): Che
       : (undoTargetOf(needs, row) ?? knownLastGood(needs, row));
   if (
     state === null ||
-    (phase.is !== 'probation' && !isGoingBack(phase) && !state.definition.confirm?.command)
+    (phase.is !== 'probation' && !isRollingBack(phase) && !state.definition.confirm?.command)
   )
     return null;
   const { isEarlierDefinition, values } = state;

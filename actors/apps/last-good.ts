@@ -7,7 +7,7 @@ import {
   hasSameContent,
   hasSameSteps,
   hasSameValues,
-  isGoingBack,
+  isRollingBack,
   isRunFor,
   type LastGoodCopy,
   lastGoodDefinition,
@@ -49,7 +49,7 @@ export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
   const definition = lastGoodDefinition(row);
   const values =
     copy === null
-      ? mapValues(readApp(needs, row).values, ({ toldValue }) => ({ value: toldValue }))
+      ? mapValues(readApp(needs, row).values, ({ toldValue: appliedValue }) => ({ value: appliedValue }))
       : mapValues(openCopy(needs, row, copy), (value) => ({ value }));
   return {
     definition,
@@ -68,7 +68,7 @@ export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
 export function undoTargetOf(needs: GoodNeeds, row: AppRow): LastGood | null {
   const { phase, definition } = row;
   const good = lastGoodOf(needs, row);
-  const isTurnOfWanted = isGoingBack(phase) && phase.failures > 0 && phase.failures % 2 === 0;
+  const isTurnOfWanted = isRollingBack(phase) && phase.failures > 0 && phase.failures % 2 === 0;
   return good !== null && isTurnOfWanted && hasSameContent(good.definition, definition)
     ? { ...good, definition, isEarlierDefinition: false }
     : good;
@@ -76,9 +76,13 @@ export function undoTargetOf(needs: GoodNeeds, row: AppRow): LastGood | null {
 
 // g[impl change.repair]
 /** Whether a run of `wanted` only puts the last good state in force again. */
-export function isLastGood(needs: GoodNeeds, row: AppRow, { definition, values, owed }: HeldApp): boolean {
+export function isLastGood(
+  needs: GoodNeeds,
+  row: AppRow,
+  { definition, values, owed: pendingRun }: HeldApp,
+): boolean {
   // Without a copy, as in a database of 0.2.0, the definition before the new one is unknown.
-  if (owed === 'template' || (owed === 'definition' && row.lastGood === null)) return false;
+  if (pendingRun === 'template' || (pendingRun === 'definition' && row.lastGood === null)) return false;
   const good = lastGoodOf(needs, row);
   return (
     good !== null &&
@@ -98,11 +102,11 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
     (phase.is === 'repairing' && (row.failedStep === 'confirm' || row.failedStep === 'link'));
   if (!isRunFor(definition) || (hasRun && phase.change.generation === row.generation))
     return effectiveValues(definition, values);
-  if (undoneIn(phase) !== null || (isGoingBack(phase) && phase.steps !== undefined) || !row.installed)
+  if (undoneIn(phase) !== null || (isRollingBack(phase) && phase.steps !== undefined) || !row.installed)
     return lastGoodOf(needs, row)?.values ?? null;
   return effectiveValues(
     definition,
-    mapValues(values, ({ toldValue }) => ({ value: toldValue })),
+    mapValues(values, ({ toldValue: appliedValue }) => ({ value: appliedValue })),
   );
 }
 
@@ -117,7 +121,7 @@ export function copyLastGood(
   const { definition, revision, toldGeneration: generation } = row;
   const delivered = needs.ports.store.apps
     .values(definition.name)
-    .map(({ name, toldValue }) => [name, toldValue]);
+    .map(({ name, toldValue: appliedValue }) => [name, appliedValue]);
   const secrets = definition.params.flatMap(({ name, secret }) => (secret ? [name] : []));
   const copy: LastGoodCopy = row.lastGood ?? {
     definition,

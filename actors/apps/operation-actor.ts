@@ -18,7 +18,7 @@ import {
   definitionText,
   hasSameSignedContent,
   isAbout,
-  isGoingBack,
+  isRollingBack,
   type LinkTarget,
   targetDefinition,
 } from '../../src/apps/rules/index.ts';
@@ -195,7 +195,7 @@ function supersedes({ ports, asks }: RunNeeds, app: string, { requestId }: Opera
     // The grove often takes a bad definition back while the undo is installing the good program, which must go on.
     if (assignment?.is === 'accepted')
       return !hasSameSignedContent(assignment.definition, targetDefinition(row));
-    return assignment?.is === 'withdrawn' && !isGoingBack(row.phase);
+    return assignment?.is === 'withdrawn' && !isRollingBack(row.phase);
   };
   return whenStoreFails(look, () => false);
 }

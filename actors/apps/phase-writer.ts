@@ -11,7 +11,7 @@ import {
   afterGoodFilesDrifted,
   afterTemplatesSeen,
   afterWaitForRetry,
-  type OwedReason,
+  type PendingRunReason,
   type PhaseChange,
 } from '../../src/apps/rules/index.ts';
 import type { AppChange, AppRow, AppStore } from '../../src/ports/index.ts';
@@ -33,7 +33,7 @@ export interface AppWrite {
   readonly change?: Omit<AppChange, 'safety'>;
   readonly end?: Omit<Parameters<AppStore['finishOperation']>[0], 'safety'>;
   /** Why the app has to run next, although no value has changed. */
-  readonly runFor?: OwedReason;
+  readonly runFor?: PendingRunReason;
 }
 
 interface Proposal {

@@ -51,7 +51,7 @@ export function redefineApp(
     definition,
   );
   if (!changed.ok) return changed;
-  const { fields, dropped, mapped, owed } = changed.value;
+  const { fields, dropped, mapped, owed: pendingRun } = changed.value;
   const unmapped = changed.value.unmapped.map(({ appParam }) => appParam);
   const pending = pendingValues(parts, app).filter(({ appParam }) => !unmapped.includes(appParam));
   if (fields.length + mapped.length + unmapped.length === 0)
@@ -73,7 +73,7 @@ export function redefineApp(
         ...before,
         definition,
         installed,
-        owed: installed ? (owed ?? before.owed) : null,
+        owed: installed ? (pendingRun ?? before.owed) : null,
         values: Object.fromEntries(values),
         mappings: [
           ...before.mappings.filter(({ appParam }) => !unmapped.includes(appParam)),
@@ -91,7 +91,7 @@ export function redefineApp(
           ...back.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }])),
         ],
         unset: back.filter(({ value }) => value === null),
-        owed: installed ? owed : null,
+        owed: installed ? pendingRun : null,
         redefined: { definition, installed, dropped, unmapped, mapped },
       },
     },

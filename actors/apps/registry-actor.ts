@@ -24,7 +24,7 @@ import { whenStoreFails } from '../store-failure.ts';
 import { storedApp } from './app-values.ts';
 import { assignedRefusal, isAwaited } from './assigned-change.ts';
 import type { VerifiedDefinitions } from './file-owners.ts';
-import { mendFollowedValues } from './followed-values.ts';
+import { repairFollowedValues } from './followed-values.ts';
 import { taskId } from './operation-actor.ts';
 import { operationFinished } from './operator-events.ts';
 import { mappingsProblem, targetProblem } from './redefine-app.ts';
@@ -177,7 +177,7 @@ function readRegistry({ ports, reporter, log }: RegistryNeeds): { apps: AppSeed[
   const ended = apps.interruptOperations(formatTimestamp(ports.clock.now()));
   apps.markMissed();
   apps.forgetFilesSeen();
-  for (const { app } of apps.followingApps()) mendFollowedValues({ ports, log }, app);
+  for (const { app } of apps.followingApps()) repairFollowedValues({ ports, log }, app);
   const fresh = new Set(apps.pending().map(({ app }) => app));
   const undelivered = new Set(apps.untoldApps());
   const isInTrial = reporter.ownTrial() !== null;

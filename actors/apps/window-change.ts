@@ -1,6 +1,6 @@
 /** What an app's maintenance window means for one decision. `src/apps/rules/window-gate.ts` has the rule. */
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { type Occasion, type WindowGate, windowGate } from '../../src/apps/rules/index.ts';
+import { type Trigger, type WindowGate, windowGate } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { readApp } from './app-values.ts';
@@ -17,12 +17,12 @@ export interface ChangeWindow {
   readonly gate: WindowGate | null;
 }
 
-/** Null for an app without a window. `begun` and `occasion` have all the grove's news. */
+/** Null for an app without a window. `begun` and `trigger` have all the grove's news. */
 export function windowOf(
   parts: WindowNeeds,
   row: AppRow,
   begun: BegunChange,
-  occasion: Occasion,
+  trigger: Trigger,
 ): ChangeWindow | null {
   const { apps } = parts.ports.store;
   const { name: app, window: param } = begun.held.definition;
@@ -34,13 +34,13 @@ export function windowOf(
   // An app may have run with its defaults before its machine joined the grove. A healed node has no history either, but is not new.
   if (
     parts.ports.store.notes().healing == null &&
-    !occasion.bringsDefinition &&
+    !trigger.bringsDefinition &&
     apps.listing.rows([app], 1)[0]?.runsSeq === null &&
     areFirstValues(parts, begun)
   )
     return { param, state, gate: null };
   const [last] = apps.operations(app, 1);
-  const gate = windowGate(row, occasion, {
+  const gate = windowGate(row, trigger, {
     isLastGood: isLastGood(parts, row, readApp(parts, row)),
     isHalfDone: last?.state === 'interrupted' || (last?.reason === 'prepare' && last.state === 'succeeded'),
   });

@@ -16,7 +16,10 @@ import type { Needs } from '../node-resources.ts';
 const cachedMax = 64;
 
 // g[impl report.derived]
-export function paramsDeriver({ shelf, ports: { verifier, signer } }: Needs<'shelf', 'verifier' | 'signer'>) {
+export function paramsDeriver({
+  shelf: payloadCache,
+  ports: { verifier, signer },
+}: Needs<'shelf', 'verifier' | 'signer'>) {
   const cache = new Map<string, Chunks>();
   return (report: Report, author: string, standing: RelayState['standing']): Report => {
     const field = derivedField(report);
@@ -24,7 +27,7 @@ export function paramsDeriver({ shelf, ports: { verifier, signer } }: Needs<'she
     const [digest, mask] = field;
     const known = cache.get(digest);
     if (known !== undefined) return withChunks(report, known);
-    const held = shelf.get(standing.version);
+    const held = payloadCache.get(standing.version);
     const assigned = [...(held === null ? [] : assignedApps(held.payload, author))].flatMap(
       ([param, value]) => {
         const [app, definition] = [appOfParam(param), verifier.unverified(value)];

@@ -6,7 +6,7 @@ import type { Reporter } from './reporter.ts';
 
 // g[impl healing.dismissed]
 /** The ids for the field `dismissed` of this node's report. */
-export function untoldDismissals(
+export function unreportedDismissals(
   { standing, fingerprint, known }: RelayState,
   reporter: Reporter,
 ): readonly string[] {

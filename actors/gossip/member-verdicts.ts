@@ -47,13 +47,13 @@ export function postedVerdicts(node: JudgingNode, clock: Clock): GroveVerdicts |
 }
 
 function judgeMembers(
-  { supervisor, shelf, reporter }: JudgingNode,
+  { supervisor, shelf: cache, reporter }: JudgingNode,
   clock: Clock,
   book: { readonly [fingerprint: string]: Omit<SavedRow, 'fingerprint'> },
 ): GroveVerdicts | null {
   const notices = noticesOf(supervisor.system);
   const { standing, degraded, ownFingerprint } = notices.supervisor;
-  const held = standing === null ? null : shelf.get(standing.version);
+  const held = standing === null ? null : cache.get(standing.version);
   if (standing === null || held === null) return null;
   const { versions, startedMs, newTerm } = reporter;
   const nowMs = clock.monotonicMs();

@@ -28,7 +28,7 @@ import type { RefusedFile } from '../apps/live-apps.ts';
 import type { SealReason } from '../apps/reason-seals.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { openHealing, storageCodes } from '../payloads/healing-notes.ts';
-import type { PayloadShelf } from '../payloads/payload-shelf.ts';
+import type { PayloadCache } from '../payloads/payload-cache.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type OwnTrial, ownTrialIn } from '../trial/own-trial.ts';
 
@@ -38,7 +38,7 @@ export interface ReporterSources {
   readonly sealReason: SealReason;
   readonly windows?: Pick<AppWindows, 'all'>;
   readonly leftFiles: () => readonly LeftFile[];
-  readonly shelf: PayloadShelf;
+  readonly shelf: PayloadCache;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
   readonly program: string;
@@ -47,7 +47,7 @@ export interface ReporterSources {
   /** Not called before the actors run. */
   readonly supervisor: () => Pick<
     SupervisorContext,
-    'input' | 'conflicts' | 'links' | 'standing' | 'wayBack'
+    'input' | 'conflicts' | 'links' | 'standing' | 'rejoinRoute'
   >;
 }
 
@@ -161,9 +161,9 @@ export class Reporter {
 
   /** The trial in the payload in force, if this node is one of its members. */
   ownTrial(): OwnTrial | null {
-    const { ports, shelf } = this.#sources;
+    const { ports, shelf: cache } = this.#sources;
     const standing = this.#standing;
-    const held = standing?.trial === undefined ? null : shelf.get(standing.version);
+    const held = standing?.trial === undefined ? null : cache.get(standing.version);
     return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
   }
 
@@ -244,8 +244,8 @@ export class Reporter {
 
   /** The facts for this node's report while it holds `version`. */
   account(version: Version, isDegraded: boolean): OwnAccount {
-    const { ports, shelf, program, supervisor, triedApps } = this.#sources;
-    const held = shelf.get(version);
+    const { ports, shelf: cache, program, supervisor, triedApps } = this.#sources;
+    const held = cache.get(version);
     const trial = held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
     const { apps, problems, list, ...ofApps } = whenStoreFails(
       () => ({
@@ -268,7 +268,7 @@ export class Reporter {
       () => null,
     );
     const ofNode = [
-      ...storageCodes(ports.store.care.condition(), supervisor().wayBack != null),
+      ...storageCodes(ports.store.care.condition(), supervisor().rejoinRoute != null),
       ...(followsRemoved ? ['removed-key-leads'] : []),
       ...(this.isFull ? ['hub-full'] : []),
       ...(isDegraded ? ['store-degraded'] : []),

@@ -21,7 +21,7 @@ import type { LostMember, Report } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { untoldDismissals } from './dismissed-losses.ts';
+import { unreportedDismissals } from './dismissed-losses.ts';
 import type { Reporter } from './reporter.ts';
 
 type VerifyReports = { readonly heard: ReportsHeard; readonly relay: RelayState };
@@ -119,7 +119,7 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
     const details = {
       ...ofNode,
       upstream: relay.evidence.upstream,
-      dismissed: untoldDismissals(relay, reporter),
+      dismissed: unreportedDismissals(relay, reporter),
       isMixed,
     };
     const lost = lossesToTell(relay.lost);

@@ -55,27 +55,27 @@ export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | '
 
 /** Judges the roster of a node that wants to send a payload above the default size. */
 export function capacityOfRoster(
-  { shelf, ports: { signer } }: Needs<'shelf', 'signer'>,
+  { shelf: cache, ports: { signer } }: Needs<'shelf', 'signer'>,
   system: AnyActorRef['system'],
   fingerprint: string,
   roster: RosterMessage,
 ): number | undefined {
   const { standing } = noticesOf(system).supervisor;
-  const held = standing && shelf.get(standing.version);
+  const held = standing && cache.get(standing.version);
   return held === null ? undefined : provenCapacity(roster, fingerprint, held.payload, signer.verify);
 }
 
 // g[impl dial.introduction]
 /** Shows the version in force to the members that it lists. The trust gate alone would let former members in. Returns how to stop. */
 export function offerIntroductions(
-  { ports: { transport, store }, shelf, log }: Needs<'shelf' | 'log', 'transport' | 'store'>,
+  { ports: { transport, store }, shelf: cache, log }: Needs<'shelf' | 'log', 'transport' | 'store'>,
   inbox: Inbox,
 ): () => void {
   const held = () =>
     whenStoreFails(
       () => {
         const inForce = store.inForce();
-        return inForce?.revokedAtSeq === null ? shelf.get(inForce.current) : null;
+        return inForce?.revokedAtSeq === null ? cache.get(inForce.current) : null;
       },
       (detail) => {
         log.warn('a member gets no introduction: the version could not be read', { detail });

@@ -58,7 +58,7 @@ import type {
 import { callbackActor, lastingInbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { patchBaseOf, type ShelvedPayload } from '../payloads/payload-shelf.ts';
+import { type CachedPayload, patchBaseOf } from '../payloads/payload-cache.ts';
 import type { PayloadWork } from '../payloads/payload-work.ts';
 import { capacityOfRoster } from './introductions.ts';
 import { SendSlots } from './send-slots.ts';
@@ -77,7 +77,7 @@ type SideMessage =
   | RosterMessage;
 
 export function wireActor(needs: WireNeeds) {
-  const { links, shelf, ports, work, counters } = needs;
+  const { links, shelf: cache, ports, work, counters } = needs;
   const lineOfHello = helloLines(work, needs.metered);
   let slotsOfNode: SendSlots | undefined;
   return callbackActor<PeerToWire, { linkId: string }>(
@@ -111,7 +111,7 @@ export function wireActor(needs: WireNeeds) {
       /** The newest payload, held back until the peer has read the earlier lines. A newer payload replaces it. */
       let held: SendVersion | null = null;
       const sendPayload = (wanted: SendVersion, { mayWait = true } = {}) => {
-        const payload = shelf.get(wanted);
+        const payload = cache.get(wanted);
         // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
         if (payload === null) return;
         const isOlder = greeting?.large !== true;
@@ -122,7 +122,7 @@ export function wireActor(needs: WireNeeds) {
           if (!fitsDefault(payload)) return;
         }
         const { base, baseSeq = 0 } = wanted;
-        const patch = base === null ? null : shelf.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
+        const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
         const line = patch ?? payload.line;
         // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
         const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
@@ -254,14 +254,14 @@ function sendSlotsOf(system: AnyActorRef['system'], clock: Clock): SendSlots {
 
 /** A node without a payload has links only to the nodes that its invite or its record names. */
 function knownCapacity(
-  { shelf }: WireNeeds,
+  { shelf: cache }: WireNeeds,
   system: AnyActorRef['system'],
   { fingerprint }: Link,
 ): number | undefined {
   const { standing } = noticesOf(system).supervisor;
   if (standing === null) return capacityBytesMax;
   return isListed(standing.members, fingerprint)
-    ? shelf.get(standing.version)?.payload.capacity?.bytes
+    ? cache.get(standing.version)?.payload.capacity?.bytes
     : undefined;
 }
 
@@ -275,7 +275,7 @@ function rosterBefore({ payload, leader_key }: SetAsideMessage): Uint8Array | nu
   return read.ok ? encodeRoster(read.value, leader_key) : null;
 }
 
-function fitsDefault({ canonical, payload }: ShelvedPayload): boolean {
+function fitsDefault({ canonical, payload }: CachedPayload): boolean {
   return canonical.length <= payloadBytesMax && countedValues(payload) <= jsonValuesMax;
 }
 
@@ -312,8 +312,12 @@ function eventOf(line: Uint8Array, needs: WireNeeds, now: () => string): WireToP
 
 // g[impl gossip.patch]
 /** Rebuilds the payload of a patch. The patch line is kept, and is forwarded unchanged. */
-function versionOf(patch: PatchMessage, line: Uint8Array, { shelf, work, patches }: WireNeeds): WireToPeer {
-  const base = shelf.peek(patch.base);
+function versionOf(
+  patch: PatchMessage,
+  line: Uint8Array,
+  { shelf: cache, work, patches }: WireNeeds,
+): WireToPeer {
+  const base = cache.peek(patch.base);
   if (base === null) return { type: 'patch.unreadable' };
   const message = work.applyPatch(patch, patchBaseOf(base));
   if (message === null) return { type: 'wire.malformed', detail: 'the patch does not fit its version' };

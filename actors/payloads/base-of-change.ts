@@ -11,7 +11,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Payload, Refusal, Result, Version } from '../../src/protocol/types.ts';
 import { lastListing, trustedVersion } from './last-listing.ts';
-import type { ShelvedPayload } from './payload-shelf.ts';
+import type { CachedPayload } from './payload-cache.ts';
 
 export interface ChangeBase {
   readonly payload: Payload;
@@ -23,7 +23,7 @@ export interface ChangeBase {
 
 export function baseOfChange(
   change: PublishRequest['change'],
-  before: ShelvedPayload,
+  before: CachedPayload,
   { store, signer }: { readonly store: GroveStore; readonly signer: Signer },
 ): Result<ChangeBase, Refusal> {
   const held = before.payload;

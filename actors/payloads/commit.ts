@@ -20,7 +20,7 @@ import type { Needs } from '../node-resources.ts';
 import { leaderNotes } from './leader-notes.ts';
 import { ownRetries } from './own-retries.ts';
 import { nextRows } from './own-values.ts';
-import type { ShelvedPayload } from './payload-shelf.ts';
+import type { CachedPayload } from './payload-cache.ts';
 import { heldFloor, listsFormerMember, replacedBy } from './what-ends.ts';
 
 export type CommitNeeds = Needs<'shelf' | 'work' | 'patches', 'store' | 'clock' | 'signer'>;
@@ -70,15 +70,15 @@ function prepare(
 ): { readonly commit: PayloadCommit; readonly committed: Committed } {
   const { clock, signer } = needs.ports;
   const { version, revokesUs, replacesSameSeq, audit, message } = options;
-  const shelved = needs.shelf.get(version);
-  assert(shelved !== null, `payload ${version.seq} is at hand when it is stored`);
-  const { payload } = shelved;
-  const leaderKey = shelved.signed.leader_key;
+  const cached = needs.shelf.get(version);
+  assert(cached !== null, `payload ${version.seq} is at hand when it is stored`);
+  const { payload } = cached;
+  const leaderKey = cached.signed.leader_key;
   assert(leaderKey !== null, 'what is stored was verified with a key');
   const before = options.previous === null ? null : needs.shelf.get(options.previous);
   const diff = needs.work.diffPayloads(before?.payload ?? null, payload);
   const membersRemoved = diff.membersRemoved.map(({ fp }) => fp);
-  const standing = standingOf(shelved, signer.fingerprint);
+  const standing = standingOf(cached, signer.fingerprint);
   const shared =
     before === null ? undefined : sharedUpTo(needs.ports.store, before, payload, standing.version);
   const own = nextRows(needs.ports, before?.payload ?? null, payload);
@@ -88,9 +88,9 @@ function prepare(
     leaderFingerprint: payload.leader_fp,
     leaderKey,
     version: standing.version,
-    canonical: shelved.canonical,
+    canonical: cached.canonical,
     payload,
-    signature: shelved.signed.signature,
+    signature: cached.signed.signature,
     members: payload.members,
     removedFingerprints: membersRemoved,
     receivedAt: formatTimestamp(clock.now()),
@@ -106,7 +106,7 @@ function prepare(
   }
   const isPatched =
     before !== null &&
-    needs.patches.get(shelved.signed.payload)?.base === before.hash &&
+    needs.patches.get(cached.signed.payload)?.base === before.hash &&
     !listsFormerMember(needs.ports.store, diff.membersAdded);
   const how = audit !== undefined ? 'published' : isPatched ? 'patched' : 'whole';
   const replaced = before === null ? undefined : replacedBy(before, payload, how);
@@ -151,17 +151,17 @@ function prepare(
 }
 
 /** Derives this node's standing (role, version, members) from a payload. */
-export function standingOf(shelved: ShelvedPayload, ownFingerprint: string): Standing {
-  const { payload } = shelved;
+export function standingOf(cached: CachedPayload, ownFingerprint: string): Standing {
+  const { payload } = cached;
   return {
     groveId: payload.grove_id,
     leaderFingerprint: payload.leader_fp,
-    leaderKey: shelved.signed.leader_key,
+    leaderKey: cached.signed.leader_key,
     role: payload.leader_fp === ownFingerprint ? 'leader' : 'follower',
-    version: versionOf(payload, payload.seq, shelved.hash),
-    signature: shelved.signed.signature,
+    version: versionOf(payload, payload.seq, cached.hash),
+    signature: cached.signed.signature,
     createdAt: payload.created_at,
-    lineBytes: shelved.lineBytes,
+    lineBytes: cached.lineBytes,
     members: memberFingerprints(payload),
     ...successionOfStanding(payload),
     ...trialOfStanding(payload),
@@ -194,7 +194,7 @@ function successionOfStanding(payload: Payload): Pick<Standing, 'succession'> {
  */
 function sharedUpTo(
   store: GroveStore,
-  held: ShelvedPayload,
+  held: CachedPayload,
   next: Payload,
   version: Version,
 ): number | undefined {

@@ -3,7 +3,7 @@ import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.t
 import type { StoreCondition } from '../../src/ports/store-care.ts';
 
 /** The member has its version again. A signed app that this version does not assign will not come back. */
-export function endWayBack(store: CompleteStore): void {
+export function endRejoin(store: CompleteStore): void {
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
   const { lostApps, unconfirmedApps } = store.notes();
@@ -16,13 +16,13 @@ export function endWayBack(store: CompleteStore): void {
 }
 
 /** For a healed member that leaves before it has found its grove. */
-export function floorOfWayBack(store: CompleteStore): GroveFloor | null {
-  const { wayBack = null } = store.notes();
-  if (wayBack === null) return null;
-  const { seq: seqMax, line } = wayBack.confirmed;
+export function floorOfRejoinRoute(store: CompleteStore): GroveFloor | null {
+  const { wayBack: rejoinRoute = null } = store.notes();
+  if (rejoinRoute === null) return null;
+  const { seq: seqMax, line } = rejoinRoute.confirmed;
   return {
-    groveId: wayBack.groveId,
-    leaderFingerprint: wayBack.beginner,
+    groveId: rejoinRoute.groveId,
+    leaderFingerprint: rejoinRoute.beginner,
     seqMax,
     ...(line !== undefined && { line }),
   };

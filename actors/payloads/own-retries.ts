@@ -61,13 +61,13 @@ export function ownRetries(
 /** A needless retry runs nothing, but a needless restart interrupts a service. So it has to be ruled out also where the note of taken requests is lost. */
 function isNewRestart(
   request: Retry,
-  { wayBack, restoredAt }: GroveNotes,
+  { wayBack: rejoinRoute, restoredAt }: GroveNotes,
   { previous, next, fingerprint }: { previous: Payload | null; next: Payload; fingerprint: string },
 ): boolean {
   // A restore runs every app once.
   if (restoredAt != null && request.at < restoredAt) return false;
   // The record of a healed node has the newest version that it held before any run.
-  const healedFrom = wayBack?.groveId === next.grove_id ? wayBack.confirmed : null;
+  const healedFrom = rejoinRoute?.groveId === next.grove_id ? rejoinRoute.confirmed : null;
   if (healedFrom === null ? previous === null : request.seq <= healedFrom.seq) return false;
   // A member that was off may have entered the group after the request.
   return (
@@ -97,12 +97,12 @@ export function noteRestartBegun({ store }: Pick<NodePorts, 'store'>, app: strin
 /** A request for a param names the app whose signed definition it is, or the apps that follow it and lack its value. */
 function names(
   { app, param }: Retry,
-  { definition: { name }, toldGeneration }: AppRow,
+  { definition: { name }, toldGeneration: appliedGeneration }: AppRow,
   apps: AppStore,
 ): boolean {
   if (param === undefined) return app === undefined || app === name;
   if (param === paramOfApp(name)) return true;
-  const undelivered = apps.values(name).filter(({ generation }) => generation > toldGeneration);
+  const undelivered = apps.values(name).filter(({ generation }) => generation > appliedGeneration);
   return apps
     .mappingsOf(name)
     .some(

@@ -15,8 +15,8 @@ import {
   refuseWithSteps,
   say,
   signPayload,
-  standing,
   step,
+  unacceptedGuards,
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
@@ -27,7 +27,7 @@ import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { commitPayload } from './commit.ts';
 import { guardDraft } from './guard-draft.ts';
-import type { ShelvedPayload } from './payload-shelf.ts';
+import type { CachedPayload } from './payload-cache.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
@@ -36,14 +36,14 @@ type PublishNeeds = Needs<
 >;
 
 export function publishChange(needs: PublishNeeds) {
-  const { ports, shelf, lost } = needs;
+  const { ports, shelf: cache, lost } = needs;
   /** This program knows every part of a payload that it drafted itself. */
-  let drafted: ShelvedPayload | null = null;
+  let drafted: CachedPayload | null = null;
   return ({ request, current }: PublishInput): PublishDone => {
     // g[impl leader.expect-seq]
     const seqs = { current: current?.seq ?? 0, expected: request.expectSeq ?? current?.seq ?? 0 };
     if (seqs.current !== seqs.expected) return refused(refusalOf('came-first', seqs));
-    const before = current === null ? null : shelf.get(current);
+    const before = current === null ? null : cache.get(current);
     assert(current === null || before !== null, 'the payload in force is at hand');
     const isPlain = before === null || (before === drafted && request.change.kind !== 'take-over');
     const chosen = isPlain ? null : baseOfChange(request.change, before, ports);
@@ -72,7 +72,7 @@ export function publishChange(needs: PublishNeeds) {
       current && before && { version: current, payload: before.payload },
       after,
     );
-    const objection = standing(request, objections);
+    const objection = unacceptedGuards(request, objections);
     if (objection !== null) return refused(objection);
     if (!draft.ok) return refused(draft);
     // g[impl leader.unchanged]
@@ -80,12 +80,12 @@ export function publishChange(needs: PublishNeeds) {
     const { payload, json } = draft.value;
     const { change } = request;
     const { signed, digest } = signPayload(json, ports.signer);
-    const shelved = shelf.put(signed, digest);
-    drafted = shelved;
+    const cached = cache.put(signed, digest);
+    drafted = cached;
     const version = versionOf(payload, payload.seq, digest.hash);
     if (current !== null && !isLater(version, current))
       return { type: 'draft.refused', refusal: grantIsGone };
-    const patch = current === null ? null : shelf.patch(shelved, current);
+    const patch = current === null ? null : cache.patch(cached, current);
     const audit = {
       at: formatTimestamp(now),
       actor: request.actor,

@@ -9,15 +9,15 @@ import type {
   StoreInput,
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
-import type { DepartDone, ReopenDue, VoicesSave, WayBackEnded } from '../../machines/events.ts';
+import type { DepartDone, RejoinEnded, ReopenDue, RevocationReportsSave } from '../../machines/events.ts';
 import { reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
-import { mendFollowedValues } from '../apps/followed-values.ts';
+import { repairFollowedValues } from '../apps/followed-values.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
-import { endWayBack, floorOfWayBack } from './healing-notes.ts';
+import { endRejoin, floorOfRejoinRoute } from './healing-notes.ts';
 import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
 import { heldFloor } from './what-ends.ts';
 
@@ -50,7 +50,7 @@ export function keepAsideActor(needs: KeepNeeds) {
   });
 }
 
-function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
+function keepAside({ ports, shelf: cache }: KeepNeeds, input: KeepInput): void {
   const { store, clock } = ports;
   const now = clock.now();
   switch (input.kind) {
@@ -60,7 +60,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
       break;
     }
     case 'park': {
-      const payload = shelf.get(input.version);
+      const payload = cache.get(input.version);
       if (payload === null) return;
       const { leader_key } = payload.signed;
       assert(leader_key !== null, 'what is parked was verified with a key');
@@ -78,7 +78,7 @@ function keepAside({ ports, shelf }: KeepNeeds, input: KeepInput): void {
     case 'evidence': {
       const seenAt = formatTimestamp(now);
       const held = input.versions.flatMap((version) => {
-        const payload = shelf.get(version);
+        const payload = cache.get(version);
         return payload === null ? [] : [{ version, signed: payload.signed }];
       });
       // One leader signed both sides of the fork, so a payload without the leader's key takes the key from the other side.
@@ -123,7 +123,7 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
     const { store } = ports;
     const done = whenStoreFails<DepartDone>(
       () => {
-        const floor = input.keepsRows === true ? null : (heldFloor(store) ?? floorOfWayBack(store));
+        const floor = input.keepsRows === true ? null : (heldFloor(store) ?? floorOfRejoinRoute(store));
         if (floor !== null) store.leave(floor);
         return { type: 'grove.departed' };
       },
@@ -139,10 +139,10 @@ export function departGroveActor({ ports }: Needs<never, 'store'>) {
  */
 export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'createUndo', never>) {
   const { store } = ports;
-  const mendValues = () => {
-    for (const { app } of store.apps.followingApps()) mendFollowedValues({ ports, log }, app);
+  const repairValues = () => {
+    for (const { app } of store.apps.followingApps()) repairFollowedValues({ ports, log }, app);
   };
-  return callbackActor<BookSave | VoicesSave | WayBackEnded, Nothing>(
+  return callbackActor<BookSave | RevocationReportsSave | RejoinEnded, Nothing>(
     ({ receive, sendBack, self, system, inbox }) => {
       const stopUndoing = whenStoreFails<(() => void) | undefined>(
         () => createUndo && undoUnconfirmed({ ports, log }, self, createUndo),
@@ -153,7 +153,7 @@ export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'c
         if ('error' in event) throw event.error;
         whenStoreFails(
           () => {
-            if (event.type === 'way-back.ended') endWayBack(store);
+            if (event.type === 'rejoin.ended') endRejoin(store);
             else if (event.type === 'voices.save') store.keepNotes({ revocationVoices: event.voices });
             else store.savePeers(event.rows.map((row) => ({ label: null, ...row })));
           },
@@ -161,7 +161,9 @@ export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'c
         );
       });
       const checked = inbox.callback('store.checked', () =>
-        whenStoreFails(mendValues, (detail) => log.warn('followed values could not be checked', { detail })),
+        whenStoreFails(repairValues, (detail) =>
+          log.warn('followed values could not be checked', { detail }),
+        ),
       );
       const stopWatching = store.care.watch((news) => {
         if (news === 'reopen-due') sendBack({ type: 'store.reopen-due' } satisfies ReopenDue);
@@ -179,5 +181,5 @@ export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'c
 const bookkeeping = {
   'book.save': 'the address book',
   'voices.save': "the members' claims that this node was revoked",
-  'way-back.ended': 'the end of the healing',
+  'rejoin.ended': 'the end of the healing',
 };

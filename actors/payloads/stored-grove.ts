@@ -11,18 +11,23 @@ import { restoreOwnRows } from './own-values.ts';
 
 type StoredNeeds = Needs<'shelf' | 'work' | 'reporter', 'store' | 'signer'>;
 
-export function storedGrove({ ports, shelf, work, reporter }: StoredNeeds): Omit<StoreReopened, 'type'> {
+export function storedGrove({
+  ports,
+  shelf: cache,
+  work,
+  reporter,
+}: StoredNeeds): Omit<StoreReopened, 'type'> {
   const { store, signer } = ports;
   const membership = store.membership();
-  const shelved =
-    membership === null ? null : shelf.put(membership.signed, work.digestPayload(membership.signed.payload));
-  const standing = shelved === null ? null : standingOf(shelved, signer.fingerprint);
+  const cached =
+    membership === null ? null : cache.put(membership.signed, work.digestPayload(membership.signed.payload));
+  const standing = cached === null ? null : standingOf(cached, signer.fingerprint);
   const isRevoked = membership !== null && membership.revokedAtSeq !== null;
   const listing =
     isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
   const { unwritable, healed } = store.care.condition();
   return {
-    wayBack: store.notes().wayBack ?? null,
+    rejoinRoute: store.notes().wayBack ?? null,
     unwritable,
     healed,
     standing,
@@ -41,11 +46,11 @@ export function readKeptGroveActor(needs: StoredNeeds) {
 }
 
 export function reopenStoreActor(needs: StoredNeeds) {
-  const { ports, shelf, reporter } = needs;
+  const { ports, shelf: cache, reporter } = needs;
   return callbackActor<EventObject, Record<never, never>>(({ sendBack }) => {
     ports.store.care.reopen();
     const grove = storedGrove(needs);
-    const held = grove.standing && shelf.get(grove.standing.version);
+    const held = grove.standing && cache.get(grove.standing.version);
     if (held !== null) restoreOwnRows(ports, held.payload);
     reporter.beginWith(grove.standing);
     sendBack({ type: 'store.reopened', ...grove } satisfies StoreReopened);

@@ -31,8 +31,8 @@ import {
   afterRestore,
   afterRun,
   effectiveValues,
-  isGoingBack,
-  nextRunBack,
+  isRollingBack,
+  nextRollbackRun,
   type PhaseChange,
   prepareMark,
   settledPhase,
@@ -80,9 +80,9 @@ export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef, createUnd
 
 // g[impl healing.cut-off] g[impl healing.withdrawn]
 function situationOf(store: CompleteStore, name: string, { link }: UnconfirmedChange) {
-  const { wayBack = null, unconfirmedApps } = store.notes();
+  const { wayBack: rejoinRoute = null, unconfirmedApps } = store.notes();
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
-  if (wayBack !== null) return link === null ? 'waits' : 'may-cut-off';
+  if (rejoinRoute !== null) return link === null ? 'waits' : 'may-cut-off';
   const { apps, care } = store;
   // `filesOfOthers` knows only apps with a row, so the undo waits until the helper has verified each new definition.
   const isVerifying = apps.assignments
@@ -125,7 +125,7 @@ function actorsOnRecord(
     const { phase } = facts;
     if (situation === 'over') return null;
     isWithdrawn = situation === 'withdrawn';
-    if (!isGoingBack(phase) || withdrawnFailures >= withdrawnFailuresMax) {
+    if (!isRollingBack(phase) || withdrawnFailures >= withdrawnFailuresMax) {
       forget();
       return null;
     }
@@ -134,7 +134,7 @@ function actorsOnRecord(
       return { type: 'change.postponed', waitMs: withinMs, events: [] };
     }
     const made = { type: 'change.made', attempts: phase.failures + 1, value: {}, events: [] } as const;
-    const run = nextRunBack(facts, phase);
+    const run = nextRollbackRun(facts, phase);
     if (run === null) {
       if (!isWithdrawn) forget();
       isPutBack = true;
@@ -169,7 +169,7 @@ function actorsOnRecord(
   }
 
   function record({ phase, prepared = facts.prepared, failure }: PhaseChange) {
-    if (isGoingBack(phase) && isGoingBack(facts.phase) && phase.failures > facts.phase.failures) {
+    if (isRollingBack(phase) && isRollingBack(facts.phase) && phase.failures > facts.phase.failures) {
       isWaitDue = true;
       if (isWithdrawn) withdrawnFailures += 1;
       warn(failure?.message ?? '');

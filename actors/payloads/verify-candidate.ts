@@ -17,7 +17,7 @@ import { heldFloor } from './what-ends.ts';
 export function verifyCandidate({
   ports,
   work,
-  shelf,
+  shelf: cache,
   patches,
   reporter,
 }: Needs<'work' | 'shelf' | 'patches' | 'reporter', 'signer' | 'store' | 'clock'>) {
@@ -28,9 +28,9 @@ export function verifyCandidate({
     const digest = work.digestPayload(payload, (bytes) => signer.sha256(bytes));
     const signatureValid = verifyDigest(digest, signature, leaderKey, signer) && isProven(payload, pins);
     const { hash, canonical } = digest;
-    const shelved = signatureValid ? shelf.put({ payload, signature, leader_key: leaderKey }, digest) : null;
+    const cached = signatureValid ? cache.put({ payload, signature, leader_key: leaderKey }, digest) : null;
     const patch =
-      shelved === null || previous === null ? null : shelf.patch(shelved, previous, patches.get(payload));
+      cached === null || previous === null ? null : cache.patch(cached, previous, patches.get(payload));
     // g[impl membership.join-hostile]
     // Look up the floor only after a valid signature: a forged payload could name any grove.
     const floor = previous === null && signatureValid ? floorOf(store, payload) : null;
@@ -38,7 +38,7 @@ export function verifyCandidate({
       type: 'candidate.verified',
       hash,
       canonicalBytes: canonical.length,
-      lineBytes: shelved?.lineBytes ?? canonical.length,
+      lineBytes: cached?.lineBytes ?? canonical.length,
       patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
       signatureValid,
       now: clock.now(),

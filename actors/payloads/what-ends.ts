@@ -2,12 +2,12 @@
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
 import { beginnersOf, judgeDescent, lineOf, readSuccession } from '../../src/protocol/index.ts';
 import type { Member, Payload } from '../../src/protocol/types.ts';
-import type { ShelvedPayload } from './payload-shelf.ts';
+import type { CachedPayload } from './payload-cache.ts';
 
 // g[impl undone.noticed]
 /** `how`: this node published `next`, or received it as a patch of `held`, or whole. */
 export function replacedBy(
-  held: ShelvedPayload,
+  held: CachedPayload,
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {

@@ -333,9 +333,9 @@ class ClaimRelay {
   }
 
   #payload({ version }: Standing): Payload {
-    const shelved = this.#needs.shelf.get(version);
-    if (shelved === null) throw new Error('the payload in force is at hand');
-    return shelved.payload;
+    const cached = this.#needs.shelf.get(version);
+    if (cached === null) throw new Error('the payload in force is at hand');
+    return cached.payload;
   }
 
   get #links() {

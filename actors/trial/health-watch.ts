@@ -3,7 +3,12 @@
  * the records of health stood when it arrived. It counts the trial's setbacks, and runs no check itself.
  */
 
-import { type AppFailure, type AppPhase, definitionParam, isGoingBack } from '../../src/apps/rules/index.ts';
+import {
+  type AppFailure,
+  type AppPhase,
+  definitionParam,
+  isRollingBack,
+} from '../../src/apps/rules/index.ts';
 import { setbackSpanMs, setbacksMax } from '../../src/protocol/index.ts';
 import { type HealthReader, HealthRecords } from '../apps/health-records.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
@@ -94,7 +99,7 @@ export class HealthWatch {
   // g[impl trial.retried]
   /** A run of an app with tried values or a tried definition has failed in this phase. */
   noteFailure(app: string, failure: AppFailure, phase: AppPhase): void {
-    if (!isSetback(isGoingBack(phase) ? { ...failure, step: 'undo' } : failure, phase)) return;
+    if (!isSetback(isRollingBack(phase) ? { ...failure, step: 'undo' } : failure, phase)) return;
     const atMs = this.#parts.ports.clock.monotonicMs();
     const earlier = this.#retried.filter((one) => one.app === app);
     const isCounted = earlier.some((one) => atMs - one.atMs < setbackSpanMs(this.#known?.bakeMs ?? 0));

@@ -66,12 +66,12 @@ export function isSetback(
 export function isAtRest({
   installed,
   generation,
-  toldGeneration,
-  owed,
+  toldGeneration: appliedGeneration,
+  owed: pendingRun,
   lastError,
   phase,
   hold,
 }: AppRow): boolean {
   const isSafe = !isUnderWay(phase) && hold === null;
-  return installed && isSafe && toldGeneration >= generation && owed === null && lastError === null;
+  return installed && isSafe && appliedGeneration >= generation && pendingRun === null && lastError === null;
 }

@@ -14,8 +14,8 @@ export function recoverUntried(
   { names }: OwnTrial,
 ): PhaseChange | null {
   const { store } = needs.ports;
-  const { definition, phase, generation, toldGeneration } = row;
-  if (row.triedParams.length > 0 || phase.is !== 'settled' || toldGeneration < generation) return null;
+  const { definition, phase, generation, toldGeneration: appliedGeneration } = row;
+  if (row.triedParams.length > 0 || phase.is !== 'settled' || appliedGeneration < generation) return null;
   const tried = store.apps
     .mappingsOf(definition.name)
     .filter(

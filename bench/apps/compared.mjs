@@ -24,11 +24,11 @@ export async function measureComparisons({ apps, mappings }) {
           render: [{ target, template: names.map((name) => `{{${name}}}\n`).join('') }],
         }),
       );
-      const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+      const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
       store.apps.createApp({
         definition: parsed.definition,
         installed: true,
-        ...told,
+        ...applied,
         createdAt: '2026-05-07T12:00:00Z',
       });
       writeFileSync(target, names.map((name) => `${name}\n`).join(''));

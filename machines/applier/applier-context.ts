@@ -89,8 +89,11 @@ export function candidateOf(context: ApplierContext): QueuedCandidate {
 }
 
 /** Whether a peer sent the payload and operators have had no event about its arrival yet. */
-export function isUntoldReceipt({ linkId, receiptTold = false }: QueuedCandidate): boolean {
-  return linkId !== null && !receiptTold;
+export function isUnreportedReceipt({
+  linkId,
+  receiptTold: isReceiptReported = false,
+}: QueuedCandidate): boolean {
+  return linkId !== null && !isReceiptReported;
 }
 
 /** The verdict on a correctly signed, valid payload. Throws in states that have no such verdict. */
@@ -189,7 +192,7 @@ export function appliedOf(context: ApplierContext, stored: PayloadStored): Paylo
   const { standing, membersAdded, membersRemoved, paramsChanged, retries, setAside } = stored;
   return {
     type: 'payload.applied',
-    isReceipt: isUntoldReceipt(candidateOf(context)),
+    isReceipt: isUnreportedReceipt(candidateOf(context)),
     fingerprint: candidateOf(context).fingerprint,
     standing,
     membersAdded,

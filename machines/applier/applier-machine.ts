@@ -43,7 +43,7 @@ import {
   hasNewer,
   initialApplierContext,
   isKnownRefusal,
-  isUntoldReceipt,
+  isUnreportedReceipt,
   judge,
   judgedOf,
   noCandidate,
@@ -216,7 +216,7 @@ export const applierMachine = setup({
       if (event.type !== 'store.failed') return;
       const candidate = candidateOf(context);
       enqueue.assign({ degraded: true, candidate: { ...candidate, receiptTold: true } });
-      if (isUntoldReceipt(candidate)) {
+      if (isUnreportedReceipt(candidate)) {
         const { fingerprint, message } = candidate;
         const seq = Number(message.payload.seq);
         enqueue.sendTo(toSupervisor, {

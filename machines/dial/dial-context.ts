@@ -39,7 +39,7 @@ export interface DialInput {
 }
 
 /** Address changes that wait to be sent to the linked peers in one message. */
-export interface Untold {
+export interface UnsentAddresses {
   /** True: send the full list of addresses. False: send the addresses of `members` only. */
   readonly everything: boolean;
   readonly members: readonly string[];
@@ -95,7 +95,7 @@ export interface DialContext {
   /** Rounds until the next trade of a link. A failed trade is repeated in the next round. */
   readonly roundsToTrade: number;
   /** Null when no address change waits to be sent to linked peers. */
-  readonly untold: Untold | null;
+  readonly untold: UnsentAddresses | null;
   /** While a takeover waits for members: the leader that it replaces. */
   readonly replacing: string | null;
   /** The latest timestamp that an event carried, RFC 3339 UTC. */

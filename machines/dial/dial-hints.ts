@@ -5,7 +5,7 @@ import {
   emptyRow,
   hasAnswered,
   hintsPerSenderMax,
-  isMarkTold,
+  isMarkShared,
   isNamed,
   judgeHints,
   markAddresses,
@@ -35,7 +35,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
   const looked = context.hintsLooked[from] ?? 0;
   const { fingerprint: own, members, ownAddresses, listensOnLoopback } = context;
   const addressesLeft = hintsPerSenderMax - looked;
-  const circumstances = {
+  const hintContext = {
     own,
     from,
     members,
@@ -44,7 +44,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     book: context.book,
     addressesLeft,
   };
-  const judged = judgeHints(entries, circumstances);
+  const judged = judgeHints(entries, hintContext);
   const rows = new Map<string, BookRow>();
   const rowOf = (fingerprint: string) => rows.get(fingerprint) ?? context.book[fingerprint];
   const fresh = new Set<string>();
@@ -128,7 +128,7 @@ function isNews(
   const before = book[fingerprint];
   if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
   // The members of a hub learn of a second hub in this way.
-  if (misses && isMarkTold(row) && !isMarkTold(before)) return true;
+  if (misses && isMarkShared(row) && !isMarkShared(before)) return true;
   if (fingerprint !== from) return false;
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),

@@ -30,7 +30,7 @@ import {
   changeRow,
   type DialPlan,
   emptyRow,
-  failedDialsOwedMax,
+  failedDialsDebtMax,
   failedDialsSavedMax,
   forgetAddresses,
   hasAnswered,
@@ -52,8 +52,8 @@ import {
   normalisePeerAddresses,
   peersEntriesMax,
   planDials,
+  planImmediateDials,
   planRound,
-  planTold,
   printable,
   proveAddress,
   recordWith,
@@ -350,7 +350,7 @@ export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold
     { do: 'stop-waiting', fingerprint },
     ...(before[fingerprint]?.phase === 'dialling' ? [{ do: 'stop-dial' as const, fingerprint }] : []),
   ]);
-  const dialled = carryOut(known, planTold(known, apart));
+  const dialled = carryOut(known, planImmediateDials(known, apart));
   const more = context.more || dialled.changes.more === true;
   return join({ changes: {}, effects: ended }, dialled, { changes: { more }, effects: [] }, saveBook(known));
 }
@@ -522,7 +522,7 @@ function failed(
   const failures = row.failures + 1;
   const lastError = printable(error, lastErrorCharactersMax);
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
-  const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsOwedMax);
+  const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
   // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for good.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;

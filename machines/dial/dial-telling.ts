@@ -1,10 +1,10 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
 import { choosePeers, entriesOf, linksToTell } from '../../src/protocol/index.ts';
-import { type DialContext, type DialStep, nothing, type Untold } from './dial-context.ts';
+import { type DialContext, type DialStep, nothing, type UnsentAddresses } from './dial-context.ts';
 
 // g[impl hint.when]
 export function tellPeers(context: DialContext): DialStep {
-  const { book, linked, listensOnLoopback, at, untold } = context;
+  const { book, linked, listensOnLoopback, at, untold: unsent } = context;
   const links = linksToTell(context);
   const says = {
     links,
@@ -14,10 +14,10 @@ export function tellPeers(context: DialContext): DialStep {
   const own = { fingerprint: context.fingerprint, addresses: context.ownAddresses, says };
   const view = { book, linked, own, listensOnLoopback, at, random: context.random };
   const [entries, random] = choosePeers(view);
-  const changed = untold?.members ?? [];
+  const changed = unsent?.members ?? [];
   const isOwnNews = links !== context.linksTold || changed.includes(own.fingerprint);
   const others = changed.filter((fingerprint) => fingerprint !== own.fingerprint);
-  const news = untold?.everything
+  const news = unsent?.everything
     ? entries
     : entriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
   return {
@@ -27,10 +27,10 @@ export function tellPeers(context: DialContext): DialStep {
 }
 
 /** Adds changes to those that will be sent to linked peers together. */
-export function tellLater({ untold }: DialContext, more: Untold): DialStep {
-  if (untold === null) return { changes: { untold: more }, effects: [{ do: 'tell-later' }] };
-  const members = [...new Set([...untold.members, ...more.members])];
-  return { changes: { untold: { everything: untold.everything || more.everything, members } }, effects: [] };
+export function tellLater({ untold: unsent }: DialContext, more: UnsentAddresses): DialStep {
+  if (unsent === null) return { changes: { untold: more }, effects: [{ do: 'tell-later' }] };
+  const members = [...new Set([...unsent.members, ...more.members])];
+  return { changes: { untold: { everything: unsent.everything || more.everything, members } }, effects: [] };
 }
 
 // g[impl hint.links]
@@ -41,6 +41,6 @@ export function tellLinks(context: DialContext): DialStep {
     : nothing;
 }
 
-export function newsOf(...members: readonly string[]): Untold {
+export function newsOf(...members: readonly string[]): UnsentAddresses {
   return { everything: false, members };
 }

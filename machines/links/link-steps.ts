@@ -8,7 +8,7 @@ import {
   isListed,
   parseRevokedReason,
   parseTimestamp,
-  revocationVoicesMin,
+  revocationReportsMin,
   revokedReason,
   seqJumpMax,
 } from '../../src/protocol/index.ts';
@@ -147,8 +147,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   // peer's newer payload lists this node again, that payload clears all such reports.
   if (record.ahead !== undefined || !context.revocationVoices.includes(fingerprint))
     return { changes: {}, effects };
-  const revocationVoices = context.revocationVoices.filter((reporter) => reporter !== fingerprint);
-  return { changes: { revocationVoices }, effects };
+  const revocationReporters = context.revocationVoices.filter((reporter) => reporter !== fingerprint);
+  return { changes: { revocationVoices: revocationReporters }, effects };
 }
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
@@ -310,7 +310,7 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationVoices.filter((reporter) => reporter !== event.fingerprint);
   return {
-    changes: { revocationVoices: [...reporters, event.fingerprint].slice(-revocationVoicesMin) },
+    changes: { revocationVoices: [...reporters, event.fingerprint].slice(-revocationReportsMin) },
     effects: [],
   };
 }
@@ -329,15 +329,20 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
 
 /** Forgets the reports of this node's removal that a new payload outdates. */
 export function forgetRemovalReports(
-  { revocationVoices, standing, join, publishes }: LinkFacts,
+  { revocationVoices: revocationReporters, standing, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
   // A links actor that has just started keeps the reports of removal that were stored with the current payload.
   const isStarting = standing === null && join === null && !publishes;
-  if (isStarting || revocationVoices.length === 0 || node.revoked || node.standing === standing)
+  if (isStarting || revocationReporters.length === 0 || node.revoked || node.standing === standing)
     return nothing;
   return {
-    changes: { revocationVoices: removalReportersAfter({ revocationVoices, standing }, node.standing) },
+    changes: {
+      revocationVoices: removalReportersAfter(
+        { revocationVoices: revocationReporters, standing },
+        node.standing,
+      ),
+    },
     effects: [],
   };
 }

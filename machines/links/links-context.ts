@@ -142,10 +142,14 @@ export function callersOf(join: JoinInProgress | null): readonly string[] {
   return join?.leaderDials === true ? [join.pin.leaderFingerprint] : (join?.callers ?? []).toSorted();
 }
 
-export function membersToDial({ standing, revoked, companions }: LinkFacts): readonly string[] {
+export function membersToDial({
+  standing,
+  revoked,
+  companions: formerMembers,
+}: LinkFacts): readonly string[] {
   if (standing === null) return [];
   if (!revoked) return standing.members;
-  return companions.length > 0 ? companions : [standing.leaderFingerprint];
+  return formerMembers.length > 0 ? formerMembers : [standing.leaderFingerprint];
 }
 
 export function isAhead({ standing }: LinkFacts, claimed: LinkRecord['ahead']): boolean {
@@ -168,7 +172,7 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
  * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
  */
 export function removalReportersAfter(
-  { revocationVoices, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,
+  { revocationVoices: revocationReporters, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,
   next: Standing | null,
 ): readonly string[] {
   const goesOnLeading =
@@ -176,5 +180,5 @@ export function removalReportersAfter(
     next?.role === 'leader' &&
     standing.groveId === next.groveId &&
     isSameLine(standing.version, next.version);
-  return goesOnLeading ? revocationVoices.filter((reporter) => isListed(next.members, reporter)) : [];
+  return goesOnLeading ? revocationReporters.filter((reporter) => isListed(next.members, reporter)) : [];
 }

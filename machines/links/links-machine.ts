@@ -65,12 +65,12 @@ const base = setup({
     changesMembers: ({ context, event }) =>
       !context.revoked && expectType(event, 'node.changed').membersRemoved !== undefined,
     /** The fast path after nearly every publish: the membership is unchanged, and no peer has reported this node's removal. */
-    concernsNoLink: ({ context: { revoked, revocationVoices }, event }) => {
+    concernsNoLink: ({ context: { revoked, revocationVoices: revocationReporters }, event }) => {
       const { node, membersRemoved } = expectType(event, 'node.changed');
       const isAsBefore = node.standing !== null && node.revoked === revoked && membersRemoved === undefined;
-      return isAsBefore && revocationVoices.length === 0;
+      return isAsBefore && revocationReporters.length === 0;
     },
-    hasCompanions: ({ context }) => context.companions.length > 0,
+    hasFormerMembers: ({ context }) => context.companions.length > 0,
     isRevoked: ({ context }) => context.revoked,
     failsTooOften: ({ context, event }) =>
       'fingerprint' in event && failures.linksFailTooOften(context, event.fingerprint),
@@ -126,7 +126,7 @@ export const linksMachine = base
       trustInviter: take(gate.trustInviter),
       trustMembers: on('node.changed', gate.followMembers),
       trustLeader: take(gate.trustLeader),
-      trustCompanions: take(gate.trustCompanions),
+      trustFormerMembers: take(gate.trustFormerMembers),
       receiveNobody: take(gate.receiveNobody),
       closeJoin: take(gate.closeJoin),
       closeRevoked: take(gate.closeRevoked),
@@ -234,7 +234,7 @@ export const linksMachine = base
         states: {
           deciding: {
             always: [
-              { guard: 'hasCompanions', target: 'toCompanions' },
+              { guard: 'hasFormerMembers', target: 'toFormerMembers' },
               { guard: 'isRevoked', target: 'toLeader' },
               { target: 'toMembers' },
             ],
@@ -244,7 +244,7 @@ export const linksMachine = base
             on: { 'peer.closed': { actions: 'hearFarewell' } },
           },
           toLeader: { entry: ['closeRevoked', 'trustLeader'] },
-          toCompanions: { entry: ['closeRevoked', 'trustCompanions'] },
+          toFormerMembers: { entry: ['closeRevoked', 'trustFormerMembers'] },
         },
       },
       closing: {

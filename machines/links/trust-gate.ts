@@ -86,10 +86,10 @@ export function trustLeader({ standing }: LinkFacts): LinkStep {
  * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
  * may have a newer payload. So may a member that a thief removed before this node.
  */
-export function trustCompanions({ companions, standing }: LinkFacts): LinkStep {
-  if (companions.length === 0) return nothing;
+export function trustFormerMembers({ companions: formerMembers, standing }: LinkFacts): LinkStep {
+  if (formerMembers.length === 0) return nothing;
   const seq = standing?.version.seq ?? 0;
-  const event = { type: 'trust.set' as const, members: companions, seq, admitsFormer: true };
+  const event = { type: 'trust.set' as const, members: formerMembers, seq, admitsFormer: true };
   return { changes: {}, effects: [{ do: 'endpoint', event }] };
 }
 

@@ -15,13 +15,13 @@ import type {
   OperatorToSupervisor,
   PublisherToSupervisor,
   RefusedHash,
+  RejoinEnded,
   ReopenDue,
   RequestSettled,
+  RevocationReportsSave,
   Standing,
   StoreReopened,
   SupervisorToApplier,
-  VoicesSave,
-  WayBackEnded,
   WorldChanged,
 } from '../events.ts';
 import type { ReportsInput, ToReports } from '../gossip-events.ts';
@@ -162,7 +162,7 @@ export type SupervisorEffect =
   | { readonly do: 'applier'; readonly event: SupervisorToApplier }
   | { readonly do: 'trial'; readonly event: SupervisorToTrial }
   | { readonly do: 'paramActuator'; readonly event: SupervisorToActuator }
-  | { readonly do: 'bookkeeper'; readonly event: BookSave | VoicesSave | WayBackEnded }
+  | { readonly do: 'bookkeeper'; readonly event: BookSave | RevocationReportsSave | RejoinEnded }
   | { readonly do: 'spawn-service'; readonly name: ServiceName }
   /** Starts the timer after which a failure no longer counts: of a child, or of a link to the given peer. */
   | { readonly do: 'forgive-later'; readonly fingerprint?: string }
@@ -187,12 +187,12 @@ export function inSequence(...steps: readonly SupervisorStep[]): SupervisorStep 
 }
 
 export function initialContext(input: SupervisorInput): SupervisorContext {
-  const { wayBack = null, unwritable = null } = input;
+  const { rejoinRoute = null, unwritable = null } = input;
   return {
     input,
-    wayBack,
+    rejoinRoute,
     unwritable,
-    appsWait: wayBack !== null || unwritable !== null,
+    appsWait: rejoinRoute !== null || unwritable !== null,
     standing: input.standing,
     revoked: input.revoked,
     companions: input.companions ?? [],

@@ -5,7 +5,7 @@
  * write older values over them. So the param actuator does not run until the member has the version that it had confirmed, nor while the
  * store is a copy in memory, which would forget what the apps did.
  */
-import type { WayToGrove } from '../../src/protocol/index.ts';
+import type { RejoinRoute } from '../../src/protocol/index.ts';
 import { isLater, parseTimestamp } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import { supervisorDelays } from '../delays.ts';
@@ -33,23 +33,23 @@ export function resumeReopened(
     book,
     revocationVoices = [],
     reports,
-    wayBack,
+    rejoinRoute,
     unwritable,
     healed,
   } = event;
   const input = { ...context.input, reports, healed, wasInterrupted: true };
   const changes = {
-    ...{ standing, revoked, companions, book, revocationVoices, wayBack, unwritable, input },
-    ...{ join: null, degraded: null, appsWait: wayBack !== null || unwritable !== null },
+    ...{ standing, revoked, companions, book, revocationVoices, rejoinRoute, unwritable, input },
+    ...{ join: null, degraded: null, appsWait: rejoinRoute !== null || unwritable !== null },
   };
   return inSequence({ changes, effects: [] }, restartServices(context, { ...context, ...changes }));
 }
 
 // g[impl healing.rejoin]
 /** Opens the gate for the members that may dial, also between two tries. Each try has an id of its own, so that no link counts for the next. */
-export function beginRejoin({ wayBack, input, rejoins = 0 }: SupervisorContext): SupervisorStep {
-  if (wayBack == null) return nothing;
-  const { groveId, leaderFingerprint, leaderKey, recoveryKey, targets, callers } = wayBack;
+export function beginRejoin({ rejoinRoute, input, rejoins = 0 }: SupervisorContext): SupervisorStep {
+  if (rejoinRoute == null) return nothing;
+  const { groveId, leaderFingerprint, leaderKey, recoveryKey, targets, callers } = rejoinRoute;
   const pin = {
     groveId,
     leaderFingerprint,
@@ -77,30 +77,30 @@ export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
 
 // g[impl healing.revoked-meanwhile]
 /** The record cannot know of a revocation while the member was off. Nothing is stored, because the first try after a start finds it again. */
-export function noteRemoval({ wayBack }: SupervisorContext, refusal: Refusal): SupervisorStep {
-  if (wayBack == null || !saysRemoved(refusal, wayBack.confirmed.seq)) return nothing;
-  return { changes: { wayBack: { ...wayBack, isRevoked: true } }, effects: [] };
+export function noteRemoval({ rejoinRoute }: SupervisorContext, refusal: Refusal): SupervisorStep {
+  if (rejoinRoute == null || !saysRemoved(refusal, rejoinRoute.confirmed.seq)) return nothing;
+  return { changes: { rejoinRoute: { ...rejoinRoute, isRevoked: true } }, effects: [] };
 }
 
-export function rejoinDelay({ wayBack, rejoins = 0 }: SupervisorContext): number {
+export function rejoinDelay({ rejoinRoute, rejoins = 0 }: SupervisorContext): number {
   const { rejoinRetry, rejoinRetryMax, rejoinRetryRevoked } = supervisorDelays;
-  return wayBack?.isRevoked ? rejoinRetryRevoked : Math.min(rejoinRetryMax, rejoinRetry * 2 ** rejoins);
+  return rejoinRoute?.isRevoked ? rejoinRetryRevoked : Math.min(rejoinRetryMax, rejoinRetry * 2 ** rejoins);
 }
 
 // g[impl healing.floor]
 /** Completes every step while the apps wait: it ends the wait when the step allows that, and otherwise keeps events from the actuator. */
 export function withWaitingApps(before: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if ((step.changes.appsWait ?? before.appsWait) !== true) return step;
-  const { wayBack = null, unwritable = null, standing } = { ...before, ...step.changes };
-  const isBack = wayBack !== null && standing !== null && hasCaughtUp(wayBack, standing, step);
-  const goesOn = (isBack || wayBack === null) && unwritable === null;
+  const { rejoinRoute = null, unwritable = null, standing } = { ...before, ...step.changes };
+  const isBack = rejoinRoute !== null && standing !== null && hasCaughtUp(rejoinRoute, standing, step);
+  const goesOn = (isBack || rejoinRoute === null) && unwritable === null;
   const effects: SupervisorEffect[] = step.effects.filter((effect) => effect.do !== 'paramActuator');
-  if (isBack) effects.push({ do: 'bookkeeper', event: { type: 'way-back.ended' } });
+  if (isBack) effects.push({ do: 'bookkeeper', event: { type: 'rejoin.ended' } });
   if (goesOn) effects.push({ do: 'spawn-service', name: 'paramActuator' }, factsChanged);
   return {
     changes: {
       ...step.changes,
-      ...(isBack && { wayBack: null, rejoins: 0 }),
+      ...(isBack && { rejoinRoute: null, rejoins: 0 }),
       ...(goesOn && { appsWait: false }),
     },
     effects,
@@ -111,7 +111,7 @@ const factsChanged: SupervisorEffect = { do: 'reports', event: { type: 'facts.ch
 
 /** A leader that was restored may never have the confirmed version. Its operator then ends the wait with a retry in a newer payload. */
 function hasCaughtUp(
-  { groveId, confirmed }: WayToGrove,
+  { groveId, confirmed }: RejoinRoute,
   standing: Standing,
   { effects }: SupervisorStep,
 ): boolean {

@@ -1,6 +1,6 @@
 /** The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the address book. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import { isListed, revocationVoicesMin } from '../../src/protocol/index.ts';
+import { isListed, revocationReportsMin } from '../../src/protocol/index.ts';
 import type { BookSave, MembershipChanged } from '../dial/dial-events.ts';
 import type { Standing, WorldChanged } from '../events.ts';
 import { membersToDial } from '../links/links-context.ts';
@@ -23,9 +23,9 @@ export function noteLinks(context: SupervisorContext, event: LinksChanged): Supe
   };
 }
 
-export function isSuspected({ revocationVoices, standing }: SupervisorContext): boolean {
+export function isSuspected({ revocationVoices: revocationReporters, standing }: SupervisorContext): boolean {
   const leader = standing?.leaderFingerprint ?? '';
-  return revocationVoices.length >= revocationVoicesMin || revocationVoices.includes(leader);
+  return revocationReporters.length >= revocationReportsMin || revocationReporters.includes(leader);
 }
 
 export function suspect(_context: SupervisorContext, on: boolean): SupervisorStep {
@@ -51,11 +51,11 @@ export function passWorldChange(
   };
 }
 
-export function askCompanions({ companions }: SupervisorContext): SupervisorStep {
+export function askFormerMembers({ companions: formerMembers }: SupervisorContext): SupervisorStep {
   return {
     changes: {},
     effects: [
-      { do: 'dialLoop', event: { type: 'membership.changed', members: companions } },
+      { do: 'dialLoop', event: { type: 'membership.changed', members: formerMembers } },
       { do: 'dialLoop', event: { type: 'revocation.suspected', on: true } },
     ],
   };
@@ -93,11 +93,14 @@ export function restApplier({ standing }: SupervisorContext): SupervisorStep {
 }
 
 /** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */
-export function saveBook({ book, standing, companions }: SupervisorContext, event: BookSave): SupervisorStep {
+export function saveBook(
+  { book, standing, companions: formerMembers }: SupervisorContext,
+  event: BookSave,
+): SupervisorStep {
   const saved = new Set(event.rows.map(({ fingerprint }) => fingerprint));
   const others = book.filter(({ fingerprint }) => !saved.has(fingerprint));
   return {
-    changes: { book: boundedBook([...others, ...event.rows], standing, companions) },
+    changes: { book: boundedBook([...others, ...event.rows], standing, formerMembers) },
     effects: [{ do: 'bookkeeper', event }],
   };
 }
@@ -108,9 +111,9 @@ const formerRowsMax = 64;
 export function boundedBook(
   rows: readonly SavedRow[],
   standing: Standing | null,
-  companions: readonly string[] = [],
+  formerMembers: readonly string[] = [],
 ): readonly SavedRow[] {
-  const members = companions.length > 0 ? companions : (standing?.members ?? []);
+  const members = formerMembers.length > 0 ? formerMembers : (standing?.members ?? []);
   const isMember = ({ fingerprint }: SavedRow) => isListed(members, fingerprint);
   const former = rows.filter((row) => !isMember(row) && row.lastConnectedAt !== null);
   if (former.length <= formerRowsMax) return rows.filter((row) => isMember(row) || former.includes(row));

@@ -107,7 +107,7 @@ export const supervisorMachine = base
       passWorldChange: on('world.changed', links.passWorldChange),
       saveBook: on('book.save', links.saveBook),
       learnAddresses: on(['join', 'addresses.learn'], joins.learnAddresses),
-      askCompanions: take(links.askCompanions),
+      askFormerMembers: take(links.askFormerMembers),
       restDialling: take(links.restDialling),
       dialLeader: take(links.dialLeader),
       // Clears the applier's queue. Payloads for the former member would find no receiver and block later ones.
@@ -234,13 +234,13 @@ export const supervisorMachine = base
       deciding: {
         entry: 'dismissPublisher',
         always: [
-          { guard: 'hasCompanions', target: 'removed' },
+          { guard: 'hasFormerMembers', target: 'removed' },
           { guard: 'isRevoked', target: 'revoked' },
           { guard: 'leads', target: 'member.leading' },
           { guard: 'follows', target: 'member.following', actions: 'retryTakeOver' },
           { guard: 'hasNext', target: 'changingGroves' },
           { guard: 'mustReturn', target: 'returning' },
-          { guard: 'hasWayBack', target: 'rejoining' },
+          { guard: 'hasRejoinRoute', target: 'rejoining' },
           { target: 'outside' },
         ],
       },
@@ -377,7 +377,7 @@ export const supervisorMachine = base
       // g[impl terms.removed]
       // Revoked in a grove with standbys, where a thief of the leader's key may have published the removal.
       removed: {
-        entry: 'askCompanions',
+        entry: 'askFormerMembers',
         exit: 'clearSuspicion',
         on: {
           ...inGrove,

@@ -50,9 +50,9 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { standing, revokesUs } = event;
   // g[impl terms.removed]
-  const companions = revokesUs && standing.succession !== undefined ? formerMembersOf(context) : [];
-  const book = companions.length > 0 ? {} : bookAfter(context, event);
-  const taken = { standing, revoked: revokesUs, companions, ...book };
+  const formerMembers = revokesUs && standing.succession !== undefined ? formerMembersOf(context) : [];
+  const book = formerMembers.length > 0 ? {} : bookAfter(context, event);
+  const taken = { standing, revoked: revokesUs, companions: formerMembers, ...book };
   const reports = reportTaken(context, event);
   if (revokesUs) {
     const { lineBytes } = standing;
@@ -60,7 +60,10 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
       do: 'tree',
       event: { type: 'payload.stored', claim: standing, lineBytes },
     };
-    return { changes: taken, effects: [...reports, ...(companions.length > 0 ? [stored] : []), tellLinks] };
+    return {
+      changes: taken,
+      effects: [...reports, ...(formerMembers.length > 0 ? [stored] : []), tellLinks],
+    };
   }
   // A leader that took its payload back from a member publishes on top of it.
   const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
@@ -78,8 +81,12 @@ export function reportTaken(context: SupervisorContext, event: PayloadApplied): 
 }
 
 /** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
-function formerMembersOf({ standing, revoked, companions }: SupervisorContext): readonly string[] {
-  return revoked ? companions : (standing?.members ?? []);
+function formerMembersOf({
+  standing,
+  revoked,
+  companions: formerMembers,
+}: SupervisorContext): readonly string[] {
+  return revoked ? formerMembers : (standing?.members ?? []);
 }
 
 /** Takes the leader's own new payload into the context. The payload is already stored, so it may be sent to peers. */

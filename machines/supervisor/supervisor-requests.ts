@@ -43,10 +43,10 @@ export function foundGrove({ publishing }: SupervisorContext, event: Found): Sup
 }
 
 export function passPublish(
-  { publishing, revocationVoices }: SupervisorContext,
+  { publishing, revocationVoices: revocationReporters }: SupervisorContext,
   asked: Publish,
 ): SupervisorStep {
-  const event = revocationVoices.length > 0 ? { ...asked, isToldRemoved: true as const } : asked;
+  const event = revocationReporters.length > 0 ? { ...asked, isToldRemoved: true as const } : asked;
   return { changes: { publishing: [...publishing, event.requestId] }, effects: [{ do: 'publisher', event }] };
 }
 
@@ -110,7 +110,7 @@ export function settleLeft(context: SupervisorContext): SupervisorStep {
       degraded: null,
       book: [],
       // A change of groves may return to this one.
-      ...(context.changing == null && { wayBack: null }),
+      ...(context.changing == null && { rejoinRoute: null }),
     },
     effects,
   };
@@ -220,13 +220,13 @@ export function reportApp(_context: SupervisorContext, { events }: AppHappened):
 }
 
 export function refuseWaitingApp(
-  { wayBack, unwritable }: SupervisorContext,
+  { rejoinRoute, unwritable }: SupervisorContext,
   { requestId }: AppRequest,
 ): SupervisorStep {
   const message =
-    wayBack == null
+    rejoinRoute == null
       ? `the apps of this node wait until its disk takes writes: ${unwritable}`
-      : `the apps of this node wait until it has version ${wayBack.confirmed.seq} again, which its disk lost: see \`status\``;
+      : `the apps of this node wait until it has version ${rejoinRoute.confirmed.seq} again, which its disk lost: see \`status\``;
   return {
     changes: {},
     effects: [settle(requestId, { ok: false, reason: { code: 'operation_in_progress', message } })],

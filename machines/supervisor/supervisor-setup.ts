@@ -7,7 +7,7 @@ import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { BookSave } from '../dial/dial-events.ts';
 import { dialMachine } from '../dial/dial-machine.ts';
-import type { LinkReject, TrustSet, VoicesSave, WayBackEnded } from '../events.ts';
+import type { LinkReject, RejoinEnded, RevocationReportsSave, TrustSet } from '../events.ts';
 import type { ReportsInput, SupervisorToTree, ToReports, TreeInput } from '../gossip-events.ts';
 import { interpreter } from '../interpreter.ts';
 import type { NodeChanged } from '../links/links-events.ts';
@@ -47,7 +47,9 @@ import * as trials from './supervisor-trial.ts';
 
 const actors = {
   endpoint: unprovidedActor<Record<never, never>, TrustSet | LinkReject>('endpoint'),
-  bookkeeper: unprovidedActor<Record<never, never>, BookSave | VoicesSave | WayBackEnded>('bookkeeper'),
+  bookkeeper: unprovidedActor<Record<never, never>, BookSave | RevocationReportsSave | RejoinEnded>(
+    'bookkeeper',
+  ),
   reopenStore: unprovidedActor<Record<never, never>>('reopenStore'),
   replaced: unprovidedActor<Record<never, never>, ToReplaced>('replaced'),
   enrolments: unprovidedActor<Record<never, never>, EnrolmentHeard | LinkReady | LinkEnded>('enrolments'),
@@ -76,7 +78,7 @@ export const base = setup({
   actors,
   guards: {
     /** The node was removed from a grove whose leader can change, so a thief of the leader's key may have removed it. */
-    hasCompanions: ({ context }) => context.companions.length > 0,
+    hasFormerMembers: ({ context }) => context.companions.length > 0,
     isRevoked: ({ context }) => context.standing !== null && context.revoked,
     leads: ({ context }) => context.standing?.role === 'leader',
     follows: ({ context }) => context.standing?.role === 'follower',
@@ -111,7 +113,7 @@ export const base = setup({
     hasNext: ({ context }) => context.changing?.refusal === null,
     isAwaited: ({ context, event }) => event === context.changing?.next,
     mustReturn: ({ context }) => context.changing?.refusal != null,
-    hasWayBack: ({ context }) => context.wayBack != null,
+    hasRejoinRoute: ({ context }) => context.rejoinRoute != null,
     hasCaller: ({ context }) => context.join?.linkId != null,
     appsWait: ({ context }) => context.appsWait === true,
     /** The node does not lead, and no request is under way. The store repeats its event for the other states. */
@@ -170,11 +172,11 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
       enqueue.sendTo(linksName, { type: 'node.changed', node, membersRemoved } satisfies NodeChanged);
     },
     post: (enqueue, _effect, { after }) => {
-      const { standing, revoked, degraded, book, input, wayBack } = after();
+      const { standing, revoked, degraded, book, input, rejoinRoute } = after();
       const life = { standing, revoked, degraded, book, ownFingerprint: input.ownFingerprint };
       enqueue({
         type: 'postLife',
-        params: wayBack == null ? life : { ...life, wayBack },
+        params: rejoinRoute == null ? life : { ...life, rejoinRoute },
       });
     },
     // Some events for operators also go to the replaced actor, or update the node's own report.
@@ -194,7 +196,7 @@ function shared(step: SupervisorStep): SupervisorStep {
   const changed = step.changes;
   let { effects } = step;
   if ('publishes' in changed) effects = [{ do: 'tell-links' }, ...effects];
-  if ('standing' in changed || 'degraded' in changed || 'book' in changed || 'wayBack' in changed)
+  if ('standing' in changed || 'degraded' in changed || 'book' in changed || 'rejoinRoute' in changed)
     effects = [{ do: 'post' }, ...effects];
   return { changes: changed, effects };
 }

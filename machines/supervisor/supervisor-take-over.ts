@@ -22,8 +22,11 @@ export function overridesMembers({ change }: Publish): boolean {
 
 // g[impl removal.no-take-over]
 /** One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes later changes. */
-export function knowsOfRemoval({ revoked, revocationVoices }: SupervisorContext): boolean {
-  return revoked || revocationVoices.length > 0;
+export function knowsOfRemoval({
+  revoked,
+  revocationVoices: revocationReporters,
+}: SupervisorContext): boolean {
+  return revoked || revocationReporters.length > 0;
 }
 
 export const removedRefusal: Refusal = {
@@ -73,9 +76,12 @@ export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorSt
 }
 
 /** Another member has just said that this node was removed. */
-export function hearsOfRemoval({ revocationVoices }: SupervisorContext, event: SupervisorEvent): boolean {
+export function hearsOfRemoval(
+  { revocationVoices: revocationReporters }: SupervisorContext,
+  event: SupervisorEvent,
+): boolean {
   const reporters = event.type === 'links.changed' ? event.changes.revocationVoices : undefined;
-  return reporters?.some((reporter) => !revocationVoices.includes(reporter)) ?? false;
+  return reporters?.some((reporter) => !revocationReporters.includes(reporter)) ?? false;
 }
 
 /** The leader hands the grove over to this node. */

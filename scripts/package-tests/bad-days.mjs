@@ -29,7 +29,7 @@ export async function tryBadDays(site, image, deb) {
     seedling-ctl apps trust list-1`);
   await off.run((await leader.ask('token create --signer list-1')).line);
   await tryNewKey(leader, off, fresh);
-  await tryWayBack(leader, deb);
+  await tryDowngrade(leader, deb);
 }
 
 /**
@@ -74,7 +74,7 @@ async function tryNewKey(leader, off, fresh) {
  * @param {Machine} leader
  * @param {string} deb
  */
-async function tryWayBack(leader, deb) {
+async function tryDowngrade(leader, deb) {
   const before = packageOf(leader);
   /** @param {number} number @param {{ readonly [script: string]: string }} lines */
   const upgrade = async (number, lines) => {

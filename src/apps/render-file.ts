@@ -7,8 +7,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { FileOwner } from '../ports/app-actions.ts';
 import type {
   ActionOutcome,
+  FileComparison,
   FileDraft,
-  FileStanding,
   PutRequest,
   RenderRequest,
   RenderResult,
@@ -149,7 +149,7 @@ export async function stageFile(
 export async function compareFile(
   request: RenderRequest,
   files = ownFiles,
-): Promise<ActionOutcome<FileStanding>> {
+): Promise<ActionOutcome<FileComparison>> {
   const { render, known, stamp } = request;
   const { target } = render;
   try {

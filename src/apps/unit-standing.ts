@@ -1,7 +1,7 @@
 /** Whether the systemd unit of an app runs, and whether it was started again. */
 import { access, constants, lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ActionOutcome, HookEnd, HookRunner, UnitRequest, UnitStanding } from '../ports/index.ts';
+import type { ActionOutcome, HookEnd, HookRunner, UnitRequest, UnitRunState } from '../ports/index.ts';
 import { runSystemProgram } from './system-program.ts';
 
 /** systemd keeps a link here for each unit that is active, so that looking at one costs no process. */
@@ -14,7 +14,7 @@ export async function unitStanding(
   runner: HookRunner,
   directory: string,
   request: UnitRequest,
-): Promise<ActionOutcome<UnitStanding>> {
+): Promise<ActionOutcome<UnitRunState>> {
   const isActive = await lstat(join(directory, `invocation:${request.unit}`)).then(
     () => true,
     () => false,

@@ -31,7 +31,7 @@ interface Timeouts {
   readonly answerTimeoutMs?: number;
 }
 
-interface Patience extends Timeouts {
+interface ConnectTimeouts extends Timeouts {
   /** Takes the remark that a node on this machine gets a second try. Without it there is only one. */
   readonly onSlowNode?: (remark: string) => void;
 }
@@ -43,7 +43,7 @@ const firstTryMs = 2_000;
 export function connect(
   io: CtlIo,
   options: GlobalOptions,
-  { onSlowNode, ...timeouts }: Patience = {},
+  { onSlowNode, ...timeouts }: ConnectTimeouts = {},
 ): Promise<ClosableOperatorClient> {
   if (options.dataDir === '') throw usageError('--data-dir names no directory');
   if (options.host === undefined) {
@@ -64,7 +64,7 @@ async function connectLocally(
   directory: string,
   env: Environment,
   timeouts: Timeouts,
-  onSlowNode: Patience['onSlowNode'],
+  onSlowNode: ConnectTimeouts['onSlowNode'],
 ): Promise<ClosableOperatorClient> {
   const quickly = { connectTimeoutMs: firstTryMs, ...timeouts };
   let outcome = await tryAddresses(directory, readNodeAddresses(directory), env, quickly);

@@ -28,7 +28,7 @@ export class AppsKey {
   }
 
   /** Writes a damaged file again. Returns the key; null while the node has none. */
-  mend(): Buffer | null {
+  repair(): Buffer | null {
     const found = readSecretKey(this.#dataDir);
     // A file that cannot be read now is not damaged. The secret box reports it.
     if (!found.ok) return this.#key;
@@ -43,12 +43,12 @@ export class AppsKey {
   guarding(box: SecretBox): SecretBox {
     return {
       seal: (value, place) => {
-        this.mend();
+        this.repair();
         return box.seal(value, place);
       },
       open: (sealed, place) => {
         const opened = box.open(sealed, place);
-        return opened.ok || this.mend() === null ? opened : box.open(sealed, place);
+        return opened.ok || this.repair() === null ? opened : box.open(sealed, place);
       },
     };
   }

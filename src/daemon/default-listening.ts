@@ -34,7 +34,7 @@ export class DefaultListening {
     this.#endpoint = completeEndpoint(endpoint);
   }
 
-  /** Listens where the node did before it stopped. `isRecorded`: see `mendListening`. Throws `ListenError`. */
+  /** Listens where the node did before it stopped. `isRecorded`: see `restoreListening`. Throws `ListenError`. */
   async resume(isRecorded = false): Promise<void> {
     if (isRecorded || existsSync(this.#path)) await this.#move();
   }
@@ -85,7 +85,7 @@ export class DefaultListening {
  * A member that lost the file together with its database would heal on loopback and be cut off, so the file is written again from its
  * record. Beside a sound database, a missing file is an operator's wish. Returns whether the record applies, also if the disk takes no file.
  */
-export function mendListening(
+export function restoreListening(
   dataDir: string,
   record: StoredRecord | null,
   keeping: HealingStore,

@@ -71,9 +71,10 @@ function replaceKeys(dataDir: string): readonly string[] {
 function leaveGrove(store: NodeStore, dataDir: string): boolean {
   const membership = store.membership();
   if (membership === null) {
-    const way = store.notes().wayBack;
-    if (way != null) store.leave({ groveId: way.groveId, leaderFingerprint: way.beginner, seqMax: 1 });
-    return way != null;
+    const rejoinRoute = store.notes().wayBack;
+    if (rejoinRoute != null)
+      store.leave({ groveId: rejoinRoute.groveId, leaderFingerprint: rejoinRoute.beginner, seqMax: 1 });
+    return rejoinRoute != null;
   }
   const { role, groveId, leaderFingerprint, current } = membership;
   if (role === 'leader') {

@@ -36,19 +36,19 @@ export function ownRecord(dataDir: string): StoredRecord | null {
 export function loadNodeIdentity(dataDir: string, record: StoredRecord | null, log: NodeLog): Identity {
   if (record === null) return loadIdentity(dataDir);
   const identity = identityOfKey(Buffer.from(record.machine.key, 'base64'));
-  mendKeyFiles(dataDir, identity, log);
+  repairKeyFiles(dataDir, identity, log);
   return identity;
 }
 
 /** For the regular check, which has to read the disk. */
 export function checkKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
   dropPageCache([keyFileName, localKeyFileName, secretKeyFileName].map((name) => join(dataDir, name)));
-  mendKeyFiles(dataDir, identity, log);
+  repairKeyFiles(dataDir, identity, log);
 }
 
-function mendKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
+function repairKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
   // Loading writes `oi.fingerprint` when that is wrong.
-  mendKey(join(dataDir, keyFileName), identity, log, () => loadIdentity(dataDir));
+  repairKey(join(dataDir, keyFileName), identity, log, () => loadIdentity(dataDir));
 }
 
 /**
@@ -70,13 +70,13 @@ export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): st
   }
   const identity = loadIdentityFile(path);
   care.watch((news) => {
-    if (news === 'checked') mendKey(path, identity, log);
+    if (news === 'checked') repairKey(path, identity, log);
   });
   return identity.fingerprint;
 }
 
 /** The node has the key in memory, so it goes on when the disk takes no write. A key that an operator has put there stays. */
-function mendKey(path: string, identity: Identity, log: NodeLog, then = () => {}): void {
+function repairKey(path: string, identity: Identity, log: NodeLog, then = () => {}): void {
   const bytes = bytesOf(identity);
   try {
     const found = existsSync(path) ? keyIn(path) : null;
@@ -102,7 +102,7 @@ function isNear(found: Buffer, right: Buffer): boolean {
 export function machineRecordOf(dataDir: string, identity: Identity, appsKey: AppsKey): () => MachineRecord {
   const key = bytesOf(identity).toString('base64');
   return () => {
-    const sealing = appsKey.mend();
+    const sealing = appsKey.repair();
     return {
       key,
       ...(sealing !== null && { appsKey: sealing.toString('base64') }),

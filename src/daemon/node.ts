@@ -48,7 +48,7 @@ import { InvitedDials } from './control/invited-dials.ts';
 import { noteEarlierKeyPlace } from './control/kept-recovery-key.ts';
 import { createNodeControl } from './control/node-control.ts';
 import { preparingJoins } from './control/prepare-joins.ts';
-import { DefaultListening, mendListening } from './default-listening.ts';
+import { DefaultListening, restoreListening } from './default-listening.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { enrolNode, readToken } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
@@ -159,7 +159,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   });
   try {
     const identity = loadNodeIdentity(dataDir, record, log);
-    const wasEverywhere = mendListening(dataDir, record, keeping, log);
+    const wasEverywhere = restoreListening(dataDir, record, keeping, log);
     const appsKey = new AppsKey(dataDir, record, keeping.store.apps, log);
     await keeping.keepRecord(machineRecordOf(dataDir, identity, appsKey));
     keeping.watch((news) => {

@@ -49,7 +49,7 @@ export async function watchEvents(
   const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(dataDir) });
   let newest = { seq: 0, at: 0 };
   let lastId = since;
-  let toldSeq = 0;
+  let appliedSeq = 0;
   const greeted = new Set<string>();
   let waiters: readonly Waiter[] = [];
 
@@ -61,7 +61,7 @@ export async function watchEvents(
       const paramsChanged = Array.isArray(changed) ? changed.map(String) : [];
       onApplied({ ...newest, paramsChanged });
     }
-    if (type === 'grove.param-applied' && typeof seq === 'number') toldSeq = Math.max(toldSeq, seq);
+    if (type === 'grove.param-applied' && typeof seq === 'number') appliedSeq = Math.max(appliedSeq, seq);
     if (type === 'grove.peer-connected' && typeof fp === 'string') greeted.add(fp);
     const over = waiters.filter((waiter) => waiter.isOver());
     waiters = waiters.filter((waiter) => !over.includes(waiter));
@@ -82,7 +82,7 @@ export async function watchEvents(
       await until(() => newest.seq >= seq);
       return newest.at;
     },
-    told: (seq) => until(() => toldSeq >= seq),
+    told: (seq) => until(() => appliedSeq >= seq),
     linked: (fingerprints) => until(() => fingerprints.every((fp) => greeted.has(fp))),
     ask: async (method) => {
       const answer = await client.request(method);

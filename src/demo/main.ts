@@ -42,13 +42,13 @@ async function runDemo(options: DemoOptions): Promise<number> {
   watchForInterruption((reason) => over.abort(reason));
   const report = options.json ? silentReport : createReport({ write, colours: wantsColours() });
   const { cast, nodes, live, scenes } = makeNodes(options, directory, report, over);
-  let isTold = false;
+  let isStoryOver = false;
   try {
     const result = await tellStory(cast, report, options.publishes);
     checkConverged(result);
     report.agreed(result.members);
     if (options.json) write(`${successJson(result)}\n`);
-    isTold = true;
+    isStoryOver = true;
     if (options.once) return 0;
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
@@ -62,7 +62,7 @@ async function runDemo(options: DemoOptions): Promise<number> {
   } catch (error) {
     if (error instanceof Interrupted) return error.exitCode;
     const reason = messageOf(error);
-    if (options.json && !isTold) write(`${failureJson(reason)}\n`);
+    if (options.json && !isStoryOver) write(`${failureJson(reason)}\n`);
     process.stderr.write(`demo: ${reason}\n`);
     return exitFailed;
   } finally {

@@ -248,10 +248,10 @@ export class SignedApps {
     const refused = ({ reason }: Refused) => this.#refuse(hear, `${paramOfApp(app)} ${reason.message}`);
     if (!admitted.ok) return refused(admitted);
     // A local definition that has replaced a signed one may still have to be undone.
-    const isWayBack =
+    const isRollback =
       request.method !== 'change' &&
       textsOf(this.#read(app)?.lastGood).some(({ digest }) => digest === admitted.value.verified.digest);
-    if (local !== null && !isWayBack) return refused(localAppWins);
+    if (local !== null && !isRollback) return refused(localAppWins);
     const call = callOf(request, { ...admitted.value.definition, signed: admitted.value.signed });
     if (typeof call === 'string') return this.#refuse(hear, call);
     if (call.method === 'change') this.#note(admitted.value, ['running']);

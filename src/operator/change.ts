@@ -1,6 +1,6 @@
 /** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
 
-import { type Accepting, type Objections, standing } from '../protocol/index.ts';
+import { type Accepting, type Objections, unacceptedGuards } from '../protocol/index.ts';
 import type { Change, Json, Refusal, Result } from '../protocol/types.ts';
 import type { ResultOf } from './contract/methods.ts';
 import type { Changed, Dismissed, Joined, MembersChanged } from './contract/results.ts';
@@ -72,9 +72,12 @@ function refuseGuarded(
   objections: Objections,
   secretValues: readonly string[] = [],
 ): Refused | null {
-  if (standing(accepting, objections) === null) return null;
+  if (unacceptedGuards(accepting, objections) === null) return null;
   const after = control.preview(wanted, secretValues);
-  return standing(accepting, [...objections, ...control.objections(wanted, after.ok ? after.value : null)]);
+  return unacceptedGuards(accepting, [
+    ...objections,
+    ...control.objections(wanted, after.ok ? after.value : null),
+  ]);
 }
 
 /** Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not. */

@@ -37,6 +37,7 @@ export {
   userStateDirectory,
 } from './data-directory.ts';
 export { type BundleAnswers, bundleEventsMax, bundleName, packBundle } from './debug-bundle.ts';
+export { refuseInDowngradeWindow } from './downgrade-window.ts';
 export { type AskOptions, askToEnrol, type EnrolmentFailure } from './enrolment/client.ts';
 export type { DeskControl } from './enrolment/desk.ts';
 export { EnrolmentDesk } from './enrolment/desk.ts';
@@ -79,4 +80,3 @@ export { showValue, sourceOf } from './settings/views.ts';
 export type { GroveSigners, MemberSigners } from './signers-control.ts';
 export type { Timers } from './timers.ts';
 export type * from './trial-control.ts';
-export { refuseOnWayBack } from './way-back.ts';

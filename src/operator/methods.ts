@@ -3,6 +3,7 @@
 import { printable } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { type MethodName, roleNeededFor } from './contract/methods.ts';
+import { isChange, refuseInDowngradeWindow } from './downgrade-window.ts';
 import { refuse } from './errors.ts';
 import { appsMethods } from './handlers/apps.ts';
 import { eventsMethods } from './handlers/events.ts';
@@ -20,7 +21,6 @@ import { withStanding } from './member-lists.ts';
 import type { Method, MethodCall, MethodOutcome } from './method.ts';
 import { withPages } from './pages.ts';
 import { refuseBelow } from './roles.ts';
-import { isChange, refuseOnWayBack } from './way-back.ts';
 
 /** A method of the contract that has no handler does not compile here. */
 const handlers: { readonly [Name in MethodName]: Method } = byName([
@@ -56,7 +56,7 @@ export async function runMethod(
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
   return (
     refuseBelow(roleNeededFor(name, params), call.role, name) ??
-    (isChange(name, params) ? refuseOnWayBack(call.control.wayBack()) : null) ??
+    (isChange(name, params) ? refuseInDowngradeWindow(call.control.wayBack()) : null) ??
     (await method.run(call, params))
   );
 }

@@ -104,7 +104,7 @@ export interface RenderResult {
 }
 
 /** The result of comparing a file with its template and values. */
-export type FileStanding =
+export type FileComparison =
   | { readonly state: 'same'; readonly file: AppFileRow }
   | {
       readonly state: 'differs';
@@ -155,7 +155,7 @@ export interface UnitRequest {
 }
 
 /** `unknown`: the unit was never seen running, is not meant to keep running, or the system has no systemd. */
-export type UnitStanding = 'runs' | 'stopped' | 'unknown';
+export type UnitRunState = 'runs' | 'stopped' | 'unknown';
 
 export interface AppActions {
   /** Renders the template and reads the target. Writes nothing. */
@@ -172,7 +172,7 @@ export interface AppActions {
    */
   putFile(request: PutRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void;
   /** Compares the target with what template and values say, and writes nothing. */
-  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileStanding>) => void): () => void;
+  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileComparison>) => void): () => void;
   /**
    * Calls `changed` with the path of a file that may have been written, as far as the system reports it. Returns a
    * function that ends the watch.
@@ -186,7 +186,7 @@ export interface AppActions {
     done: (outcome: ActionOutcome<{ readonly pid: number }>) => void,
   ): () => void;
   /** Whether a unit runs. Costs no process while it does. */
-  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitStanding>) => void): () => void;
+  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitRunState>) => void): () => void;
   /** A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to keep running. */
   unitInvocation?(
     request: Pick<UnitRequest, 'id' | 'unit'>,

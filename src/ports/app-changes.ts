@@ -14,7 +14,7 @@ import type {
   HookReason,
   ParamChange,
 } from '../apps/rules/app-types.ts';
-import type { ActionOutcome, FileContent, FileStanding, UnitStanding } from './app-actions.ts';
+import type { ActionOutcome, FileComparison, FileContent, UnitRunState } from './app-actions.ts';
 import type { AppFileRow, CheckResult } from './app-store.ts';
 
 export interface AppTask {
@@ -122,10 +122,10 @@ export interface Comparison {
     readonly target: string;
     /** The file was written for this app, or found right, at some time. */
     readonly isKnown: boolean;
-    readonly outcome: ActionOutcome<FileStanding>;
+    readonly outcome: ActionOutcome<FileComparison>;
   }[];
   /** Null for an app that keeps no unit running. */
-  readonly unit: { readonly name: string; readonly standing: UnitStanding } | null;
+  readonly unit: { readonly name: string; readonly standing: UnitRunState } | null;
   /** Of a signed app: the files that an earlier definition wrote, that no app has now, and that are still there. */
   readonly leftFiles?: readonly string[];
 }

@@ -4,7 +4,7 @@
  * cannot tell them from others.
  */
 
-import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
+import type { AppDefinition, AppStepName, PendingRunReason } from '../apps/rules/app-types.ts';
 import type { AppFacts, AppFailure, AppPlan, PhaseChange } from '../apps/rules/index.ts';
 import type { Param, RequestActor } from '../protocol/types.ts';
 import type { AppListing } from './app-listing.ts';
@@ -174,7 +174,7 @@ export interface AppChange extends Omit<AppPlan, 'values' | 'run'> {
   readonly replacedSecrets?: readonly string[];
   readonly operation: NewOperation | null;
   /** Absent: the stored reason stays. A successful operation clears it. */
-  readonly owed?: OwedReason;
+  readonly owed?: PendingRunReason;
   readonly redefined?: AppRedefinition;
   readonly safety?: PhaseChange | SafetyChange;
   /** Flush the change to the disk, because an operator is told that it is done. */
@@ -252,7 +252,7 @@ export interface AppStore {
   /** Pauses retries for the app until an operator asks or a newer value arrives. */
   hold(app: string, why: string): void;
   /** Records that a command has to run for the app. */
-  owe(app: string, reason: OwedReason): void;
+  owe(app: string, reason: PendingRunReason): void;
   /** Files as the node left or found them, ascending by target. */
   files(app: string): readonly AppFileRow[];
   saveFile(app: string, file: AppFileRow): void;

@@ -1,9 +1,9 @@
 /** The part of the store that looks after its own files, and what a member knows after it has healed. */
 import type { AppDefinition, AppFailure, AppHold, LinkTarget } from '../apps/rules/index.ts';
 import type { Healing } from '../protocol/gossip/report-healing.ts';
-import type { WayToGrove } from '../protocol/joining/way-back.ts';
+import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 
-export type { Healing, WayToGrove };
+export type { Healing, RejoinRoute };
 
 /** A value of an app's param. Secrets are encrypted as in the database. */
 export interface RecordedValue {
@@ -51,7 +51,7 @@ export interface HealingNotes {
   /** The number of the newest record that was made from this database. */
   readonly recordSerial?: number;
   /** Set until the node has the confirmed version again. */
-  readonly wayBack?: WayToGrove | null;
+  readonly wayBack?: RejoinRoute | null;
   /** Apps that wait for their definition: signed ones, and local ones of a record of 0.4.0. */
   readonly lostApps?: readonly RecordedApp[] | null;
   /** The apps that had an unconfirmed change, until it is undone or the app is back. */

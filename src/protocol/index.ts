@@ -48,7 +48,7 @@ export * from './joining/enrolment-token.ts';
 export * from './joining/invite.ts';
 export * from './joining/join-line.ts';
 export * from './joining/passed-enrolment.ts';
-export type * from './joining/way-back.ts';
+export type * from './joining/rejoin-route.ts';
 export * from './leaders/draft-succession.ts';
 export * from './leaders/leading-keys.ts';
 export * from './leaders/recovery-file.ts';
@@ -98,7 +98,7 @@ export {
   isNoteInPreview,
   type Objections,
   type ShownGuard,
-  standing,
+  unacceptedGuards,
 } from './problems/guards.ts';
 export { type AdviceCode, type ProblemCode, problemOf, reportedWords } from './problems/problem.ts';
 export {

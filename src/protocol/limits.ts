@@ -110,7 +110,7 @@ export const linkFailuresMax = 5;
 /** Number of retries with a member that does not know the invitation yet. */
 export const joinRetriesMax = 8;
 /** Number of peers that must report the removal before a member believes it, unless the leader is one of them. */
-export const revocationVoicesMin = 2;
+export const revocationReportsMin = 2;
 
 // Links.
 /** Boot numbers remembered for each fingerprint. */

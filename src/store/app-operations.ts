@@ -10,7 +10,7 @@ import type {
   OperationState,
 } from '../ports/app-store.ts';
 import type { RequestActor } from '../protocol/types.ts';
-import { resumedSql, safetyWriter, stoppedSql, toldWriter } from './app-safety.ts';
+import { appliedWriter, resumedSql, safetyWriter, stoppedSql } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { boundedLimit, limitSql, operationsPerAppMax } from './limits.ts';
@@ -150,7 +150,7 @@ function finishing(connection: Writer): CompleteAppStore['finishOperation'] {
        phase_json = iif(@why IS NULL, ${resumedSql}, ${stoppedSql})
      WHERE name = @app`,
   );
-  const tell = toldWriter(connection);
+  const tell = appliedWriter(connection);
   const writeSafety = safetyWriter(connection);
 
   return (end) => {

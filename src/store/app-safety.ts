@@ -134,7 +134,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   const tell = wantedWriter(connection);
   const putBack = putBackWriter(connection);
   const accept = connection.prepare(acceptSql);
-  const tellGood = toldWriter(connection);
+  const tellGood = appliedWriter(connection);
 
   function write(app: string, change: PhaseChange): void {
     const { failure, prepared, attempts, runsWith, isLastGood } = change;
@@ -180,7 +180,7 @@ export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'r
 export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
 
 /** Part of a transaction: the app has the values of this generation, and they are good. */
-export function toldWriter(connection: Writer): (app: string, generation: number) => void {
+export function appliedWriter(connection: Writer): (app: string, generation: number) => void {
   const tell = wantedWriter(connection);
   const accept = connection.prepare(acceptSql);
   return (app, generation) => {

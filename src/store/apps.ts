@@ -1,6 +1,6 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
 
-import type { AppDefinition, AppStepName, OwedReason } from '../apps/rules/app-types.ts';
+import type { AppDefinition, AppStepName, PendingRunReason } from '../apps/rules/app-types.ts';
 import {
   type AppHold,
   type AppPhase,
@@ -39,7 +39,7 @@ interface AppColumns {
   readonly last_error: string | null;
   readonly created_at: string;
   readonly revision: number;
-  readonly owed: OwedReason | null;
+  readonly owed: PendingRunReason | null;
   readonly files_state: FilesState;
   readonly difference: string | null;
   readonly failed_step: AppStepName | null;
@@ -90,7 +90,7 @@ export function appsTable(
   const hold = relaxed.prepare(
     `UPDATE apps SET phase_json = ${stoppedSql}, last_error = @why WHERE name = @app`,
   );
-  const owe = relaxed.prepare('UPDATE apps SET owed = @reason WHERE name = @app');
+  const setPendingRun = relaxed.prepare('UPDATE apps SET owed = @reason WHERE name = @app');
   const noteFailure = relaxed.prepare(
     'UPDATE apps SET attempts = attempts + 1, last_error = ?, failed_step = NULL, failed_exit_code = NULL WHERE name = ?',
   );
@@ -149,7 +149,7 @@ export function appsTable(
       hold.run({ app, why });
     },
     owe: (app, reason) => {
-      owe.run({ app, reason });
+      setPendingRun.run({ app, reason });
     },
   };
 }
@@ -252,7 +252,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 
   return (change) =>
     connection.write(() => {
-      const { app, generation, values, told, operation, at, owed = null } = change;
+      const { app, generation, values, told: isApplied, operation, at, owed = null } = change;
       keepSecrets(app, change.replacedSecrets ?? []);
       redefine(change);
       writeProgress({ ...change, ...change.redefined });
@@ -260,7 +260,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
       const known = raise.run({ app, generation, begun: operation === null ? 0 : 1, owed });
       assert(known === 1, `the app ${app} is there when it changes`);
       if (change.safety !== undefined) writeSafety(app, change.safety);
-      if (told) {
+      if (isApplied) {
         tell.run(app);
         tellValues.run(app);
       }

@@ -68,7 +68,7 @@ function writeAssignments(
   const prune = connection.prepare(
     'DELETE FROM app_offers WHERE app_name NOT IN (SELECT value FROM json_each(?))',
   );
-  const owe = connection.prepare("UPDATE apps SET owed = 'definition' WHERE name = ?");
+  const setPendingRun = connection.prepare("UPDATE apps SET owed = 'definition' WHERE name = ?");
   const setValue = connection.prepare(
     'INSERT INTO app_params (app_name, name, value, generation) VALUES (?, ?, ?, 2)',
   );
@@ -112,7 +112,7 @@ function writeAssignments(
           createdAt,
         });
         markMissed();
-        owe.run(definition.name);
+        setPendingRun.run(definition.name);
         for (const { name, value } of values) {
           setValue.run(definition.name, name, value);
           dropOne.run(definition.name, name);

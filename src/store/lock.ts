@@ -54,7 +54,7 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
 
 // g[impl healing.made-again]
 /** SQLite takes its lock before it reads the file, so a file that it calls damaged has no holder, and is emptied. */
-function openLock(directory: string, mayMend = true): SqliteDatabase.Database {
+function openLock(directory: string, mayRecreate = true): SqliteDatabase.Database {
   const path = join(directory, 'lock.db');
   // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of this process.
   const database = new SqliteDatabase(path, { timeout: lockAttemptTimeoutMs });
@@ -66,7 +66,7 @@ function openLock(directory: string, mayMend = true): SqliteDatabase.Database {
     database.close();
     const isDamaged =
       error instanceof SqliteDatabase.SqliteError && /^SQLITE_(NOTADB|CORRUPT)/.test(error.code);
-    if (!isDamaged || !mayMend) throw error;
+    if (!isDamaged || !mayRecreate) throw error;
     truncateSync(path);
     return openLock(directory, false);
   }

@@ -68,7 +68,7 @@ describe('join --instead', () => {
     grove.network.cut(leader.transport, again.transport);
     expect(await until(grove, instead(again, leader))).toMatchObject({ ok: false });
     expect(again.state).toEqual({ member: { following: 'suspectedRevoked' } });
-    grove.network.mend(leader.transport, again.transport);
+    grove.network.heal(leader.transport, again.transport);
     await leader.change({ kind: 'invite', member: again.member });
     grove.advance(700_000);
     expect([again.seq, again.store.notes?.().revocationVoices]).toEqual([leader.seq, []]);

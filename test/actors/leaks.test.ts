@@ -67,7 +67,7 @@ describe('many links', () => {
     grove.advance(600_000);
     expect(held(node)).toEqual(steady);
     expect(timersAtRest()).toBeLessThanOrEqual(timersAtRestMax);
-    expect(node.told('grove.peer-connected').length > linksCount).toBe(greets);
+    expect(node.eventsOfType('grove.peer-connected').length > linksCount).toBe(greets);
     expect([node.failures, node.context.restarts]).toEqual([[], 0]);
   });
 
@@ -77,7 +77,7 @@ describe('many links', () => {
     const cycle = () => {
       grove.network.cut(one.transport, other.transport);
       grove.advance(100);
-      grove.network.mend(one.transport, other.transport);
+      grove.network.heal(one.transport, other.transport);
       grove.advance(60_000);
     };
     for (let count = 0; count < 10; count += 1) cycle();

@@ -25,7 +25,7 @@ describe('founding a grove', () => {
     expect(await node.set('greeting', 'kia ora')).toMatchObject({ ok: true, value: { seq: 2 } });
     expect(grove.manual.now() - started).toBeLessThan(500);
     expect([node.state, node.store.membership()?.role]).toEqual([{ member: 'leading' }, 'leader']);
-    expect(node.told('grove.joined')).toEqual([
+    expect(node.eventsOfType('grove.joined')).toEqual([
       expect.objectContaining({ seq: 1, leader_fp: node.fingerprint }),
     ]);
   });
@@ -52,7 +52,7 @@ describe('joining a grove', () => {
       ok: true,
       value: { grove_id: leader.context.standing?.groveId, seq: 2, leader_fp: leader.fingerprint },
     });
-    expect(joiner.told('grove.peer-connected')).toHaveLength(1);
+    expect(joiner.eventsOfType('grove.peer-connected')).toHaveLength(1);
     expect(joiner.store.membership()).toMatchObject({ role: 'follower', current: { seq: 2 } });
   });
 
@@ -94,7 +94,7 @@ describe('joining a grove', () => {
     const silent = new HandMadePeer(grove, 2);
     silent.listen();
     await leader.change({ kind: 'invite', member: joiner.member });
-    const told = (targets: readonly (TestNode | HandMadePeer)[]) => {
+    const reported = (targets: readonly (TestNode | HandMadePeer)[]) => {
       const requestId = `through ${targets.length}`;
       const joined = joiner.system.request({
         type: 'join',
@@ -108,7 +108,7 @@ describe('joining a grove', () => {
       return until(grove, joined);
     };
     const startedMs = grove.manual.now();
-    expect(await told([silent])).toMatchObject({
+    expect(await reported([silent])).toMatchObject({
       ok: false,
       reason: {
         message: `the node at ${silent.transport.address} was reached, but the join did not work: it took the link and sent no version in time`,
@@ -116,7 +116,7 @@ describe('joining a grove', () => {
     });
     expect(grove.manual.now() - startedMs).toBeLessThan(9_000);
     expect(joiner.state).toBe('outside');
-    expect(await told([silent, leader])).toMatchObject({ ok: true, value: { seq: 2 } });
+    expect(await reported([silent, leader])).toMatchObject({ ok: true, value: { seq: 2 } });
     expect(grove.manual.now() - startedMs).toBeLessThan(18_000);
   });
 
@@ -124,37 +124,37 @@ describe('joining a grove', () => {
   it('says what is wrong when it fails, and leaves the node outside', async () => {
     const [leader] = (await grove.formed(2)) as [TestNode];
     const joiner = grove.node(3);
-    const told = async (settled: Promise<unknown>) => {
+    const reported = async (settled: Promise<unknown>) => {
       const answer = (await settled) as { reason?: { code: string; message: string } };
       expect([joiner.state, joiner.store.membership(), joiner.context.links]).toEqual(['outside', null, {}]);
       return [answer.reason?.code, answer.reason?.message];
     };
-    expect(await told(joiner.join(leader))).toEqual([
+    expect(await reported(joiner.join(leader))).toEqual([
       'unauthorized',
       'this node is not invited yet: run `invite FINGERPRINT LABEL` with its fingerprint on the leader, then try again',
     ]);
     await leader.change({ kind: 'invite', member: joiner.member });
-    expect(await told(joiner.join(leader, { leader: 'cd'.repeat(32) }))).toEqual([
+    expect(await reported(joiner.join(leader, { leader: 'cd'.repeat(32) }))).toEqual([
       'requirements_invalid',
       'the node reached has another leader than the invite names: ask for a new invite',
     ]);
-    expect(await told(joiner.join(leader, { groveId: stranger }))).toEqual([
+    expect(await reported(joiner.join(leader, { groveId: stranger }))).toEqual([
       'requirements_invalid',
       'the node reached is in another grove than the invite names',
     ]);
-    expect(await told(joiner.join(leader, { as: 'cd'.repeat(32) }))).toEqual([
+    expect(await reported(joiner.join(leader, { as: 'cd'.repeat(32) }))).toEqual([
       'not_found',
       "another node answers at 10.0.0.1:7891: check the address and the inviter's fingerprint",
     ]);
     const strict = grove.node(9, { strictTimestampWindow: true });
     await leader.change({ kind: 'invite', member: strict.member });
     strict.clock.wallOffsetMs -= 3_600_000;
-    expect(await told(strict.join(leader))).toEqual([
+    expect(await reported(strict.join(leader))).toEqual([
       'requirements_invalid',
       'the version is dated in the future: check the clocks of this node and of the leader',
     ]);
     await leader.stop();
-    expect(await told(joiner.join(leader))).toEqual([
+    expect(await reported(joiner.join(leader))).toEqual([
       'not_found',
       expect.stringContaining(
         'nobody reachable at 10.0.0.1:7891 (10.0.0.1:7891: nothing answers there). A node behind NAT cannot be dialled',
@@ -232,7 +232,7 @@ describe('leaving a grove', () => {
       [],
     ]);
     expect(member.store.floor(groveId, leader.fingerprint)?.seqMax).toBe(3);
-    expect(member.told('grove.left')).toEqual([{ grove_id: groveId }]);
+    expect(member.eventsOfType('grove.left')).toEqual([{ grove_id: groveId }]);
   });
 
   // g[verify membership.leave-failed]
@@ -292,7 +292,7 @@ describe('leaving a grove', () => {
     const joined = member.join(leader);
     expect([await left, await joined]).toMatchObject([{ ok: true }, { ok: true, value: { seq: 2 } }]);
     grove.advance(5_000);
-    expect(member.told('grove.peer-connected')).toHaveLength(2);
+    expect(member.eventsOfType('grove.peer-connected')).toHaveLength(2);
     expect(Object.keys(member.context.links)).toHaveLength(1);
   });
 

@@ -54,9 +54,9 @@ describe('a restored leader whose members lost power with it', () => {
     const restarted = [start(1), start(2), start(3)] as const;
     const [leader] = restarted;
     for (const { transport } of restarted) grove.network.cut(transport, keeper.transport);
-    grove.manual.setTimeout(() => grove.network.mend(leader.transport, keeper.transport), 3_000);
+    grove.manual.setTimeout(() => grove.network.heal(leader.transport, keeper.transport), 3_000);
     expect(await leader.set('greeting', 'back')).toMatchObject({ ok: true, value: { seq: 6 } });
-    expect(leader.told('grove.leader-state-recovered')).toEqual([{ seq: 5 }]);
+    expect(leader.eventsOfType('grove.leader-state-recovered')).toEqual([{ seq: 5 }]);
   });
 
   // g[verify leader.hold-after-crash]
@@ -66,7 +66,7 @@ describe('a restored leader whose members lost power with it', () => {
     const [member, , leader] = restarted;
     for (const { transport } of restarted) grove.network.cut(transport, keeper.transport);
     await leader.join(member);
-    grove.manual.setTimeout(() => grove.network.mend(member.transport, keeper.transport), 3_000);
+    grove.manual.setTimeout(() => grove.network.heal(member.transport, keeper.transport), 3_000);
     expect(await leader.set('greeting', 'back')).toMatchObject({ ok: true, value: { seq: 6 } });
   });
 
@@ -96,8 +96,8 @@ describe('a leader restored from a backup', () => {
       [7, 'back'],
       [7, 'back'],
     ]);
-    expect(leader.told('grove.leader-state-recovered')).toEqual([{ seq: 6 }]);
-    expect([leader, one, two].flatMap((node) => node.told('grove.fork-detected'))).toEqual([]);
+    expect(leader.eventsOfType('grove.leader-state-recovered')).toEqual([{ seq: 6 }]);
+    expect([leader, one, two].flatMap((node) => node.eventsOfType('grove.fork-detected'))).toEqual([]);
   });
 
   // g[verify leader.hold]
@@ -171,8 +171,8 @@ describe('a fork', () => {
     await leader.set('greeting', value ?? '');
     expect([leader.seq, one.seq, leader.hash < one.hash]).toEqual([4, 4, smaller === 'ours']);
     const hashes = [leader.hash, one.hash].sort();
-    grove.network.mend(leader.transport, one.transport);
-    grove.network.mend(leader.transport, two.transport);
+    grove.network.heal(leader.transport, one.transport);
+    grove.network.heal(leader.transport, two.transport);
     grove.advance(400_000);
     return { leader, one, two, hashes };
   }
@@ -186,10 +186,12 @@ describe('a fork', () => {
       expect(nodes.map(({ failures, warnings }) => [failures, warnings])).toEqual(nodes.map(() => [[], []]));
       expect(new Set(nodes.map(({ hash }) => hash)).size).toBe(1);
       expect(nodes.map(({ seq }) => seq)).toEqual([5, 5, 5]);
-      const seen = nodes.filter((node) => node.told('grove.fork-detected').length > 0);
+      const seen = nodes.filter((node) => node.eventsOfType('grove.fork-detected').length > 0);
       expect(seen).toContain(leader);
       for (const node of seen) {
-        expect(node.told('grove.fork-detected')).toEqual([expect.objectContaining({ seq: 4, hashes })]);
+        expect(node.eventsOfType('grove.fork-detected')).toEqual([
+          expect.objectContaining({ seq: 4, hashes }),
+        ]);
         expect(
           node.store
             .forkEvidence()

@@ -71,18 +71,18 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
     { kind: 'params', set: [{ name: 'release', kind: 'text', value: '2' }], unset: [] },
     force,
   );
-  const witness = grove.node(3, { directory: other });
+  const informed = grove.node(3, { directory: other });
   grove.advance(20_000);
   await second.stop();
 
-  const told = grove.node(1, { directory: first });
+  const restarted = grove.node(1, { directory: first });
   grove.advance(35_000);
   const set = [{ name: 'release', kind: 'text', value: '3' }] as const;
-  expect(await told.change({ kind: 'params', set, unset: [] }, force)).toMatchObject({ ok: true });
-  expect(told.context.revocationVoices).toEqual([witness.fingerprint]);
-  await told.stop();
+  expect(await restarted.change({ kind: 'params', set, unset: [] }, force)).toMatchObject({ ok: true });
+  expect(restarted.context.revocationVoices).toEqual([informed.fingerprint]);
+  await restarted.stop();
   const old = grove.node(1, { directory: first });
-  expect(old.context.revocationVoices).toEqual([witness.fingerprint]);
+  expect(old.context.revocationVoices).toEqual([informed.fingerprint]);
   grove.advance(35_000);
   expect(old.state).toEqual({ member: 'leading' });
   const refused = { reason: { details: { removed: true } } };
@@ -94,7 +94,7 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
   expect(await old.change(revoke)).toMatchObject(refused);
   expect(await old.change(revoke, force)).toMatchObject({ ok: true });
   grove.advance(60_000);
-  expect(witness.context.standing?.leaderFingerprint).toBe(old.fingerprint);
+  expect(informed.context.standing?.leaderFingerprint).toBe(old.fingerprint);
 });
 
 // g[verify terms.removed] g[verify terms.recovery]

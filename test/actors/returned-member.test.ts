@@ -21,12 +21,12 @@ function held({ store }: TestNode) {
 
 /** The newest payload of `from` as a patch of the one that `to` holds. */
 function patchLine(from: TestNode, to: TestNode): object {
-  const { shelf } = from.system;
+  const { shelf: cache } = from.system;
   const base = to.system.shelf.get(to);
-  const newest = shelf.get(from);
+  const newest = cache.get(from);
   if (base === null || newest === null) throw new Error('the payloads in force are at hand');
-  shelf.put(base.signed, base);
-  return JSON.parse(Buffer.from(shelf.patch(newest, to)?.line ?? []).toString());
+  cache.put(base.signed, base);
+  return JSON.parse(Buffer.from(cache.patch(newest, to)?.line ?? []).toString());
 }
 
 // g[verify undone.noticed] g[verify undone.told]
@@ -62,7 +62,7 @@ it.each([
   returned.hello(holder, { protocol_version: 2 });
   grove.advance(2_000);
   returned.say({ type: 'replaced', step: 'held', ...removal, left_out: false });
-  grove.network.mend(restored.transport, holder.transport);
+  grove.network.heal(restored.transport, holder.transport);
   grove.advance(120_000);
   expect(restored.store.replacedPayloads()).toMatchObject([
     { ...removal, undone: { membersBack: [{ fp }] } },

@@ -27,7 +27,7 @@ describe('a member that is revoked', () => {
       {},
     ]);
     expect(member.store.membership()?.revokedAtSeq).toBe(5);
-    expect(other.told('grove.member-revoked')).toEqual([{ fp: member.fingerprint }]);
+    expect(other.eventsOfType('grove.member-revoked')).toEqual([{ fp: member.fingerprint }]);
     await member.stop();
     const again = grove.node(2, { directory });
     grove.advance(3_600_000);

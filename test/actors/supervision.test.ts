@@ -183,7 +183,9 @@ describe('an actor that fails is replaced', () => {
     await leader.set('greeting', 'one');
     grove.advance(1_000);
     expect([mistakes, member.context.restarts]).toEqual([0, 0]);
-    const reasons = nodes.flatMap((node) => node.told('grove.peer-disconnected')).map(({ reason }) => reason);
+    const reasons = nodes
+      .flatMap((node) => node.eventsOfType('grove.peer-disconnected'))
+      .map(({ reason }) => reason);
     expect(reasons).toContain('protocol_error: internal mistake on this link');
     await expectGoesOn(nodes, { restarts: 0 });
     expect(nodes.map((node) => Object.keys(node.context.links).length)).toEqual([2, 2, 2]);
@@ -201,7 +203,7 @@ describe('an actor that fails is replaced', () => {
     expect(member.transport.dials).toBe(dials);
     grove.network.cut(leader.transport, member.transport);
     grove.advance(1_000);
-    grove.network.mend(leader.transport, member.transport);
+    grove.network.heal(leader.transport, member.transport);
     await expectGoesOn(nodes, { restarts: 0 });
   });
 
@@ -216,7 +218,7 @@ describe('an actor that fails is replaced', () => {
     const cut = () => {
       grove.network.cut(leader.transport, member.transport);
       grove.advance(5_000);
-      grove.network.mend(leader.transport, member.transport);
+      grove.network.heal(leader.transport, member.transport);
       grove.advance(120_000);
       return member.store.peers().find(({ fingerprint }) => fingerprint === leader.fingerprint)?.lastSeenAt;
     };
@@ -237,7 +239,7 @@ describe('an actor that fails is replaced', () => {
     await leader.change({ kind: 'invite', member: third.member });
     expect([mistakes, leader.context.restarts]).toEqual([0, 1]);
     grove.advance(1_000);
-    expect([leader.told('grove.peer-disconnected'), leader.transport.links.size]).toEqual([[], 1]);
+    expect([leader.eventsOfType('grove.peer-disconnected'), leader.transport.links.size]).toEqual([[], 1]);
     expect(await third.join(leader)).toMatchObject({ ok: true });
     await expectGoesOn([...nodes, third], { restarts: 1 });
   });
@@ -328,7 +330,7 @@ describe('a throw after a timer or the callback of a port fails one actor', () =
     mistakes = 1;
     await leader.set('greeting', 'one');
     await expectGoesOn(nodes, { restarts: 0 });
-    expect(member.told('grove.peer-disconnected')).toContainEqual({
+    expect(member.eventsOfType('grove.peer-disconnected')).toContainEqual({
       fp: leader.fingerprint,
       reason: expect.stringContaining('internal mistake on this link'),
     });
@@ -405,7 +407,7 @@ describe('a node that stops', () => {
     const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
     await member.stop();
     grove.advance(1_000);
-    expect(leader.told('grove.peer-disconnected')).toEqual([
+    expect(leader.eventsOfType('grove.peer-disconnected')).toEqual([
       { fp: member.fingerprint, reason: 'shutting_down: this node stops' },
     ]);
     await leader.stop();

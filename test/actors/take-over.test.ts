@@ -103,9 +103,9 @@ describe('a standby with the better grant that was removed while it was off', ()
     if (missed === 'the removal') await member.stop();
     await second.change({ kind: 'revoke', fp: first.fingerprint }, force);
     await second.set('release', '2');
-    const witness = missed === 'the removal' ? started(member) : member;
+    const informed = missed === 'the removal' ? started(member) : member;
     grove.advance(5_000);
-    return { first, second, witness };
+    return { first, second, witness: informed };
   }
 
   it('gets its removal while it listens, and nothing later', async () => {

@@ -250,7 +250,7 @@ export class TestNode {
   }
 
   /** Data of the events of one type, oldest first. */
-  told(type: string): readonly { readonly [key: string]: Json }[] {
+  eventsOfType(type: string): readonly { readonly [key: string]: Json }[] {
     return this.events.filter((event) => event.type === type).map(({ data }) => data);
   }
 

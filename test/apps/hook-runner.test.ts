@@ -122,8 +122,8 @@ describe('what a command sees', () => {
   it('starts in the root directory or in the given one', async () => {
     const workingDirectory = temporaryDirectory();
     expect((await endOf(openRunner(), hookRun({ command: ['pwd'] }))).output).toBe('/\n');
-    const told = await endOf(openRunner(), hookRun({ command: ['pwd', '-P'], workingDirectory }));
-    expect(told.output.trim().endsWith(workingDirectory)).toBe(true);
+    const reported = await endOf(openRunner(), hookRun({ command: ['pwd', '-P'], workingDirectory }));
+    expect(reported.output.trim().endsWith(workingDirectory)).toBe(true);
   });
 
   it.runIf(isLinux)('has no descriptor of the node but its own three', async () => {

@@ -11,8 +11,8 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   browser,
 }) => {
   const [leader, site] = await growGrove(place, ['office', 'nelson']);
-  const [file, mended] = [join(place.path, 'shop.json'), join(place.path, 'mended')];
-  const script = `[ "$PARAM_RELEASE" = 1.5 -o -e ${mended} ] || { echo '<b>no backend</b>'; exit 3; }`;
+  const [file, fixed] = [join(place.path, 'shop.json'), join(place.path, 'mended')];
+  const script = `[ "$PARAM_RELEASE" = 1.5 -o -e ${fixed} ] || { echo '<b>no backend</b>'; exit 3; }`;
   const definition = {
     app: 'shop',
     params: [{ name: 'release', required: true }],
@@ -34,7 +34,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await line.getByRole('link', { name: 'nelson' }).click();
   await page.locator('[data-member="nelson"]').getByText('Host name').waitFor();
 
-  writeFileSync(mended, '');
+  writeFileSync(fixed, '');
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
   await line.getByText('not watched').waitFor();

@@ -90,8 +90,8 @@ it('looks up each advertised host name in DNS', async () => {
     if (name === 'clinic-7.example.org') return ['192.0.2.7'];
     throw Object.assign(new Error('not found'), { code: 'ENOTFOUND' });
   };
-  const told = ['clinic-7.example.org:7891', 'clinic-7.example.org:7892', 'mistyped.example.org:7891'];
-  expect(await nameFindings([...told, '192.0.2.7:7891', '[2001:db8::7]:7891'], lookUp)).toEqual([
+  const announced = ['clinic-7.example.org:7891', 'clinic-7.example.org:7892', 'mistyped.example.org:7891'];
+  expect(await nameFindings([...announced, '192.0.2.7:7891', '[2001:db8::7]:7891'], lookUp)).toEqual([
     { check: 'names', state: 'good', message: 'clinic-7.example.org is 192.0.2.7', next: null },
     {
       check: 'names',

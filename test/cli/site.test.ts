@@ -101,16 +101,16 @@ it('the wait for the restart of an unhealthy app outlasts its rest', async () =>
     on_change: ['start'],
   });
   node.grove.advance(60_000);
-  const { manner } = site.hooks;
+  const { manner: behaviour } = site.hooks;
   site.hooks.manner = ({ command }) => {
-    if (command[0] === 'start') site.hooks.manner = manner;
+    if (command[0] === 'start') site.hooks.manner = behaviour;
     return { exitCode: Number(command[0] === 'health') };
   };
   node.grove.advance(60_000);
   const words = ['--data-dir', node.directory, 'restart', 'shop', '--on', 'nelson', '--wait'];
   const pauses = [30_000, 600_000];
   const ended = await ctl(words, { onStderr: () => node.grove.advance(pauses.shift() ?? 0) });
-  expect([ended.exitCode, pauses, site.hooks.manner]).toEqual([0, [], manner]);
+  expect([ended.exitCode, pauses, site.hooks.manner]).toEqual([0, [], behaviour]);
 });
 
 it('the wait for a restart passes the leader, and a member of the group without the app', async () => {

@@ -135,9 +135,9 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       writeFileSync(path('b.conf'), 'a.conf');
       writeFileSync(path('a.conf'), '1');
       await change('1');
-      for (const mend of [() => change('1'), () => undo({ size: '1' })]) {
+      for (const fix of [() => change('1'), () => undo({ size: '1' })]) {
         writeFileSync(path('a.conf'), 'broken');
-        expect([(await mend()).failure, read('a.conf')]).toEqual([null, '1']);
+        expect([(await fix()).failure, read('a.conf')]).toEqual([null, '1']);
       }
       expect(await change('x')).toMatchObject({ failure: { step: 'check' }, isTouched: false });
       expect(read('a.conf')).toBe('1');
@@ -156,7 +156,7 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
 
     // i[verify app.check-in-place]
     it.each([{}, { confirm: true }])(
-      'mends a broken file that became the last good one, with %j',
+      'repairs a broken file that became the last good one, with %j',
       async (more) => {
         const check = shell('test -s {{file}} && ! grep -qs x a.conf');
         define({ ...more, render: [file('a.conf'), file('b.conf', { check })] });

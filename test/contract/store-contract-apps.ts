@@ -334,11 +334,11 @@ export function mappings(store: () => GroveStore): void {
     expect(store().apps.pending()).toEqual([{ app: 'web', appParam: 'greeting', seq: 1 }]);
     expect(store().apps.markMissed()).toBe(0);
     store().commitPayload(payloadCommit(2, { params: [text('other', 'x')] }));
-    const told = [{ appParam: 'greeting', appliedSeq: 2, misfit: null }];
-    store().apps.changeApp(changeOf('web', { progress: told }));
+    const applied = [{ appParam: 'greeting', appliedSeq: 2, misfit: null }];
+    store().apps.changeApp(changeOf('web', { progress: applied }));
     expect(store().apps.markMissed()).toBe(1);
     store().apps.changeApp(
-      changeOf('web', { values: [{ name: 'greeting', value: null }], generation: 3, progress: told }),
+      changeOf('web', { values: [{ name: 'greeting', value: null }], generation: 3, progress: applied }),
     );
     expect(store().apps.markMissed()).toBe(0);
   });

@@ -68,7 +68,7 @@ export class Stage {
       this.#ask(leader, (node) => node.change({ kind: 'revoke', fp: this.#fingerprintOf(name) })),
     /** `cut a-b`: breaks the links between a and b and drops everything between them. */
     cut: (...pairs) => this.#forPairs(pairs, (one, other) => this.#grove.network.cut(one, other)),
-    heal: (...pairs) => this.#forPairs(pairs, (one, other) => this.#grove.network.mend(one, other)),
+    heal: (...pairs) => this.#forPairs(pairs, (one, other) => this.#grove.network.heal(one, other)),
     /** Stops in an orderly way. `crash` says goodbye to nobody. */
     stop: async (name) => {
       await this.#running(name).stop();

@@ -82,7 +82,9 @@ it('no higher capacity is advised for the bound on params, which it does not rai
 it.each([false, true])(
   'the page reads a long request once the capacity is raised, with read-only %s',
   async (readOnly) => {
-    const office = await operatedNode({ inspector: { address: '127.0.0.1:0', readOnly, hosts: [], tls: null } });
+    const office = await operatedNode({
+      inspector: { address: '127.0.0.1:0', readOnly, hosts: [], tls: null },
+    });
     await office.run('init', '--label', 'office');
     const page = pageOf(office.dataDir);
     const session = await signIn(page);
@@ -226,8 +228,8 @@ it('a site that missed 20 enrolments is sent about what changed, and an older on
       change: { kind: 'enrol', newcomers: sites.map((fp) => ({ fp, wanted: 'site', isNumbered: true })) },
     });
     await publish(siteSettings(sites));
-    const { shelf, standing } = office.system;
-    const held = standing && shelf.get(standing.version);
+    const { shelf: cache, standing } = office.system;
+    const held = standing && cache.get(standing.version);
     if (standing === null || held === null) throw new Error('the leader has no version');
     return { version: standing.version, held };
   };

@@ -1,7 +1,7 @@
 /** Guards and `--accept`, against real nodes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { guardCodes, guarded, guardsOf, standing } from '../../src/protocol/index.ts';
+import { guardCodes, guarded, guardsOf, unacceptedGuards } from '../../src/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
 
@@ -51,14 +51,14 @@ it('joined guards have a line each, keep the places of their commands, and unite
     guarded('left-behind', { labels: 'old', ability: 'accept secrets' }, { outdated: ['a'] }),
     guarded('unheard-members', { labels: 'van', after: 'takeover' }, { outdated: ['a', 'b'] }),
   ];
-  const { code, message = '', details } = standing({}, objections)?.reason ?? {};
+  const { code, message = '', details } = unacceptedGuards({}, objections)?.reason ?? {};
   const from = message.indexOf('`members`');
   expect(message.split('\n')).toEqual(objections.map(({ reason }) => reason.message));
   expect({ code, details }).toMatchObject({
     code: 'requirements_invalid',
     details: { outdated: ['a', 'b'], needs_force: true, actions: [{ span: { from } }] },
   });
-  expect(standing({ force: true }, objections)).toBeNull();
+  expect(unacceptedGuards({ force: true }, objections)).toBeNull();
 });
 
 it('the reference has a row for each guard', () => {

@@ -90,7 +90,7 @@ describe('a recovery key that `standby add` made', () => {
   });
 });
 
-// i[verify daemon.way-back]
+// i[verify daemon.downgrade-window]
 it('a node accepts no change and no new machine while its upgrade may go back, and says until when', async () => {
   const [office] = (await groveOf('site')) as [OperatedNode];
   await office.run('keys', 'authorise', 'ab'.repeat(32), 'ci');

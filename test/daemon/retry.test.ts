@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../cli/ctl.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
 
-/** A leader, and a site that has undone the release `new`, whose command fails until `mend` is called. */
+/** A leader, and a site that has undone the release `new`, whose command fails until `fix` is called. */
 async function undoneOnSite() {
   const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const pathOf = (name: string) => join(site.dataDir, name);
@@ -24,19 +24,19 @@ async function undoneOnSite() {
   const failed = await leader.attempt('set', 'release', 'new', '--wait');
   expect(failed.exitCode).toBe(4);
   const tries = () => readFileSync(pathOf('tries')).length;
-  return { leader, site, failed, tries, mend: () => rmSync(pathOf('down')) };
+  return { leader, site, failed, tries, fix: () => rmSync(pathOf('down')) };
 }
 
 describe('a value that a member has undone', () => {
   // i[verify settings.retry] g[verify retry.wait] i[verify settings.concerns]
   it('is tried again by retry, whose wait ends with the result of that try', async () => {
-    const { leader, failed, tries, mend } = await undoneOnSite();
+    const { leader, failed, tries, fix } = await undoneOnSite();
     expect(failed.stdout).toContain('1 member follows release, 1 has no app that does');
     expect(failed.stdout).toContain('seedling-ctl retry web --on ');
     const { seq } = payloadOf(leader);
     expect((await leader.attempt('retry', '--on', 'nowhere')).exitCode).toBe(1);
     expect([(await leader.attempt('retry', '--wait')).exitCode, tries()]).toEqual([4, 2]);
-    mend();
+    fix();
     expect(await leader.run('retry', 'web', '--on', 'site', '--wait')).toContain('asked to try again: site');
     expect(tries()).toBe(3);
     expect(await leader.run('history', '--limit', '1')).toContain('retry of web on site');
@@ -45,9 +45,9 @@ describe('a value that a member has undone', () => {
 
   // i[verify settings.set-again]
   it('is tried again by set, and not by an unchanged apply or a dry run', async () => {
-    const { leader, tries, mend } = await undoneOnSite();
+    const { leader, tries, fix } = await undoneOnSite();
     const { seq } = payloadOf(leader);
-    mend();
+    fix();
     writeFileSync(join(leader.dataDir, 'settings.yaml'), 'release: new\n');
     await leader.run('grove', 'apply', join(leader.dataDir, 'settings.yaml'));
     expect(await leader.run('set', 'release', 'new', '--dry-run')).toContain('try this value again: site');
@@ -57,8 +57,8 @@ describe('a value that a member has undone', () => {
   });
 
   it('is tried again by a set that makes it the own value of the member', async () => {
-    const { leader, tries, mend } = await undoneOnSite();
-    mend();
+    const { leader, tries, fix } = await undoneOnSite();
+    fix();
     await leader.run('set', 'release', 'new', '--on', 'site', '--wait');
     expect(tries()).toBe(2);
   });

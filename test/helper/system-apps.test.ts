@@ -202,10 +202,10 @@ describe('in the sandbox', () => {
   it.each([
     ['Read-only file system', true],
     ['no such upstream', false],
-  ])('a command that says "%s" is told of `user: root`: %s', async (said, isTold) => {
+  ])('a command that says "%s" is told of `user: root`: %s', async (said, isReported) => {
     const message = await failureOf({ on_change: ['sh', '-c', `echo ${said}; exit 1`] });
     expect(message).toMatch(/^on_change exited with 1/);
-    expect(advice.test(message)).toBe(isTold);
+    expect(advice.test(message)).toBe(isReported);
   });
 
   it('a process that the node cannot see leads to the advice', async () => {

@@ -8,7 +8,7 @@ import { systemClock } from '../../src/daemon/system-ports.ts';
 import type {
   ActionOutcome,
   AppFileRow,
-  FileStanding,
+  FileComparison,
   RenderRequest,
   RenderResult,
 } from '../../src/ports/index.ts';
@@ -37,7 +37,7 @@ function open(data = temporaryDirectory()) {
         actions.renderFile(request(target, template, known), resolve),
       ),
     compare: (target: string, template: string, known: AppFileRow | null = null) =>
-      new Promise<ActionOutcome<FileStanding>>((resolve) =>
+      new Promise<ActionOutcome<FileComparison>>((resolve) =>
         actions.compareFile(request(target, template, known), resolve),
       ),
   };

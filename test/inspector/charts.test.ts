@@ -70,10 +70,10 @@ describe('the chart of each machine', () => {
   // w[verify view.charts]
   it('tells of each transition in the full drawing, on its arrow or in its state', () => {
     for (const { chart } of drawn) {
-      const told = [...chart.full.states, ...chart.full.edges].flatMap(({ lines }) =>
+      const reported = [...chart.full.states, ...chart.full.edges].flatMap(({ lines }) =>
         lines.flatMap(({ transition }) => (transition === null ? [] : [transition])),
       );
-      expect([...new Set(told)].toSorted((a, b) => a - b)).toEqual(
+      expect([...new Set(reported)].toSorted((a, b) => a - b)).toEqual(
         chart.transitions.map((_, index) => index),
       );
       const text = [...chart.full.states, ...chart.full.edges]

@@ -6,7 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { createActor, sendParent, setup } from 'xstate';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { MachineRecord } from '../../src/inspector/contract.ts';
-import { FlightRecorder, type Inspectable, type Witness } from '../../src/inspector/feed/flight-recorder.ts';
+import {
+  FlightRecorder,
+  type Inspectable,
+  type InspectionObserver,
+} from '../../src/inspector/feed/flight-recorder.ts';
 import { recordsKept } from '../../src/inspector/limits.ts';
 
 const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine({
@@ -43,13 +47,13 @@ const parent = setup({
   },
 });
 
-function record(witness: Witness = () => {}) {
+function record(observer: InspectionObserver = () => {}) {
   const failures: unknown[] = [];
   const actor = createActor(parent, { id: 'parent' }).start();
   const recorder = new FlightRecorder(
     actor as unknown as Inspectable,
     systemClock,
-    witness,
+    observer,
     () => {},
     (error) => failures.push(error),
   );

@@ -103,9 +103,9 @@ describe('a change', () => {
       { type: 'draft.refused', refusal },
       { type: 'publish.refused', requestId: 'a', actor: operator, refusal },
     ],
-  ] as const)('that %s is answered, and takes no number', (_title, answer, told) => {
+  ] as const)('that %s is answered, and takes no number', (_title, answer, sent) => {
     const { rows, snapshot } = step(publisherMachine, publishing.snapshot, answer);
-    expect(said(rows)).toEqual([{ to: 'parent', event: told }]);
+    expect(said(rows)).toEqual([{ to: 'parent', event: sent }]);
     expect(step(publisherMachine, snapshot, publish('b')).rows).toEqual([publishes(request('b'), standing)]);
   });
 

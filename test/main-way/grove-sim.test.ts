@@ -47,9 +47,9 @@ describe('a run', () => {
     const { exitCode, stdout } = await sim('--nodes', '4', '--publishes', '1', ...files);
     expect(exitCode).toBe(0);
     const [head = '', ...records] = readFileSync(`${trace}`, 'utf8').trimEnd().split('\n');
-    const told = JSON.parse(head);
-    expect(told).toMatchObject({ format: 'grove-trace/1', nodes: 4, records: records.length });
-    expect(stdout).toContain(told.trace_hash);
+    const reported = JSON.parse(head);
+    expect(reported).toMatchObject({ format: 'grove-trace/1', nodes: 4, records: records.length });
+    expect(stdout).toContain(reported.trace_hash);
     expect(readFileSync(`${mermaid}`, 'utf8')).toMatch(/^sequenceDiagram\n {2}participant n0\n/);
     expect(readFileSync(`${plot}`, 'utf8')).toMatch(/^<svg /);
   });

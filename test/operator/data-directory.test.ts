@@ -16,7 +16,7 @@ const missing = Object.assign(new Error('missing'), { code: 'ENOENT' });
 // i[verify local.directory]
 it('the message for a user without a node names the data directory of the service', () => {
   const own = join(place, 'own');
-  const told = (service: string) => unreadable(join(own, 'oi.address'), own, missing, service);
-  expect(told(place)).toContain(`has its data in ${place}: for that one, run this with sudo`);
-  expect(told(join(place, 'none'))).toContain(`start one with seedlingd --data-dir ${own}`);
+  const reported = (service: string) => unreadable(join(own, 'oi.address'), own, missing, service);
+  expect(reported(place)).toContain(`has its data in ${place}: for that one, run this with sudo`);
+  expect(reported(join(place, 'none'))).toContain(`start one with seedlingd --data-dir ${own}`);
 });

@@ -443,11 +443,11 @@ it.runIf(spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).statu
         const { exitCode, stderr } = await ctl(['--data-dir', directory, '--json', ...argv]);
         expect([exitCode, stderr]).toEqual([0, '']);
       };
-      const [told, node] = [
+      const [reported, node] = [
         join(place.path, 'told'),
         readFileSync(`/proc/${outer.pid}/task/${outer.pid}/children`, 'utf8').trim(),
       ];
-      const daemon = `trap 'echo asked to stop > ${told}; exit' TERM; touch ${told}.ready; while :; do sleep 0.1; done`;
+      const daemon = `trap 'echo asked to stop > ${reported}; exit' TERM; touch ${reported}.ready; while :; do sleep 0.1; done`;
       const script = `(sleep 0.01 &) ; setsid sh -c ${JSON.stringify(daemon)} >/dev/null 2>&1 &`;
       await ask(
         'apps',
@@ -464,11 +464,11 @@ it.runIf(spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).statu
           .split(' ')
           .filter((pid) => pid !== '')
           .map((pid) => (read(`/proc/${pid}/stat`) ?? ' ) gone').replace(/^.*\) /s, '').slice(0, 1));
-      await expect.poll(() => existsSync(`${told}.ready`)).toBe(true);
+      await expect.poll(() => existsSync(`${reported}.ready`)).toBe(true);
       await expect.poll(children).toEqual(['S']);
       process.kill(Number(node), 'SIGTERM');
       await exited;
-      expect(read(told)).toBe('asked to stop\n');
+      expect(read(reported)).toBe('asked to stop\n');
     } finally {
       outer.kill('SIGKILL');
       await exited;

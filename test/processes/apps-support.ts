@@ -30,7 +30,7 @@ export async function startGrove(place: Place, ...names: readonly string[]): Pro
 }
 
 /** One run as the command was told of it, on its standard input. */
-export interface Told {
+export interface ReceivedInput {
   readonly reason: string;
   readonly grove_seq: number | null;
   readonly changed: readonly {
@@ -61,8 +61,8 @@ export class Notes {
     return existsSync(this.path) ? readFileSync(this.path, 'utf8').split('\n').slice(0, -1) : [];
   }
 
-  get runs(): readonly Told[] {
-    return this.lines.map((line) => JSON.parse(line) as Told);
+  get runs(): readonly ReceivedInput[] {
+    return this.lines.map((line) => JSON.parse(line) as ReceivedInput);
   }
 
   /** The reason of each run and the values that it received. */

@@ -32,8 +32,8 @@ describe('a grove of nodes with different carriers', () => {
       await place.start('full'),
       await place.start('bare', { program: join(installed, 'daemon/seedlingd.js') }),
     ];
-    const told = () => bare.log().filter(({ msg }) => msg.includes('QUIC'));
-    await expect.poll(told).toMatchObject([
+    const logged = () => bare.log().filter(({ msg }) => msg.includes('QUIC'));
+    await expect.poll(logged).toMatchObject([
       {
         level: 30,
         msg: 'no QUIC on this machine: links use TLS over TCP',

@@ -37,10 +37,10 @@ it.runIf(canSeparate())(
     await office.ask('init', '--label', 'office');
     await hub.ask('join', (await office.ask('invite', hub.node.fingerprint, 'hub')).invite);
     // A node names four addresses. Without the uplink among them, a fourth bridge would be listed too.
-    const told = ['10.30', '172.17', '172.18', '172.19'].map((network) => `${network}.0.2:7891`);
+    const announced = ['10.30', '172.17', '172.18', '172.19'].map((network) => `${network}.0.2:7891`);
     await expect
       .poll(() => office.ask('peers'), { timeout: deadlineMs, interval: 500 })
-      .toMatchObject([{ addresses: told }]);
+      .toMatchObject([{ addresses: announced }]);
     expect(await office.ask('peers')).not.toMatchObject([{ behind_nat: true }]);
     expect(await office.ctl('peers')).toContain('10.30.0.2:7891');
     expect(await hub.ctl('peers')).toContain('10.30.0.1:7891');

@@ -72,14 +72,14 @@ describe('a daemon that receives a stop signal', () => {
       const seen = watch.events.length;
       expect(await a.stop(signal), signal).toEqual({ code: 0, signal: null });
       // Two nodes that dialled each other have two links for a moment, and one of them ends for that reason.
-      const told = await watch.event(
+      const reported = await watch.event(
         (event) =>
           event.type === 'grove.peer-disconnected' &&
           String(event.reason).includes('shutting_down') &&
           watch.events.indexOf(event) >= seen,
         `the end of the link by ${signal}`,
       );
-      expect(told).toMatchObject({ fp: a.fingerprint });
+      expect(reported).toMatchObject({ fp: a.fingerprint });
       const stopped = watch.events.length;
       expect(existsSync(addressFile(a))).toBe(false);
       expect(existsSync(join(a.dataDir, 'lock.pid'))).toBe(false);

@@ -226,11 +226,13 @@ describe.concurrent('the demo, run by a person', () => {
       // From Node 22 on, npm itself would leave a cache in the temporary folder.
       const noCache = { NODE_DISABLE_COMPILE_CACHE: '1' };
       const demo = startDemo(['--publishes', '2'], noCache, ['npm', 'start', '--silent', '--']);
-      const told = await demo.shows(/Ctrl-C stops them and removes/);
+      const reported = await demo.shows(/Ctrl-C stops them and removes/);
       // biome-ignore lint/suspicious/noControlCharactersInRegex: the start of every colour
-      expect(told).not.toMatch(/\u001b/);
-      expect(told.split('\n').filter((line) => line.length > 110 && !line.startsWith('  node '))).toEqual([]);
-      const commands = told.split('\n').filter((line) => line.startsWith('  node '));
+      expect(reported).not.toMatch(/\u001b/);
+      expect(reported.split('\n').filter((line) => line.length > 110 && !line.startsWith('  node '))).toEqual(
+        [],
+      );
+      const commands = reported.split('\n').filter((line) => line.startsWith('  node '));
       const [set = '', params = '', sign = '', peers = ''] = commands;
       for (const [command, shown] of [
         [set, 'set greeting, version '],
@@ -243,7 +245,7 @@ describe.concurrent('the demo, run by a person', () => {
         // The later commands ask members.
         await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
       }
-      const roles = [...told.matchAll(/http:\S+/g)].map(async ([address]) => {
+      const roles = [...reported.matchAll(/http:\S+/g)].map(async ([address]) => {
         const { origin, host, searchParams } = new URL(address);
         const page = { origin, host, token: searchParams.get('token') ?? '' };
         const session = await signIn(page);
@@ -267,9 +269,9 @@ describe.concurrent('the demo, run by a person', () => {
       ...inTurn,
       timeout: 240_000,
     }, async ({ startDemo }) => {
-      const told = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
-      expect(told).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
-      expect(told).not.toContain('skips this step');
+      const reported = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
+      expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
+      expect(reported).not.toContain('skips this step');
     });
 
   it(

@@ -38,11 +38,11 @@ const membersOf = async (daemon: Daemon) =>
 /** Starts a node, returns its problem `not-enrolled` once it has one, and stops it. */
 async function refusalOf(name: string, token: string): Promise<string> {
   const daemon = await place.start(name, { argv: ['--join', token] });
-  const told = (status: unknown) =>
+  const reported = (status: unknown) =>
     (status as { problems: { code: string; message: string }[] }).problems.find(
       ({ code }) => code === 'not-enrolled',
     )?.message ?? null;
-  const message = await askUntil((await daemon.follow()).client, '/grove/status', told, 'the refusal');
+  const message = await askUntil((await daemon.follow()).client, '/grove/status', reported, 'the refusal');
   await daemon.stop();
   return message;
 }
@@ -162,9 +162,9 @@ it('a node whose leader is away says so in its status, and joins when the leader
   await leader.stop();
   const machine = await place.start('machine', { argv: ['--join', token] });
   const { client } = await machine.follow();
-  const isTold = (status: unknown) =>
+  const isReported = (status: unknown) =>
     (status as { problems: { code: string }[] }).problems.find(({ code }) => code === 'not-enrolled') ?? null;
-  await askUntil(client, '/grove/status', isTold, 'the problem not-enrolled');
+  await askUntil(client, '/grove/status', isReported, 'the problem not-enrolled');
   await place.start('leader', { listen: [address] });
   await joined(machine);
 });

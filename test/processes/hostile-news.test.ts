@@ -101,12 +101,12 @@ describe('hints of a member', () => {
   }
 
   function tell(peer: HostilePeer, entries: readonly (readonly [fingerprint: string, ...string[]])[]): void {
-    const told = entries.map(([fingerprint, ...addresses]) => ({
+    const announced = entries.map(([fingerprint, ...addresses]) => ({
       fingerprint,
       addresses,
       last_seen: lastSeen,
     }));
-    peer.send(JSON.stringify({ type: 'peers', entries: told }));
+    peer.send(JSON.stringify({ type: 'peers', entries: announced }));
   }
 
   // g[verify hint.members] g[verify hint.addresses] g[verify hint.flood] g[verify dial.literals]

@@ -446,8 +446,8 @@ describe('where the page is served', () => {
   // w[verify page.configuration]
   it('can be said in the environment and in the file, and half a certificate is refused', async () => {
     const env = { SEEDLING_INSPECT: '127.0.0.1:0', SEEDLING_INSPECT_READ_ONLY: 'true' };
-    const told = await place.start('env', { env });
-    const there = pageOf(told.dataDir);
+    const fromEnvironment = await place.start('env', { env });
+    const there = pageOf(fromEnvironment.dataDir);
     const about = await ask(there, '/api/about', { headers: await signIn(there) });
     expect(JSON.parse(about.text)).toMatchObject({ read_only: true });
     const config = join(place.path, 'half.yaml');

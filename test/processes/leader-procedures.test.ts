@@ -31,14 +31,14 @@ let eight: Daemon;
 /** Words of the page that stand for something of this test. */
 let words: { [word: string]: string };
 
-let shelf: Place;
+let unpacked: Place;
 let program: string;
 
 beforeAll(() => {
-  shelf = createPlace();
-  program = unpackReleased(shelf.directory('released'), 'ea6f906');
+  unpacked = createPlace();
+  program = unpackReleased(unpacked.directory('released'), 'ea6f906');
 });
-afterAll(() => shelf.clear());
+afterAll(() => unpacked.clear());
 
 beforeEach(async () => {
   place = createPlace();

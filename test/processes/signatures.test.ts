@@ -20,9 +20,11 @@ it.each(variations('leader', 'member'))(
     const argv = ['--log-level', 'debug'];
     const full = await place.start('full', { argv });
     const bare = await place.start('bare', { argv, program: join(installed, 'daemon/seedlingd.js') });
-    const told = (node: Daemon) => node.log().filter(({ msg }) => msg.includes('libsodium'));
-    expect(told(full)).toEqual([]);
-    await expect.poll(() => told(bare)).toMatchObject([{ detail: expect.stringContaining('sodium-native') }]);
+    const logged = (node: Daemon) => node.log().filter(({ msg }) => msg.includes('libsodium'));
+    expect(logged(full)).toEqual([]);
+    await expect
+      .poll(() => logged(bare))
+      .toMatchObject([{ detail: expect.stringContaining('sodium-native') }]);
 
     const [leader, member] = role === 'leader' ? [bare, full] : [full, bare];
     await formGrove(place, leader, member);

@@ -28,7 +28,7 @@ export interface TwoHops {
    */
   makeTrouble(): Promise<number>;
   /** Starts `far-1` again, frees the disk of `far-2` and repairs the command of `far-3`. Then publishes a value too. */
-  mend(): Promise<number>;
+  heal(): Promise<number>;
   /** Publishes a value, and returns the start time like the two methods above. */
   publish(value: string): Promise<number>;
   /** The state of each member that is not up to date, by label, as the leader reports it. */
@@ -97,7 +97,7 @@ export async function growTwoHops(place: Place, leaderOptions: readonly string[]
       // Larger than the free pages of the SQLite database.
       return publish('kia ora '.repeat(2_000));
     },
-    mend: async () => {
+    heal: async () => {
       disk.empty();
       rmSync(obstacle);
       await place.start('far-1', { listen: off.listening });

@@ -76,11 +76,11 @@ it('an app machine that is provided as in 0.2.0 confirms a good value, and undoe
     }),
   );
   grove.advance(15_000);
-  expect(node.told('AppConfirmed')).toHaveLength(1);
+  expect(node.eventsOfType('AppConfirmed')).toHaveLength(1);
 
   await node.set('hail', 'bad');
   grove.advance(40_000);
-  expect(node.told('AppRolledBack')).toHaveLength(1);
+  expect(node.eventsOfType('AppRolledBack')).toHaveLength(1);
   expect([node.hooks.files.text('/etc/web.conf'), node.failures]).toEqual(['good', []]);
   const { pace } = oncePerNode((resources) => resources)(node.system.supervisor.system);
   expect(node.store.apps.apps().map((row) => pace.follow(row))).toEqual([
@@ -91,7 +91,10 @@ it('an app machine that is provided as in 0.2.0 confirms a good value, and undoe
   node.hooks.manner = () => ({ exitCode: exitCodes.pop() ?? 0 });
   await node.set('hail', 'late');
   grove.advance(60_000);
-  expect([node.told('AppRolledBack').length, node.hooks.files.text('/etc/web.conf')]).toEqual([2, 'late']);
+  expect([node.eventsOfType('AppRolledBack').length, node.hooks.files.text('/etc/web.conf')]).toEqual([
+    2,
+    'late',
+  ]);
 });
 
 it('an app machine takes the `course` with which the actors of a program answer', () => {

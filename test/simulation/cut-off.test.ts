@@ -34,7 +34,7 @@ function seen(world: World, node: number): string {
 }
 
 /** What the leader's operator is told of a node. */
-function told(world: World, node: number) {
+function shownStanding(world: World, node: number) {
   const { process, store, fingerprint: ownFingerprint } = world.leader;
   assert(process !== null, 'the leader runs');
   const { system, clock } = process;
@@ -46,18 +46,18 @@ function told(world: World, node: number) {
 // g[verify report.cut-off] g[verify report.words]
 it('says "not heard since" the last report of a site whose hub is off, until there is word of it', () => {
   const world = started([1]);
-  const heardAt = told(world, 4)?.heard_at;
+  const heardAt = shownStanding(world, 4)?.heard_at;
   world.run(3 * minute);
   world.node(1).crash();
   world.publish('innocent');
   world.run(2 * minute);
-  expect(told(world, 4)).toMatchObject({
+  expect(shownStanding(world, 4)).toMatchObject({
     text: `not heard since ${heardAt?.slice(11, 16)}`,
     cause_seq: null,
   });
   world.node(1).start();
   world.run(minute);
-  expect(told(world, 4)?.text).toBe('up to date');
+  expect(shownStanding(world, 4)?.text).toBe('up to date');
 });
 
 // g[verify report.cut-off] g[verify report.lost-after]
@@ -71,9 +71,9 @@ it('does not count a site as lost after a version that came while it was cut off
     world.run(5_000);
     world.node(1).start();
     world.run(45_000);
-    expect(told(world, 4)?.state).toBe(state);
+    expect(shownStanding(world, 4)?.state).toBe(state);
     world.run(minute);
-    expect(told(world, 4)).toMatchObject({ state: 'off', lost_after: null });
+    expect(shownStanding(world, 4)).toMatchObject({ state: 'off', lost_after: null });
   }
 });
 

@@ -261,13 +261,13 @@ longRun.it(
         ),
       ),
     ];
-    const told: string[] = [];
+    const reported: string[] = [];
     let isPlaying = true;
     let startMs = 0;
     const listener: Check = {
       name: 'listener',
       heard: (_world, _node, { type }) =>
-        void (isPlaying && type.startsWith('grove.trial-') && told.push(type)),
+        void (isPlaying && type.startsWith('grove.trial-') && reported.push(type)),
     };
     const { world, violations } = play({
       ...{ seed: 1, nodes: members + 1, plan, checks: [...standardChecks(), listener] },
@@ -282,7 +282,7 @@ longRun.it(
     });
     world.close();
     expect(violations).toEqual([]);
-    expect(told).toEqual(
+    expect(reported).toEqual(
       ['started', 'widened', 'widened', 'passed', 'promoted'].map((step) => `grove.trial-${step}`),
     );
   },

@@ -55,7 +55,7 @@ describe('the plan of a run without a scenario', () => {
       parts: 3,
       valueBytes: 100,
     });
-    const count = (deed: string) => plan.filter((action) => action.do === deed).length;
+    const count = (instruction: string) => plan.filter((action) => action.do === instruction).length;
     expect(['break-links', 'crash', 'power-cut', 'start', 'partition', 'mend'].map(count)).toEqual([
       5, 2, 1, 4, 1, 1,
     ]);
@@ -82,7 +82,7 @@ describe('a plan that fails', () => {
     },
     ...noise.slice(31),
   ];
-  const has = (some: Plan, deed: string) => some.some((action) => action.do === deed);
+  const has = (some: Plan, instruction: string) => some.some((action) => action.do === instruction);
 
   it('removes every node and action that the failure does not need', () => {
     const fails = (nodes: number, some: Plan) => nodes >= 4 && has(some, 'crash') && has(some, 'partition');

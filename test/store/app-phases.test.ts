@@ -61,13 +61,15 @@ it('every app of a database of 0.2.0 goes on in its phase', () => {
   const database = new SqliteDatabase(file);
   for (const { sql } of readMigrations().slice(0, 18)) database.exec(sql);
   database.pragma('user_version = 18');
-  for (const [name, [{ safety, held = null, owed = null, reasons = [] }]] of Object.entries(apps)) {
+  for (const [name, [{ safety, held = null, owed: pendingRun = null, reasons = [] }]] of Object.entries(
+    apps,
+  )) {
     const json =
       safety === undefined ? null : JSON.stringify({ trial: null, undone: null, hold: null, ...safety });
     database
       .prepare(`INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, created_at,
           has_good_values, safety_json, held, owed) VALUES (?, ?, 1, 3, ?, 1, '', 1, ?, ?, ?)`)
-      .run(name, JSON.stringify({ name }), owed === null ? 2 : 3, json, held, owed);
+      .run(name, JSON.stringify({ name }), pendingRun === null ? 2 : 3, json, held, pendingRun);
     for (const reason of reasons)
       database
         .prepare(`INSERT INTO app_operations (app_name, kind, reason, attempt, generation, changes_json, actor_json, state,

@@ -51,12 +51,12 @@ async function runningMember() {
     time.advance(dayMs);
     store.care.reopen();
   }
-  const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
   const create = (name: string) =>
     store.apps.createApp({
       definition: appOf(name),
       installed: true,
-      ...told,
+      ...applied,
       createdAt: '2026-05-07T12:00:00Z',
     });
   const close = () => keeping.close();
@@ -108,7 +108,7 @@ it('a burst of versions is not read for the record, and an operator key and a re
 it('damage that no call meets is found within a day, and a damaged copy of the record is written again', async () => {
   const { directory, time, store } = await runningMember();
   const news: string[] = [];
-  store.care.watch((told) => news.push(told));
+  store.care.watch((reported) => news.push(reported));
   writeFileSync(join(directory, 'record.2'), 'garbage');
   time.advance(dayMs);
   await vi.waitFor(() => expect(readRecords(directory)).not.toContain(null));

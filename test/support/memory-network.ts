@@ -46,7 +46,7 @@ export class MemoryNetwork {
     for (const link of [...one.links]) if (link.fingerprint === other.fingerprint) link.breakOff('cut');
   }
 
-  mend(one: MemoryTransport, other: MemoryTransport): void {
+  heal(one: MemoryTransport, other: MemoryTransport): void {
     this.#cuts.delete(pairOf(one, other));
   }
 

@@ -1,4 +1,4 @@
-/** Time, randomness, the environment and the terminal belong to a few rooms; everyone else is handed them. */
+/** Time, randomness, the environment and the terminal belong to a few layers; everyone else is handed them. */
 import { codeFiles, type Finding, isNode, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
 type Kind = 'clock' | 'timers' | 'randomness' | 'environment' | 'console';

@@ -8,8 +8,8 @@ import type {
   ConfirmRequest,
   DiagnoseRequest,
   EarlierFile,
+  FileComparison,
   FileContent,
-  FileStanding,
   JournalEntry,
   RenderRequest,
   RenderResult,
@@ -320,18 +320,18 @@ export function* compare(
   const files: Comparison['files'][number][] = [];
   for (const render of definition.render) {
     const request = renderRequest(run, render, values, stamp);
-    let outcome = yield* wait<ActionOutcome<FileStanding>>((resume) =>
+    let outcome = yield* wait<ActionOutcome<FileComparison>>((resume) =>
       run.parts.actions.compareFile(request, resume),
     );
     if (!outcome.ok && isEarlierDefinition === true)
       outcome = yield* compareWithJournal(run, request, outcome);
-    const standing = outcome.ok ? outcome.result : null;
-    if (standing?.state === 'same' && standing.file !== request.known && mayRemember())
-      run.remember(standing.file);
-    if (standing?.state === 'differs' && standing.found === null && request.known?.seal === takenAway)
-      outcome = { ok: true, result: { ...standing, byOthers: false } };
-    if (standing?.state === 'differs' && run.known(render.target)?.madeFrom === putBackForOthers)
-      outcome = { ok: true, result: { ...standing, byOthers: true } };
+    const comparison = outcome.ok ? outcome.result : null;
+    if (comparison?.state === 'same' && comparison.file !== request.known && mayRemember())
+      run.remember(comparison.file);
+    if (comparison?.state === 'differs' && comparison.found === null && request.known?.seal === takenAway)
+      outcome = { ok: true, result: { ...comparison, byOthers: false } };
+    if (comparison?.state === 'differs' && run.known(render.target)?.madeFrom === putBackForOthers)
+      outcome = { ok: true, result: { ...comparison, byOthers: true } };
     files.push({ target: render.target, isKnown: isWritten(request.known), outcome });
   }
   const name = runningUnit(definition);
@@ -345,8 +345,8 @@ export function* compare(
 function* compareWithJournal(
   run: TaskRun,
   request: RenderRequest,
-  failed: ActionOutcome<FileStanding>,
-): Steps<ActionOutcome<FileStanding>> {
+  failed: ActionOutcome<FileComparison>,
+): Steps<ActionOutcome<FileComparison>> {
   const { render, values } = request;
   const good = savedFiles(run, readJournal(run), values).find(({ target }) => target === render.target);
   if (good?.content == null) return failed;

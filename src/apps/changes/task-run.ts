@@ -18,7 +18,7 @@ import type {
   HookEnd,
   HookRunner,
   HookStartFailure,
-  UnitStanding,
+  UnitRunState,
 } from '../../ports/index.ts';
 import { errorText } from '../../protocol/index.ts';
 import {
@@ -317,17 +317,17 @@ export class TaskRun {
   }
 
   /** Whether the app's unit runs. With `remembers`, a unit that runs now is expected to run from now on. */
-  *unit(remembers: boolean): Steps<UnitStanding> {
+  *unit(remembers: boolean): Steps<UnitRunState> {
     const unit = runningUnit(this.definition);
     if (unit === null) return 'unknown';
     const request = { id: `${this.#id}-unit`, unit, wasRunning: this.known(unit) !== null };
-    const outcome = yield* this.#program<ActionOutcome<UnitStanding>>((resume) =>
+    const outcome = yield* this.#program<ActionOutcome<UnitRunState>>((resume) =>
       this.parts.actions.compareUnit(request, resume),
     );
-    const standing = outcome?.ok === true ? outcome.result : 'unknown';
-    if (remembers && standing === 'runs' && !request.wasRunning)
+    const runState = outcome?.ok === true ? outcome.result : 'unknown';
+    if (remembers && runState === 'runs' && !request.wasRunning)
       this.remember({ target: unit, seal: 'runs', madeFrom: '' });
-    return standing;
+    return runState;
   }
 
   /** Stops the units whose files are about to be deleted. */

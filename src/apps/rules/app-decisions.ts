@@ -36,19 +36,19 @@ import {
   causeIn,
   definitionParam,
   isAbout,
-  isFirstWayBack,
-  isGoingBack,
+  isFirstRollback,
   isOnProbation,
   isRepairing,
+  isRollingBack,
   isUnjudged,
   lacksGoodPrepare,
   needsPrepare,
   type PhaseChange,
   type PhaseMove,
+  type Rollback,
   resumed,
   settledPhase,
   thenStopped,
-  type WayBack,
 } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
@@ -59,7 +59,7 @@ import { endingsAfterBegin } from './node-endings.ts';
 const firstUndoFailuresMax = 3;
 
 /** What asks for a decision while nothing runs for the app. */
-export interface Occasion {
+export interface Trigger {
   /** Null: a new value of the grove, a timer, or a start. */
   readonly ask: AppAsk['what'] | null;
   /** For the waiting values and the request. */
@@ -99,30 +99,29 @@ export interface Decision
 }
 
 /** What is stored and what runs now. `app` has the definition that the request brings. */
-export function decide(app: AppFacts, occasion: Occasion): Decision {
-  const decision = afterResuming(app, decideWithRetry(app, occasion));
+export function decide(app: AppFacts, trigger: Trigger): Decision {
+  const decision = afterResuming(app, decideWithRetry(app, trigger));
   const { run, phase, plan, isRetryDue } = decision;
   if (app.endings === undefined || run === null) return decision;
-  const beginsAnew = isAsked(occasion) || isRetryDue === false || (plan !== null && bringsNews(occasion));
+  const beginsAnew = isAsked(trigger) || isRetryDue === false || (plan !== null && bringsNews(trigger));
   return { ...decision, endings: beginsAnew ? null : endingsAfterBegin({ ...app, phase }, run) };
 }
 
 // g[impl retry.apps]
-function decideWithRetry(app: AppFacts, occasion: Occasion): Decision {
-  const plain = decideAsAsked(app, occasion);
+function decideWithRetry(app: AppFacts, trigger: Trigger): Decision {
+  const plain = decideAsAsked(app, trigger);
   if (app.isRetryDue !== true) return plain;
   // The leader's retry waits for the first try of an undo, but for its `prepare`, and for a promotion.
-  const isUndoNext = isFirstWayBack(app.phase) && plain.run !== 'prepare';
-  if (occasion.ask === null && (isUndoNext || plain.phase.is === 'promoted')) return plain;
+  const isUndoNext = isFirstRollback(app.phase) && plain.run !== 'prepare';
+  if (trigger.ask === null && (isUndoNext || plain.phase.is === 'promoted')) return plain;
   // An unchanged definition, as `apps_dir` applies it at every start, leaves the retry waiting.
-  if (occasion.ask === 'apply' && plain.run === null) return plain;
+  if (trigger.ask === 'apply' && plain.run === null) return plain;
   // The operator on site has the last word, and newer values are a new try already.
-  const isReplaced = occasion.ask !== null || (plain.run !== null && bringsNews(occasion));
+  const isReplaced = trigger.ask !== null || (plain.run !== null && bringsNews(trigger));
   if (isReplaced || !hasSomethingToRetry(app)) return { ...plain, isRetryDue: false };
-  const retried = decideAsAsked(app, { ...occasion, ask: 'retry' });
+  const retried = decideAsAsked(app, { ...trigger, ask: 'retry' });
   // After an undo the service works, so a whole fleet must not restart it at once.
-  const waitsFor =
-    app.phase.is === 'undone' && app.hasGoodValues && !occasion.isUnhealthy ? 'spread' : 'rest';
+  const waitsFor = app.phase.is === 'undone' && app.hasGoodValues && !trigger.isUnhealthy ? 'spread' : 'rest';
   const waits = retried.run === 'change' || retried.run === 'prepare';
   return { ...retried, isRetryDue: false, ...(waits && { waitsFor }) };
 }
@@ -147,22 +146,21 @@ export function withRestart(app: AppFacts, decision: Decision, isRestart: boolea
 }
 
 // g[impl apps.prepare]
-function decideAsAsked(app: AppFacts, occasion: Occasion): Decision {
+function decideAsAsked(app: AppFacts, trigger: Trigger): Decision {
   // What `prepare` installed may be the reason for the failure.
-  const preparesAgain =
-    occasion.ask === 'retry' && (hasSomethingToRetry(app) || occasion.isUnhealthy === true);
-  const decision = decideOnFacts(preparesAgain ? { ...app, prepared: null } : app, occasion);
+  const preparesAgain = trigger.ask === 'retry' && (hasSomethingToRetry(app) || trigger.isUnhealthy === true);
+  const decision = decideOnFacts(preparesAgain ? { ...app, prepared: null } : app, trigger);
   // From the moment at which a `prepare` begins, the machine may lack what the one before it installed.
   return preparesAgain || decision.run === 'prepare' ? { ...decision, prepared: null } : decision;
 }
 
-function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
-  const { ask, triedParams, bringsDefinition = false } = occasion;
+function decideOnFacts(app: AppFacts, trigger: Trigger): Decision {
+  const { ask, triedParams, bringsDefinition = false } = trigger;
   const phase = resumed(app.phase);
   if (ask === 'cancel') return { phase: app.phase, failure: cancellation, plan: null, run: null };
-  if (isGoingBack(app.phase) && isWayBackAhead(app.phase, occasion))
-    return { phase, plan: null, run: nextRunBack(app, app.phase) };
-  if (ask === null && isPromoted(app, occasion))
+  if (isRollingBack(app.phase) && isRollbackAhead(app.phase, trigger))
+    return { phase, plan: null, run: nextRollbackRun(app, app.phase) };
+  if (ask === null && isPromoted(app, trigger))
     return {
       events: [{ type: 'trial.promoted' }],
       phase: { is: 'promoted' },
@@ -171,34 +169,35 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
       run: null,
     };
 
-  const staysStopped = app.phase.is === 'stopped' && !isAsked(occasion) && !bringsNews(occasion);
+  const staysStopped = app.phase.is === 'stopped' && !isAsked(trigger) && !bringsNews(trigger);
   const mayRun = app.hold === null && !staysStopped;
-  const wanted = mayRun ? nextWantedRun(app, occasion) : null;
+  const wanted = mayRun ? nextWantedRun(app, trigger) : null;
   if (wanted === 'prepare' && ask === null && !bringsDefinition && !hasLastGoodInPlace(phase)) {
     // A failing `prepare` keeps all values waiting, and must not keep an aborted one in force.
-    return phase.is === 'baking' && replacesTried(app, occasion)
+    return phase.is === 'baking' && replacesTried(app, trigger)
       ? { ...withdrawn(app, failureOf(app), false), plan: null, run: 'undo' }
       : { ...beforePrepare(app), plan: null, run: wanted };
   }
   // The change in force comes to its verdict first, and newer values wait with the secret.
   const isJudged = phase.is === 'probation' || phase.is === 'baking';
-  if (isJudged && ask === null && wanted === null && lacksSecret(occasion))
+  if (isJudged && ask === null && wanted === null && lacksSecret(trigger))
     return { phase: app.phase, plan: null, run: null };
   // g[impl change.undo-retried]
-  const run = wanted ?? (mayRun && isGoingBack(phase) ? nextRunBack(app, phase) : null);
-  const told = occasion.plan.told && !isGoingBack(phase) && !needsPrepare(app);
-  const plan = { ...occasion.plan, told, run: run === 'change' ? occasion.plan.run : null };
+  const run = wanted ?? (mayRun && isRollingBack(phase) ? nextRollbackRun(app, phase) : null);
+  const isApplied = trigger.plan.told && !isRollingBack(phase) && !needsPrepare(app);
+  const plan = { ...trigger.plan, told: isApplied, run: run === 'change' ? trigger.plan.run : null };
   const taken = {
     plan,
     run,
     triedParams,
-    ...((wanted === 'change' || wanted === 'prepare') && waitOf(app, occasion)),
+    ...((wanted === 'change' || wanted === 'prepare') && waitOf(app, trigger)),
     // A new definition does not inherit the failure of the previous definition.
     ...(bringsDefinition && { failure: null }),
   };
-  if (told && (phase.is === 'baking' || phase.is === 'settled')) return { ...taken, phase };
-  if (told) return { ...taken, events: [{ type: 'change.applied', isTried: false }], phase: settledPhase };
-  if (run === null && isStranded(app, occasion))
+  if (isApplied && (phase.is === 'baking' || phase.is === 'settled')) return { ...taken, phase };
+  if (isApplied)
+    return { ...taken, events: [{ type: 'change.applied', isTried: false }], phase: settledPhase };
+  if (run === null && isStranded(app, trigger))
     return { ...taken, run: 'undo', ...withdrawn({ ...app, generation: plan.generation }, withdrawal, true) };
   const isSuperseded =
     phase.is === 'undone' && (insists(ask) || !isAbout(phase.change, subjectOf(app, plan)));
@@ -210,48 +209,48 @@ function decideOnFacts(app: AppFacts, occasion: Occasion): Decision {
 }
 
 /** The next run that puts the wanted state in force; null when it is in force, or is known to be bad. */
-function nextWantedRun(app: AppFacts, occasion: Occasion): AppRunKind | null {
-  const { ask, plan } = occasion;
+function nextWantedRun(app: AppFacts, trigger: Trigger): AppRunKind | null {
+  const { ask, plan } = trigger;
   if (ask === 'install') return 'install';
-  if (occasion.awaitsWindow === true) return null;
+  if (trigger.awaitsWindow === true) return null;
   const phase = resumed(app.phase);
   const isOpen = insists(ask) || isRetryBeforeUndo(app) || !isKnown(phase, subjectOf(app, plan));
   if (needsPrepare(app) && isOpen) return 'prepare';
-  if (isInstallDue(app, occasion)) return 'install';
-  return plan.run !== null && isOpen && !lacksSecret(occasion) ? 'change' : null;
+  if (isInstallDue(app, trigger)) return 'install';
+  return plan.run !== null && isOpen && !lacksSecret(trigger) ? 'change' : null;
 }
 
 // g[impl mapping.secret-awaited]
 /** A service with an optional password would run open. Only the state that has worked here may run without the secret. */
-function lacksSecret({ awaitsSecret = false, isLastGood }: Occasion): boolean {
+function lacksSecret({ awaitsSecret = false, isLastGood }: Trigger): boolean {
   return awaitsSecret && !isLastGood;
 }
 
 export function isInstallDue(
   app: AppFacts,
-  { ask, installAgain }: Pick<Occasion, 'ask' | 'installAgain'>,
+  { ask, installAgain }: Pick<Trigger, 'ask' | 'installAgain'>,
 ): boolean {
   const hasFailed = !app.installed && app.lastError !== null && app.failedStep !== 'prepare';
   return (ask === 'retry' && hasFailed) || (installAgain && app.phase.is !== 'stopped');
 }
 
 /** The next run that puts the last good state in force; null while that state is on probation. */
-export function nextRunBack(app: AppFacts, { steps }: WayBack): AppRunKind | null {
+export function nextRollbackRun(app: AppFacts, { steps }: Rollback): AppRunKind | null {
   if (steps === 'done') return null;
   return steps !== undefined && lacksGoodPrepare(app) ? 'prepare' : 'undo';
 }
 
 // g[impl change.undo] g[impl change.back-to-good]
 /** The first steps of an undo go ahead of newer values. Its first `prepare` and its probation give way only to another state. */
-function isWayBackAhead({ failures, steps }: WayBack, occasion: Occasion): boolean {
-  const { ask, isLastGood } = occasion;
+function isRollbackAhead({ failures, steps }: Rollback, trigger: Trigger): boolean {
+  const { ask, isLastGood } = trigger;
   if (ask !== null && ask !== 'hold' && ask !== 'resume') return false;
   if (failures === 0 && steps === undefined) return true;
-  return (failures === 0 || steps === 'done') && (isLastGood || !bringsNews(occasion));
+  return (failures === 0 || steps === 'done') && (isLastGood || !bringsNews(trigger));
 }
 
 function hasLastGoodInPlace(phase: AppPhase): boolean {
-  return isGoingBack(phase) || phase.is === 'undone';
+  return isRollingBack(phase) || phase.is === 'undone';
 }
 
 /** The `prepare` of the wanted state ends a probation or an undo, and what is unconfirmed stays so. */
@@ -259,8 +258,8 @@ function beforePrepare(app: AppFacts): PhaseMove {
   const phase = resumed(app.phase);
   if (phase.is === 'probation' && phase.isRepair)
     return { events: [{ type: 'repair.began' }], phase: { is: 'repairing', change: phase.change } };
-  if (phase.is !== 'probation' && !isGoingBack(phase)) return { phase };
-  if (isGoingBack(phase) && phase.steps === 'unprepared') return superseded;
+  if (phase.is !== 'probation' && !isRollingBack(phase)) return { phase };
+  if (isRollingBack(phase) && phase.steps === 'unprepared') return superseded;
   const change = { ...('change' in phase ? phase.change : changeOf(app)), starts: 0 };
   return { events: [{ type: 'change.began' }], phase: { is: 'changing', change, isInherited: true } };
 }
@@ -274,13 +273,13 @@ function withdrawn(app: AppFacts, cause: AppFailure, isBad: boolean): PhaseMove 
 // g[impl change.tried]
 /** Unconfirmed values are in force and no longer wanted, and the wanted ones lack a required value or a secret, so no change will replace them. */
 function isStranded(
-  { phase, hold, definition, toldGeneration }: AppFacts,
-  { plan: { generation }, bringsDefinition, awaitsSecret }: Occasion,
+  { phase, hold, definition, toldGeneration: appliedGeneration }: AppFacts,
+  { plan: { generation }, bringsDefinition, awaitsSecret }: Trigger,
 ): boolean {
   if (hold !== null || definition.confirm === undefined) return false;
   if (awaitsSecret && phase.is === 'changing') return true;
   if (bringsDefinition) return ['baking', 'changing', 'probation'].includes(phase.is);
-  if (phase.is === 'baking') return generation > toldGeneration;
+  if (phase.is === 'baking') return generation > appliedGeneration;
   return (phase.is === 'changing' || phase.is === 'probation') && generation > phase.change.generation;
 }
 
@@ -306,41 +305,41 @@ function isKnown(phase: AppPhase, subject: ChangeSubject): boolean {
  * The spread keeps a fleet that works from restarting all at once. An app that is new or may be broken skips the spread, because
  * waiting would only keep it out of service.
  */
-function waitOf(app: AppFacts, occasion: Occasion): Pick<Decision, 'waitsFor'> {
-  const { ask, isLastGood, isNewMachine, isTakenBack } = occasion;
-  if (ask !== null || isGoingBack(resumed(app.phase)) || replacesTried(app, occasion)) return {};
+function waitOf(app: AppFacts, trigger: Trigger): Pick<Decision, 'waitsFor'> {
+  const { ask, isLastGood, isNewMachine, isTakenBack } = trigger;
+  if (ask !== null || isRollingBack(resumed(app.phase)) || replacesTried(app, trigger)) return {};
   // While newer values wait, nothing else runs: no repair, no run after a restore, and no change that a crash cut short.
   const isRunDue = app.owed === 'run' && app.phase.is !== 'probation';
   const needsRun = app.phase.is === 'repairing' || app.phase.is === 'changing' || isRunDue;
-  const works = app.hasGoodValues && !isNewMachine && !needsRun && !occasion.isUnhealthy;
+  const works = app.hasGoodValues && !isNewMachine && !needsRun && !trigger.isUnhealthy;
   const isHurried =
     app.isRetryDue === true && app.definition.window !== undefined && !hasSomethingToRetry(app);
-  const isSpread = bringsNews(occasion) && works && !isLastGood && !isTakenBack && !isHurried;
+  const isSpread = bringsNews(trigger) && works && !isLastGood && !isTakenBack && !isHurried;
   return { waitsFor: isSpread ? 'spread' : 'rest' };
 }
 
-function isAsked({ ask, isSameAgain = false }: Occasion): boolean {
+function isAsked({ ask, isSameAgain = false }: Trigger): boolean {
   return ask !== null && !isSameAgain;
 }
 
-export function bringsNews({ plan, bringsDefinition = false }: Occasion): boolean {
+export function bringsNews({ plan, bringsDefinition = false }: Trigger): boolean {
   return bringsDefinition || plan.values.length > 0;
 }
 
 /** No payload names an abort: a member sees its tried value give way to another. */
-export function replacesTried({ triedParams }: AppFacts, { plan, bringsDefinition }: Occasion): boolean {
+export function replacesTried({ triedParams }: AppFacts, { plan, bringsDefinition }: Trigger): boolean {
   if (bringsDefinition && triedParams.includes(definitionParam)) return true;
   return plan.values.some(({ name }) => triedParams.includes(name));
 }
 
 // g[impl change.tried]
 /** The values that the app runs with have outlived their trial. */
-function isPromoted(app: AppFacts, occasion: Occasion): boolean {
+function isPromoted(app: AppFacts, trigger: Trigger): boolean {
   if (app.phase.is !== 'baking') return app.phase.is === 'promoted';
   const isInForce =
     app.toldGeneration >= app.generation && app.owed !== 'definition' && app.owed !== 'template';
-  const isStillTried = app.triedParams.some((name) => occasion.triedParams.includes(name));
-  return isInForce && !isStillTried && !replacesTried(app, occasion);
+  const isStillTried = app.triedParams.some((name) => trigger.triedParams.includes(name));
+  return isInForce && !isStillTried && !replacesTried(app, trigger);
 }
 
 // g[impl signed.removal]
@@ -353,7 +352,7 @@ export function beforeEnd(app: AppFacts): Decision | null {
     app.phase.is === 'stopped' || (!app.hasGoodValues && phase.failures >= firstUndoFailuresMax);
   // Once the last good files are back, a service that is dead or a `prepare` that fails must not keep the app.
   const isBack = isOnProbation(app) || (phase.steps === 'unprepared' && phase.failures > 0);
-  return isHopeless || isBack ? null : { phase, plan: null, run: nextRunBack(app, phase) };
+  return isHopeless || isBack ? null : { phase, plan: null, run: nextRollbackRun(app, phase) };
 }
 
 // g[impl signed.tried]
@@ -418,7 +417,7 @@ export function applyBrake(
 /** For `apps hold --last-good`. */
 function backToLastGood(app: AppFacts): PhaseMove {
   const phase = resumed(app.phase);
-  if (isGoingBack(phase)) return { phase: { ...phase, failures: 0, steps: undefined } };
+  if (isRollingBack(phase)) return { phase: { ...phase, failures: 0, steps: undefined } };
   const hasFailed = app.hasGoodValues && app.lastError !== null;
   if (phase.is === 'undone' || (phase.is === 'settled' && !hasFailed))
     return app.hasGoodValues ? afterGoodFilesDrifted(app) : { phase: app.phase };
@@ -432,7 +431,7 @@ function subjectOf({ revision }: AppFacts, { generation }: AppPlan): ChangeSubje
   return { generation, revision };
 }
 
-function insists(ask: Occasion['ask']): boolean {
+function insists(ask: Trigger['ask']): boolean {
   return ask === 'run' || ask === 'retry';
 }
 

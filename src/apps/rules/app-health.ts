@@ -90,7 +90,7 @@ export function recentFailures({ checks }: HealthRecord): number {
 }
 
 /** Why an app is checked more often than `every` says. */
-export interface CheckOccasion {
+export interface CheckTrigger {
   /** The member tries a change, which may break this app. */
   readonly isInTrial: boolean;
   /** The trial changes only other apps. This app's check may have a rate limit, so only a failed one is repeated early. */
@@ -111,7 +111,7 @@ export function probationPauseMs({ within_ms }: Pick<AppConfirm, 'within_ms'>): 
 export function checkPauseMs(
   { verdict, checks }: HealthRecord,
   confirm: AppConfirm,
-  { isInTrial, isBystander = false, isRetried }: CheckOccasion,
+  { isInTrial, isBystander = false, isRetried }: CheckTrigger,
 ): number | null {
   const { every_ms: everyMs = Number.POSITIVE_INFINITY, within_ms: withinMs } = confirm;
   const isTried = isInTrial && !isBystander;

@@ -13,10 +13,10 @@ import {
   type AppRunKind,
   causeIn,
   isAbout,
-  isFirstWayBack,
-  isGoingBack,
+  isFirstRollback,
   isOnProbation,
   isRepairing,
+  isRollingBack,
   isTemporary,
   isUnjudged,
   type JudgedChange,
@@ -86,7 +86,7 @@ export interface RunEnding {
 export function afterRun(app: AppFacts, ending: RunEnding): PhaseChange {
   const after = { prepare: afterPrepare, install: afterChange, change: afterChange, undo: afterUndo };
   const next = after[ending.run](app, ending);
-  const beginsUndo = isFirstWayBack(next.phase) && !isGoingBack(app.phase);
+  const beginsUndo = isFirstRollback(next.phase) && !isRollingBack(app.phase);
   return ending.isCancelled && !beginsUndo ? thenStopped(next, 'run.cancelled', cancelledDetail) : next;
 }
 
@@ -129,7 +129,7 @@ export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = f
   const { phase } = app;
   const orStopped = (next: PhaseChange) =>
     isCancelled ? thenStopped(next, 'run.cancelled', cancelledDetail) : withinEndings(app, next, app.endings);
-  if (isGoingBack(phase)) {
+  if (isRollingBack(phase)) {
     const cause = causeIn(phase);
     const message = printable(
       `${cause?.message}, and the undo failed: ${failure.message}`,
@@ -181,7 +181,7 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
     phase: settledPhase,
     failure,
   } as const;
-  if (!isJudged && phase.is !== 'probation' && (isTouched || !isGoingBack(phase)))
+  if (!isJudged && phase.is !== 'probation' && (isTouched || !isRollingBack(phase)))
     return phase.is === 'baking' ? { phase, failure } : harmless;
   if (!isTouched && !hasUnconfirmed(phase)) return phase.is === 'undone' ? { phase, failure } : harmless;
   const cause = { ...failure, ...(isCancelled && { isFinal: true as const }) };
@@ -199,7 +199,7 @@ function hasUnconfirmed(phase: AppPhase): boolean {
 
 // g[impl change.undo-judged] g[impl change.undo-prepare] g[impl change.unknown]
 function afterUndo(app: AppFacts, { failure, isTouched, isLinkDown = false }: RunEnding): PhaseChange {
-  if (!isGoingBack(app.phase)) return { phase: app.phase };
+  if (!isRollingBack(app.phase)) return { phase: app.phase };
   const isInDoubt = isLinkDown && app.phase.is === 'undoing';
   const phase = isInDoubt
     ? { ...app.phase, cause: { ...app.phase.cause, isTransient: true as const } }
@@ -232,11 +232,11 @@ function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEndi
       prepared: prepareMark(targetDefinition(app)),
       attempts: Math.max(0, app.attempts - attempt),
     };
-    if (isGoingBack(phase)) return { ...prepared, phase: { ...phase, steps: undefined } };
+    if (isRollingBack(phase)) return { ...prepared, phase: { ...phase, steps: undefined } };
     return { ...prepared, phase, ...(app.failedStep === 'prepare' && { failure: causeIn(phase) }) };
   }
   if (isSuperseded === true) return { phase };
-  if (isGoingBack(phase)) return afterFailing(app, { ...failure, step: 'prepare' });
+  if (isRollingBack(phase)) return afterFailing(app, { ...failure, step: 'prepare' });
   // An unconfirmed change must not stay in force unwatched.
   const isAborted = phase.is === 'baking' && app.triedParams.length === 0;
   const isUnwatched = phase.is === 'probation' || phase.is === 'changing' || isAborted;
@@ -323,7 +323,7 @@ export function afterNodeStart(app: AppFacts, cut: CutRun | null, last: AppRunKi
   const endings = isUnfinished && last !== null ? endingsAfterStart(app, last) : undefined;
   const next = { ...(endings && { endings }), ...phaseAfterStart(app, cut) };
   const isRepeated =
-    (hasFailed || cut?.isDone === false) && isGoingBack(next.phase) === isGoingBack(app.phase);
+    (hasFailed || cut?.isDone === false) && isRollingBack(next.phase) === isRollingBack(app.phase);
   return isRepeated ? withinEndings(app, next, endings) : next;
 }
 
@@ -365,7 +365,7 @@ function restoredPhase(app: AppFacts, phase: AppPhase): AppPhase {
     case 'mending':
       return restoredPhase(app, phase.resumes);
     case 'stopped':
-      return isGoingBack(phase.resumes) ? stopped(restoredPhase(app, phase.resumes), phase.why) : phase;
+      return isRollingBack(phase.resumes) ? stopped(restoredPhase(app, phase.resumes), phase.why) : phase;
     default:
       return phase;
   }

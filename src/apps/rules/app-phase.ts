@@ -1,5 +1,5 @@
 /** The stored state of an app. `app-decisions.ts` explains the phases. The arrows between them are in `machines/apps/phase-machine.ts`. */
-import type { AppDefinition, AppStepName, AppValues, OwedReason } from './app-types.ts';
+import type { AppDefinition, AppStepName, AppValues, PendingRunReason } from './app-types.ts';
 
 export type AppPhase =
   /** Nothing unconfirmed is in force. Newer values may wait, or may have failed and be retried. */
@@ -13,7 +13,7 @@ export type AppPhase =
   | { readonly is: 'baking' }
   /** The tried values were promoted, and their files have yet to be noted as the last good ones. */
   | { readonly is: 'promoted' }
-  | (WayBack & {
+  | (Rollback & {
       readonly is: 'undoing';
       readonly change: JudgedChange;
       readonly cause: AppFailure;
@@ -31,7 +31,7 @@ export type AppPhase =
       readonly templates: string | null;
     }
   /** The last good files are written again while the wanted values are undone or refused. */
-  | (WayBack & { readonly is: 'mending'; readonly resumes: AppPhase })
+  | (Rollback & { readonly is: 'mending'; readonly resumes: AppPhase })
   /** Nothing is retried until an operator asks or a newer value comes: a run was cancelled, or keeps ending the node. */
   | { readonly is: 'stopped'; readonly why: string; readonly resumes: AppPhase };
 
@@ -59,7 +59,7 @@ export type PhaseEvent =
   | { readonly type: 'app.resumed'; readonly phase: AppPhase['is'] };
 
 /** How far an app has come with putting its last good state in force again. */
-export interface WayBack {
+export interface Rollback {
   readonly failures: number;
   /**
    * Absent: the steps have to run. `failed`: they or their probation have failed. `unprepared`: they have succeeded, but with the
@@ -110,7 +110,7 @@ export interface AppFacts {
   /** The same for a restart. */
   readonly isRestartDue?: true;
   /** Why a command has to run although no value changed; null when none has to. */
-  readonly owed: OwedReason | null;
+  readonly owed: PendingRunReason | null;
   /** Why the last operation failed; null when it did not. */
   readonly lastError: string | null;
   /** The step that `lastError` is about; null when that is unknown. */
@@ -247,7 +247,7 @@ export function causeIn(phase: AppPhase): AppFailure | null {
 }
 
 /** The app has to run with its last good state, which is not the wanted one. */
-export function isGoingBack(phase: AppPhase): phase is Extract<AppPhase, { is: 'undoing' | 'mending' }> {
+export function isRollingBack(phase: AppPhase): phase is Extract<AppPhase, { is: 'undoing' | 'mending' }> {
   return phase.is === 'undoing' || phase.is === 'mending';
 }
 
@@ -277,14 +277,14 @@ export function isUnderWay(phase: AppPhase): boolean {
 
 /** The checks of the state in force decide now whether a change, a repair or an undo has worked. */
 export function isOnProbation({ phase }: Pick<AppFacts, 'phase'>): boolean {
-  return phase.is === 'probation' || (isGoingBack(phase) && phase.steps === 'done');
+  return phase.is === 'probation' || (isRollingBack(phase) && phase.steps === 'done');
 }
 
 /** The first try of an undo waits for nothing: no back-off, no hold, no retry. */
-export function isFirstWayBack(
+export function isFirstRollback(
   phase: AppPhase,
-): phase is Extract<AppPhase, WayBack> & { readonly failures: 0 } {
-  return isGoingBack(phase) && phase.failures === 0;
+): phase is Extract<AppPhase, Rollback> & { readonly failures: 0 } {
+  return isRollingBack(phase) && phase.failures === 0;
 }
 
 /** The change that is out of force, also while the first probation of its undo lasts: the leader need not wait for that. */
@@ -303,7 +303,7 @@ export function lastGoodDefinition({ definition, lastGood, revision }: AppFacts)
 
 /** The definition of the state that the app is putting in force. */
 export function targetDefinition(app: AppFacts): AppDefinition {
-  return isGoingBack(resumed(app.phase)) ? lastGoodDefinition(app) : app.definition;
+  return isRollingBack(resumed(app.phase)) ? lastGoodDefinition(app) : app.definition;
 }
 
 /** The machine does not have what the `prepare` of the last good state installs. */

@@ -14,7 +14,14 @@ import {
 } from '../../protocol/index.ts';
 import type { ErrorCode, Json, Param, Refusal, Result } from '../../protocol/types.ts';
 import { appValueProblem } from './app-safety.ts';
-import type { AppDefinition, AppParam, AppValues, HookReason, OwedReason, ParamChange } from './app-types.ts';
+import type {
+  AppDefinition,
+  AppParam,
+  AppValues,
+  HookReason,
+  ParamChange,
+  PendingRunReason,
+} from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
 
 /** A param's value, the generation that set it, and the value that the last successful `on_change` received. */
@@ -35,7 +42,7 @@ export interface HeldApp {
   /** Operations started since the last success. */
   readonly attempts: number;
   /** Why a command has to run although no value changed; null when none has to. */
-  readonly owed: OwedReason | null;
+  readonly owed: PendingRunReason | null;
   /** The newest values were undone, so the app runs with its last good ones, whatever `attempts` says. */
   readonly isPutBack?: boolean;
   /** The app has files, and no run has written them for good yet. */
@@ -103,7 +110,7 @@ export interface PlannedRun {
 }
 
 /** One value to set, and what asked for it. */
-interface Wish {
+interface WantedValue {
   readonly name: string;
   readonly value: string | null;
   readonly seq: number | null;
@@ -117,15 +124,15 @@ export function planChange(
   more: AppPlan['values'] = [],
 ): Result<AppPlan, Refusal> {
   const asked = request === null || request.kind === 'run' ? null : judgeRequest(app, request);
-  const owed = request?.kind === 'run' ? 'run' : app.owed;
+  const pendingRun = request?.kind === 'run' ? 'run' : app.owed;
   if (asked !== null && !asked.ok) return asked;
   const judged = waiting.map((value) => ({ value, misfit: waitingProblem(app.definition, value) }));
-  const wishes: Wish[] = [
-    ...judged.flatMap(({ value, misfit }): Wish[] =>
+  const wishes: WantedValue[] = [
+    ...judged.flatMap(({ value, misfit }): WantedValue[] =>
       misfit === null ? [{ name: value.appParam, value: newValue(value), seq: value.pendingSeq }] : [],
     ),
     ...(asked === null || asked.value === null ? [] : [asked.value]),
-    ...more.map((wish) => ({ ...wish, seq: null })),
+    ...more.map((wanted) => ({ ...wanted, seq: null })),
   ];
   // g[impl apps.same-value]
   const values = wishes.filter(
@@ -144,10 +151,10 @@ export function planChange(
       asked?.value === null ? `the value of the param ${groveParam} ${groveValue.unreadable}` : null;
     progress.push({ appParam, appliedSeq: groveValue.seq, misfit });
   }
-  const differing = untoldChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
+  const differing = undeliveredChanges(hasGoodValuesBack(app) ? { ...after, attempts: 0 } : after);
   // g[impl apps.defaults]
   const changes = differing.length === 0 && app.isUnwritten === true ? undeliveredValues(after) : differing;
-  const hasNews = (changes.length > 0 || owed !== null) && isRunFor(after.definition);
+  const hasNews = (changes.length > 0 || pendingRun !== null) && isRunFor(after.definition);
   const runs = after.installed && hasNews && missingValues(after.definition, after.values).length === 0;
   const seqs = seqOfParams(app, progress);
   return {
@@ -156,11 +163,11 @@ export function planChange(
       map: mapped === null ? null : { appParam: mapped.appParam, groveParam: mapped.groveParam },
       values: values.map(({ name, value }) => ({ name, value })),
       generation,
-      told: after.installed && !hasNews && (generation > app.toldGeneration || owed !== null),
+      told: after.installed && !hasNews && (generation > app.toldGeneration || pendingRun !== null),
       progress,
       run: runs
         ? {
-            reason: reasonOf(request, values, app.attempts === 0 ? owed : null),
+            reason: reasonOf(request, values, app.attempts === 0 ? pendingRun : null),
             attempt: app.attempts + 1,
             groveSeq: newestSeq(changes, seqs),
             changes,
@@ -198,17 +205,21 @@ export function missingValues(
  * The changes that `on_change` has not received yet. After a failed operation they include all of its params, also a param
  * that has its old value again, because the failed command may have used the other value.
  */
-export function untoldChanges(app: HeldApp): ParamChange[] {
+export function undeliveredChanges(app: HeldApp): ParamChange[] {
   return undeliveredValues(app).filter(
     ({ old_value, new_value }) => app.attempts > 0 || old_value !== new_value,
   );
 }
 
 /** Every param that was set since the last success, also to its default or to its old value. */
-function undeliveredValues({ definition, values, toldGeneration }: HeldApp): ParamChange[] {
+function undeliveredValues({
+  definition,
+  values,
+  toldGeneration: appliedGeneration,
+}: HeldApp): ParamChange[] {
   return definition.params.flatMap(({ name, default_value }): ParamChange[] => {
     const held = values[name];
-    if (held === undefined || held.generation <= toldGeneration) return [];
+    if (held === undefined || held.generation <= appliedGeneration) return [];
     const old_value = held.toldValue ?? default_value;
     const new_value = held.value ?? default_value;
     return [{ name, old_value, new_value }];
@@ -218,7 +229,7 @@ function undeliveredValues({ definition, values, toldGeneration }: HeldApp): Par
 // g[impl change.back-to-good]
 /** False when the undone values were the last good ones themselves: they have failed since, so they have to run again. */
 function hasGoodValuesBack(app: HeldApp): boolean {
-  return app.isPutBack === true && untoldChanges({ ...app, attempts: 0 }).length > 0;
+  return app.isPutBack === true && undeliveredChanges({ ...app, attempts: 0 }).length > 0;
 }
 
 /** Something is run when a param of this app changes. */
@@ -237,7 +248,7 @@ function isUnreadable(held: Pick<HeldValue, 'unreadable'> | undefined): boolean 
 function judgeRequest(
   app: HeldApp,
   request: Exclude<AppRequestChange, { kind: 'run' }>,
-): Result<Wish | null, Refusal> {
+): Result<WantedValue | null, Refusal> {
   const name = request.kind === 'map' ? request.appParam : request.name;
   const param = app.definition.params.find((known) => known.name === name);
   const appName = app.definition.name;
@@ -272,7 +283,7 @@ function judgeRequest(
 function judgeMap(
   param: AppParam,
   { groveParam, groveValue }: Extract<AppRequestChange, { kind: 'map' }>,
-): Result<Wish | null, Refusal> {
+): Result<WantedValue | null, Refusal> {
   if (groveValue === null)
     return refuse('not_found', `the grove has no param ${groveParam}: set it on the leader first`, {
       name: groveParam,
@@ -330,7 +341,7 @@ function newValue({ groveValue }: WaitingValue): string | null {
 /** The app with new values, which its command has not received yet. */
 export function withValues(
   app: HeldApp,
-  values: readonly Pick<Wish, 'name' | 'value'>[],
+  values: readonly Pick<WantedValue, 'name' | 'value'>[],
   generation: number,
 ): HeldApp {
   const changed = values.map(({ name, value }) => {
@@ -341,12 +352,12 @@ export function withValues(
 
 function reasonOf(
   request: AppRequestChange | null,
-  values: readonly Wish[],
-  owed: OwedReason | null,
+  values: readonly WantedValue[],
+  pendingRun: PendingRunReason | null,
 ): HookReason {
   if (request?.kind === 'run') return 'run';
   if (request !== null) return request.kind === 'map' ? 'bound' : 'operator';
-  if (values.length === 0) return owed ?? 'retry';
+  if (values.length === 0) return pendingRun ?? 'retry';
   return values.every(({ value }) => value === null) ? 'removed' : 'changed';
 }
 

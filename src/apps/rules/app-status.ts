@@ -148,16 +148,16 @@ export function appStatus(signs: AppSigns): AppStatus {
     troubles.push({ ...condition, ...(problem !== undefined && { problem }), trouble, rank });
   }
   return {
-    show: gravest('show', present),
-    mapping: gravest('mapping', present),
-    count: gravest('count', present),
-    tried: gravest('tried', present),
+    show: mostSevere('show', present),
+    mapping: mostSevere('mapping', present),
+    count: mostSevere('count', present),
+    tried: mostSevere('tried', present),
     listed: present.find(({ listed }) => listed !== undefined)?.listed ?? 'running',
     troubles,
   };
 }
 
-function gravest<Name extends Column>(column: Name, present: readonly Partial<Words>[]): Words[Name] {
+function mostSevere<Name extends Column>(column: Name, present: readonly Partial<Words>[]): Words[Name] {
   const words: readonly string[] = vocabularies[column];
   return (words.find((word) => present.some((row) => row[column] === word)) ?? words.at(-1)) as Words[Name];
 }
@@ -165,7 +165,7 @@ function gravest<Name extends Column>(column: Name, present: readonly Partial<Wo
 /** The leader's word for an app of which it has only the two letters in a report. */
 export function fleetStateOf(listed: ListedState, health: AppHealth): Words['fleet'] {
   const ofState = listed === 'running' ? [] : conditions.filter((row) => row.listed === listed);
-  return gravest('fleet', [...ofState, ...conditions.filter(({ when }) => when({ health }))]);
+  return mostSevere('fleet', [...ofState, ...conditions.filter(({ when }) => when({ health }))]);
 }
 
 export function failureCode(last: {

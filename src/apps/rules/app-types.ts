@@ -64,7 +64,7 @@ export interface AppRestart {
 }
 
 /** What happens when a file of an app was changed by somebody else: write it again, or only report the change. */
-export type DriftManner = 'repair' | 'report';
+export type DriftPolicy = 'repair' | 'report';
 
 /** How a change is judged. Without a command and without `link`, by the steps of the change alone. */
 export interface AppConfirm {
@@ -92,7 +92,7 @@ export interface AppDefinition {
   /** The param that each app param follows. */
   readonly follow?: { readonly [appParam: string]: string };
   /** Absent: repair. */
-  readonly on_drift?: DriftManner;
+  readonly on_drift?: DriftPolicy;
   /** Makes it a system app, whose files and commands are this user's. */
   readonly user?: string;
   /** Installs packages and makes directories. It runs when it is new or has changed, before anything else, without values. */
@@ -136,10 +136,10 @@ export type AppStepName =
  * Why something is to be run for an app although none of its values changed: its definition did, a template did, a file was
  * found to differ, or an operator asked for it.
  */
-export type OwedReason = 'definition' | 'template' | 'drift' | 'run';
+export type PendingRunReason = 'definition' | 'template' | 'drift' | 'run';
 
 /** Why a command runs, in `REASON`: bound to a grove param, changed by the grove, unset by it, by an operator, once more, to undo a change. */
-export type HookReason = 'bound' | 'changed' | 'removed' | 'operator' | 'retry' | 'undo' | OwedReason;
+export type HookReason = 'bound' | 'changed' | 'removed' | 'operator' | 'retry' | 'undo' | PendingRunReason;
 
 /** A param with its old and new value for one operation. Null: the param had no value before, or has none now. */
 export interface ParamChange {

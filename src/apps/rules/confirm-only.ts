@@ -38,10 +38,18 @@ export function skipsSteps(app: AppFacts, next: NextRun): boolean {
   return isInForce && (app.lastError === null || app.failedStep === 'link');
 }
 
-function isSettled({ phase, owed, lastError, generation, toldGeneration }: AppFacts): boolean {
-  return phase.is === 'settled' && owed === null && lastError === null && toldGeneration >= generation;
+function isSettled({
+  phase,
+  owed: pendingRun,
+  lastError,
+  generation,
+  toldGeneration: appliedGeneration,
+}: AppFacts): boolean {
+  return (
+    phase.is === 'settled' && pendingRun === null && lastError === null && appliedGeneration >= generation
+  );
 }
 
-function needsRepair({ phase, owed }: AppFacts): boolean {
-  return resumed(phase).is === 'mending' || (owed !== null && owed !== 'definition');
+function needsRepair({ phase, owed: pendingRun }: AppFacts): boolean {
+  return resumed(phase).is === 'mending' || (pendingRun !== null && pendingRun !== 'definition');
 }

@@ -4,7 +4,7 @@ import type { Refusal, Result } from '../../protocol/types.ts';
 import { type AppFacts, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
-import type { AppDefinition, AppValues, OwedReason } from './app-types.ts';
+import type { AppDefinition, AppValues, PendingRunReason } from './app-types.ts';
 
 export interface DefinitionChange {
   /** The fields of the definition that differ, by their names in a file. */
@@ -17,7 +17,7 @@ export interface DefinitionChange {
   readonly stored: readonly { readonly name: string; readonly value: string }[];
   readonly unmapped: readonly { readonly appParam: string; readonly groveParam: string }[];
   readonly mapped: readonly { readonly appParam: string; readonly groveParam: string }[];
-  readonly owed: OwedReason | null;
+  readonly owed: PendingRunReason | null;
 }
 
 // g[impl apps.apply]
@@ -124,7 +124,7 @@ function reasonToRun(
   before: AppDefinition,
   after: AppDefinition,
   values: { readonly [name: string]: HeldValue },
-): OwedReason | null {
+): PendingRunReason | null {
   // g[impl signed.every-step]
   if (after.signed !== undefined || !isSame(before.on_change, after.on_change)) return 'definition';
   // g[impl apps.prepare]

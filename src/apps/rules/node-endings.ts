@@ -11,7 +11,7 @@ import {
   type AppFacts,
   type AppRunKind,
   causeIn,
-  isFirstWayBack,
+  isFirstRollback,
   isTemporary,
   type NodeEndings,
   type PhaseChange,
@@ -38,7 +38,7 @@ export function endingsAfterBegin(app: Counted, run: AppRunKind): NodeEndings | 
   const { endings, phase } = app;
   const isPart = isPartOfChange(app, run);
   if (endings?.run !== (isPart ? 'change' : run)) return null;
-  const isSameTry = isPart && isFirstWayBack(phase);
+  const isSameTry = isPart && isFirstRollback(phase);
   return endings.includesNewest || isSameTry ? { ...endings, includesNewest: false } : null;
 }
 

@@ -6,7 +6,7 @@
  *
  * What must always hold: without an operator, a service that works gets another state only inside its window.
  */
-import { bringsNews, type Occasion, replacesTried } from './app-decisions.ts';
+import { bringsNews, replacesTried, type Trigger } from './app-decisions.ts';
 import { type AppFacts, type AppPhase, isUnjudged } from './app-phase.ts';
 
 /**
@@ -26,13 +26,13 @@ export interface StoredState {
 const harmlessSteps: readonly AppFacts['failedStep'][] = ['prepare', 'link', 'render', 'check', 'undo'];
 
 // g[impl window.waits] g[impl window.never-waits]
-/** `occasion` has all the grove's news. Null: nothing waits. */
-export function windowGate(app: AppFacts, occasion: Occasion, stored: StoredState): WindowGate | null {
-  const { ask, plan, isSameAgain, isUnhealthy } = occasion;
-  if (!app.hasGoodValues || isHurried(app, occasion) || plan.told) return null;
+/** `trigger` has all the grove's news. Null: nothing waits. */
+export function windowGate(app: AppFacts, trigger: Trigger, stored: StoredState): WindowGate | null {
+  const { ask, plan, isSameAgain, isUnhealthy } = trigger;
+  if (!app.hasGoodValues || isHurried(app, trigger) || plan.told) return null;
   const isIntact = hasGoodStateInPlace(app, app.phase);
-  if (replacesTried(app, occasion)) {
-    if (occasion.isLastGood) return null;
+  if (replacesTried(app, trigger)) {
+    if (trigger.isLastGood) return null;
     const canRollBack =
       ask === null && app.hold === null && (app.phase.is === 'baking' || isUnjudged(app.phase));
     if (!isIntact && app.phase.is !== 'undoing') return canRollBack ? 'roll-back' : null;
@@ -42,10 +42,10 @@ export function windowGate(app: AppFacts, occasion: Occasion, stored: StoredStat
   const mustGoOn = stored.isHalfDone || (isUnhealthy === true && app.failedStep === 'prepare');
   const mayRest = (isIntact && !mustGoOn) || app.phase.is === 'undoing';
   if (mayRest && isDueAgain(app) && !stored.isLastGood && !isOwnChange) return 'defer';
-  return bringsNews(occasion) ? 'withhold' : null;
+  return bringsNews(trigger) ? 'withhold' : null;
 }
 
-function isHurried({ isRetryDue }: AppFacts, { ask }: Occasion): boolean {
+function isHurried({ isRetryDue }: AppFacts, { ask }: Trigger): boolean {
   return ask === 'run' || ask === 'retry' || (ask === null && isRetryDue === true);
 }
 
@@ -59,9 +59,19 @@ export function hasGoodStateInPlace(app: AppFacts, phase: AppPhase): boolean {
 }
 
 /** The app has taken a change that it would try by itself. */
-function isDueAgain({ phase, generation, toldGeneration, owed, attempts }: AppFacts): boolean {
+function isDueAgain({
+  phase,
+  generation,
+  toldGeneration: appliedGeneration,
+  owed: pendingRun,
+  attempts,
+}: AppFacts): boolean {
   const resting = phase.is === 'mending' ? phase.resumes : phase;
   if (resting.is === 'undoing') return !resting.isBad;
   if (resting.is !== 'settled') return resting.is === 'undone' && resting.retry === 'now';
-  return generation > toldGeneration || owed === 'definition' || (owed === 'template' && attempts > 0);
+  return (
+    generation > appliedGeneration ||
+    pendingRun === 'definition' ||
+    (pendingRun === 'template' && attempts > 0)
+  );
 }

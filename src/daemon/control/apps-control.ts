@@ -38,7 +38,7 @@ export interface AppsControlParts {
  * How long a change of an app waits for what runs for that app. A script that creates an app and then sets its token meets the
  * app while its file is written.
  */
-const patienceMs: { readonly [What in AppAsk['what']]?: number } = {
+const timeoutsMs: { readonly [What in AppAsk['what']]?: number } = {
   apply: 15_000,
   set: 5_000,
   unset: 5_000,
@@ -65,7 +65,7 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
   async function request(app: string, ask: AppAsk, actor: RequestActor): Promise<SettledRequest> {
     // A script that applies an app and then installs it meets the app's `prepare`.
     const meetsPrepare = ask.what === 'install' && apps.operations(app, 1)[0]?.reason === 'prepare';
-    const until = clock.monotonicMs() + (patienceMs[meetsPrepare ? 'apply' : ask.what] ?? 0);
+    const until = clock.monotonicMs() + (timeoutsMs[meetsPrepare ? 'apply' : ask.what] ?? 0);
     for (;;) {
       const outcome = await system.requestApp({ requestId: nanoid(), app, ask, actor });
       const isBusy = !outcome.ok && outcome.reason.code === 'operation_in_progress';

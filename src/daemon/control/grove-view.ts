@@ -28,8 +28,8 @@ export function stateOf({ system }: View): GroveState {
 /** Null outside a grove. */
 export function currentPayload({ system }: View): Payload | null {
   const { standing } = system;
-  const shelved = standing === null ? null : system.shelf.get(standing.version);
-  return shelved === null ? null : shelved.payload;
+  const cached = standing === null ? null : system.shelf.get(standing.version);
+  return cached === null ? null : cached.payload;
 }
 
 /** Links that both sides greeted on, by fingerprint. */

@@ -5,22 +5,22 @@ import type { CompleteStore, FilesState, MappingRow, OperationKind } from '../..
 import type { Sources } from './own-values.ts';
 
 export function mappingViews(apps: CompleteStore['apps'], sources: Sources): readonly MappingView[] {
-  const known = new Map<string, AppStanding | null>();
+  const known = new Map<string, MappedApp | null>();
   const running = apps.running();
   return apps.mappings().map((mapping) => {
-    let standing = known.get(mapping.app);
-    if (standing === undefined) {
-      standing = standingOf(apps, mapping.app, running.get(mapping.app));
-      known.set(mapping.app, standing);
+    let mappedApp = known.get(mapping.app);
+    if (mappedApp === undefined) {
+      mappedApp = mappedAppOf(apps, mapping.app, running.get(mapping.app));
+      known.set(mapping.app, mappedApp);
     }
-    return { ...namesOf(mapping), ...stateOfMapping(mapping, standing), ...sources.get(mapping.groveParam) };
+    return { ...namesOf(mapping), ...stateOfMapping(mapping, mappedApp), ...sources.get(mapping.groveParam) };
   });
 }
 
-export interface AppStanding {
+export interface MappedApp {
   readonly toldGeneration: number;
   /** The app's word for a value that it has not run with. */
-  readonly untold: AppStatus['mapping'];
+  readonly undelivered: AppStatus['mapping'];
   readonly isInstalled: boolean;
   readonly lastError: string | null;
   /** Result of the last comparison of the app's files; `same` for an app without files. */
@@ -31,16 +31,16 @@ export interface AppStanding {
   readonly generations: ReadonlyMap<string, number>;
 }
 
-function standingOf(
+function mappedAppOf(
   apps: CompleteStore['apps'],
   app: string,
   running: OperationKind | undefined,
-): AppStanding | null {
+): MappedApp | null {
   const row = apps.app(app);
   if (row === null) return null;
   return {
     toldGeneration: row.toldGeneration,
-    untold: appStatus(storedSigns(row, running)).mapping,
+    undelivered: appStatus(storedSigns(row, running)).mapping,
     isInstalled: row.installed,
     lastError: row.lastError,
     filesState: row.definition.render.length === 0 && row.filesState === 'unseen' ? 'same' : row.filesState,
@@ -58,25 +58,25 @@ function namesOf({ app, appParam, groveParam, appliedSeq }: MappingRow) {
 /** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
 export function stateOfMapping(
   { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
-  standing: AppStanding | null,
+  mappedApp: MappedApp | null,
 ): { readonly state: MappingState; readonly last_error: string | null } {
-  if (standing === null) return { state: 'pending', last_error: `there is no app ${app} on this node` };
-  const { lastError } = standing;
+  if (mappedApp === null) return { state: 'pending', last_error: `there is no app ${app} on this node` };
+  const { lastError } = mappedApp;
   if (pendingSeq !== null) return { state: 'pending', last_error: lastError };
   if (misfit !== null) return { state: 'incompatible', last_error: misfit };
   if (appliedSeq === null)
     return { state: 'pending', last_error: `the grove has no param ${groveParam}: the app keeps its value` };
-  const isDelivered = (standing.generations.get(appParam) ?? 0) <= standing.toldGeneration;
+  const isDelivered = (mappedApp.generations.get(appParam) ?? 0) <= mappedApp.toldGeneration;
   // An app that is not installed receives every value with its installation.
-  if (!standing.isInstalled) return { state: 'in-sync', last_error: null };
-  if (isDelivered && !standing.isOwed) return filesOf(standing);
-  return standing.untold === 'held'
+  if (!mappedApp.isInstalled) return { state: 'in-sync', last_error: null };
+  if (isDelivered && !mappedApp.isOwed) return filesOf(mappedApp);
+  return mappedApp.undelivered === 'held'
     ? { state: 'pending', last_error: `${app} is held: \`apps resume ${app}\` ends that` }
-    : { state: standing.untold, last_error: lastError };
+    : { state: mappedApp.undelivered, last_error: lastError };
 }
 
 /** A mapping is in sync only when the app's files were compared with its definition and values, and match. */
-function filesOf({ filesState, difference }: AppStanding): ReturnType<typeof stateOfMapping> {
+function filesOf({ filesState, difference }: MappedApp): ReturnType<typeof stateOfMapping> {
   if (filesState === 'same') return { state: 'in-sync', last_error: null };
   const unseen = 'the files of the app were not looked at yet';
   return { state: 'pending', last_error: filesState === 'unseen' ? unseen : difference };

@@ -14,7 +14,7 @@ import {
   type PeerStatus,
   type Problem,
   type ResultOf,
-  refuseOnWayBack,
+  refuseInDowngradeWindow,
 } from '../../operator/index.ts';
 import {
   accepts,
@@ -28,13 +28,13 @@ import {
   shortFingerprint,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, RequestActor, Result } from '../../protocol/types.ts';
+import { downgradeWindowProblem } from '../downgrade-window.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
 import { findProblems } from '../problems/problems.ts';
 import { givenAddressOf, hubsNamedAddresses, reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
-import { wayBackProblem } from '../way-back.ts';
 import { createAppsControl } from './apps-control.ts';
 import { changeControl } from './change-control.ts';
 import { foundAgain, joinGrove } from './change-groves.ts';
@@ -82,7 +82,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     apps: createAppsControl(parts),
     changes: changeControl(parts),
     fleet: fleetControl(parts),
-    wayBack: () => wayBackProblem(parts),
+    wayBack: () => downgradeWindowProblem(parts),
     signers: () => groveSigners(parts),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
@@ -188,7 +188,7 @@ async function execute(
 ): Promise<SettledRequest> {
   const { system, store, clock } = parts;
   // Enrolments and embedding programs come here without a method.
-  const refused = refuseOnWayBack(wayBackProblem(parts));
+  const refused = refuseInDowngradeWindow(downgradeWindowProblem(parts));
   if (refused !== null) return refused;
   switch (command.type) {
     case 'init':

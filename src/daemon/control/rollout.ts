@@ -41,7 +41,7 @@ import {
   ownSentence,
   removalSentence,
 } from './rollout-sentences.ts';
-import { runningCourse, trialSentences } from './trial-view.ts';
+import { runningTrialSummary, trialSentences } from './trial-view.ts';
 import { effectReader } from './version-effects.ts';
 
 /** Removed members are listed this long. */
@@ -140,7 +140,7 @@ export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
 }
 
 function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> {
-  const progress = runningCourse(parts);
+  const progress = runningTrialSummary(parts);
   return trial === undefined || progress === null ? {} : { trial: { id: trial.id, state: progress.state } };
 }
 

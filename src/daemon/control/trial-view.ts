@@ -24,7 +24,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { receivedMsOf } from './history-cache.ts';
 import { readHistory } from './read-history.ts';
-import { describeTrial, listText, type TrialCourse, trialSubject, withFullStop } from './trial-words.ts';
+import { describeTrial, listText, type TrialSummary, trialSubject, withFullStop } from './trial-words.ts';
 
 type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
 
@@ -45,7 +45,7 @@ export async function trialStatusOf(
     if (before?.seq !== payload.seq) return trialStatusOf(parts, id);
     return { ok: true, value: ended === null ? null : endedStatus(parts, ended, payload) };
   }
-  const progress = runningCourse(parts);
+  const progress = runningTrialSummary(parts);
   if (progress === null) {
     const message = `not the leader: a trial of ${trialSubject(payload, trial)} is running, and only the leader knows how it stands`;
     return {
@@ -58,7 +58,10 @@ export async function trialStatusOf(
 }
 
 /** Null without a trial, and on a node that does not lead. */
-export function runningCourse({ system, clock }: Pick<TrialSources, 'system' | 'clock'>): TrialCourse | null {
+export function runningTrialSummary({
+  system,
+  clock,
+}: Pick<TrialSources, 'system' | 'clock'>): TrialSummary | null {
   const machine = trialMachineOf(system.supervisor.system);
   if (machine === undefined || !machine.matches('running')) return null;
   const { reason, refusal, judgement } = machine.context;
@@ -97,7 +100,7 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
     );
     return [{ text, mood: abort.hasFailed ? 'bad' : 'good', ...about }];
   }
-  const progress = runningCourse(parts);
+  const progress = runningTrialSummary(parts);
   if (progress !== null) {
     const mood = progress.state === 'paused' ? 'bad' : 'working';
     const planned = { ...progress, ...plannedProgress(parts, trial) };
@@ -115,7 +118,7 @@ function statusOf(
   { store }: TrialSources,
   payload: Payload,
   trial: Trial,
-  progress: TrialCourse,
+  progress: TrialSummary,
   members: TrialStatus['members'],
 ) {
   const { trial: _trial, ...withoutTrial } = payload;
@@ -222,7 +225,7 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
   // The message of a version is kept by the leader that published it.
   const ofAbort = entry.message ?? (entry.actor === null ? null : abortedWithoutReason);
   const reason = entry.changes.length > 1 ? abortedByChange : ofAbort;
-  const progress: TrialCourse = isPromoted
+  const progress: TrialSummary = isPromoted
     ? { state: 'promoted', verdict: isByItself ? 'passed' : null, reason: null, bake_left_secs: null }
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
   const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];

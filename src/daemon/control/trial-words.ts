@@ -4,7 +4,7 @@ import { ctlStep, nextSteps, run, say, setbacksMax, type Wording } from '../../p
 import type { Payload, Trial } from '../../protocol/types.ts';
 
 /** The fields of a trial's status that its sentence is made from. */
-export type TrialCourse = Pick<
+export type TrialSummary = Pick<
   TrialStatus,
   'state' | 'verdict' | 'reason' | 'bake_left_secs' | 'waves' | 'setbacks' | 'plan_lost'
 > &
@@ -37,7 +37,7 @@ export function describeTrial(
     setbacks = [],
     promotes = trial.promotes,
     plan_lost: isPlanLost,
-  }: TrialCourse,
+  }: TrialSummary,
   members: Members,
 ): Pick<TrialStatus, 'text' | 'next' | 'actions'> {
   const waveNumber = waves.findIndex((wave) => wave.state === 'current') + 1;

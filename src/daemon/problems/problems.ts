@@ -22,9 +22,9 @@ import { type ControlSources, completeSources } from '../control/control-sources
 import { signersProblems } from '../control/grove-signers.ts';
 import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
 import { receivedMsOf } from '../control/history-cache.ts';
-import { runningCourse } from '../control/trial-view.ts';
+import { runningTrialSummary } from '../control/trial-view.ts';
 import { trialSubject } from '../control/trial-words.ts';
-import { wayBackProblem } from '../way-back.ts';
+import { downgradeWindowProblem } from '../downgrade-window.ts';
 import { changesUndone } from './changes-undone.ts';
 import { clockProblems } from './clocks.ts';
 import { noLinks } from './reach.ts';
@@ -52,8 +52,8 @@ export function findProblems(given: ControlSources): readonly Problem[] {
   if (standing !== null && snapshot.matches('member') && !isListed(standing.members, parts.ownFingerprint))
     problems.push(problemOf('key-mismatch'));
   problems.push(...parts.partProblems());
-  const wayBack = wayBackProblem(parts);
-  if (wayBack !== null) problems.push(wayBack);
+  const downgradeWindow = downgradeWindowProblem(parts);
+  if (downgradeWindow !== null) problems.push(downgradeWindow);
   problems.push(...damage(parts));
   problems.push(...appProblems(parts));
   if (standing === null) return problems;
@@ -143,10 +143,12 @@ function isUnreadableSecret(parts: ControlSources, name: string): boolean {
 
 /** Files that differ. Apps that are repairing them or have failed are reported elsewhere. */
 function differing(rows: readonly AppRow[]): readonly Problem[] {
-  return rows.flatMap(({ definition: { name }, owed, lastError, filesState, difference }): Problem[] => {
-    if (filesState !== 'differs' || owed !== null || lastError !== null) return [];
-    return [problemOf('file-differs', { app: name, difference: difference ?? '' })];
-  });
+  return rows.flatMap(
+    ({ definition: { name }, owed: pendingRun, lastError, filesState, difference }): Problem[] => {
+      if (filesState !== 'differs' || pendingRun !== null || lastError !== null) return [];
+      return [problemOf('file-differs', { app: name, difference: difference ?? '' })];
+    },
+  );
 }
 
 function shared(rows: readonly AppRow[], { survey }: ControlSources['system']): readonly Problem[] {
@@ -217,7 +219,7 @@ function damage({ system, store }: ControlSources): readonly Problem[] {
 // g[impl trial.paused]
 /** On the leader: a trial that waits for an operator, while its members run other values than the rest. */
 export function pausedTrial(parts: ControlSources): readonly Problem[] {
-  const progress = runningCourse(parts);
+  const progress = runningTrialSummary(parts);
   const payload = currentPayload(parts);
   if (progress?.state !== 'paused' || payload?.trial === undefined) return [];
   return [

@@ -9,8 +9,12 @@ import { keptRecoveryKey } from '../control/kept-recovery-key.ts';
 import { leadingKeys } from '../control/next-leaders.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
-  const { standing, revoked, revocationVoices } = parts.system.supervisor.getSnapshot().context;
-  const replaced = revocationVoices.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
+  const {
+    standing,
+    revoked,
+    revocationVoices: revocationReporters,
+  } = parts.system.supervisor.getSnapshot().context;
+  const replaced = revocationReporters.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
   try {
     const leads = standing?.role === 'leader' && !revoked;
     return [

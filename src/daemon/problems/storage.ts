@@ -20,7 +20,7 @@ const membersMax = 10;
 // g[impl healing.told]
 export function storageProblems(parts: ControlSources): readonly Problem[] {
   const { system, store, clock } = parts;
-  const { standing, wayBack = null } = system.supervisor.getSnapshot().context;
+  const { standing, rejoinRoute = null } = system.supervisor.getSnapshot().context;
   const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
   const problems: Problem[] = [];
   if (damage !== null)
@@ -30,9 +30,9 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   if (access === 'unreadable')
     problems.push(problemOf('store-unreadable', { part: 'the database', error: unwritable ?? '' }));
   if (unrecorded !== undefined) problems.push(problemOf('record-unwritable', { error: unrecorded }));
-  if (wayBack?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
-  else if (wayBack !== null && unwritable === null)
-    problems.push(problemOf('version-lost', { seq: wayBack.confirmed.seq, hasGrove: standing !== null }));
+  if (rejoinRoute?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
+  else if (rejoinRoute !== null && unwritable === null)
+    problems.push(problemOf('version-lost', { seq: rejoinRoute.confirmed.seq, hasGrove: standing !== null }));
   // Nothing below can be read from a damaged database.
   if (damage !== null) return problems;
 

@@ -171,7 +171,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     ...linkFacts,
     ...plain('degraded', 'restarts', 'failure', 'accepting', 'appsWait', 'unwritable'),
     book: 'hidden',
-    wayBack: 'hidden',
+    rejoinRoute: 'hidden',
     leaving: fields({ ...plain('requestId'), actor: requestActor }),
     changing: fields({ next: nextGrove, refusal: reason }),
     publishing: each('plain'),

@@ -17,7 +17,7 @@ export interface Inspectable {
 }
 
 /** Called synchronously for every entry, so it must be fast. */
-export type Witness = (actor: InspectedActor, event: InspectionEvent) => void;
+export type InspectionObserver = (actor: InspectedActor, event: InspectionEvent) => void;
 
 export class FlightRecorder {
   /** The number the next entry gets; entries are numbered from 0. */
@@ -27,7 +27,7 @@ export class FlightRecorder {
   readonly #ring: (Entry | undefined)[] = [];
   readonly #clock: Clock;
   readonly #noted: () => void;
-  readonly #witness: Witness;
+  readonly #observer: InspectionObserver;
   readonly #subscription: { unsubscribe(): void };
   /** The transitions of unfinished steps. Other actors may take steps before the snapshot that ends one. */
   readonly #stepping = new WeakMap<object, InspectedTransition[]>();
@@ -39,12 +39,12 @@ export class FlightRecorder {
   constructor(
     root: Inspectable,
     clock: Clock,
-    witness: Witness,
+    observer: InspectionObserver,
     noted: () => void,
     failed: (error: unknown) => void,
   ) {
     this.#clock = clock;
-    this.#witness = witness;
+    this.#observer = observer;
     this.#noted = noted;
     // It runs inside the actors' own steps: a mistake here must end the watching, not the actor.
     this.#subscription = root.system.inspect((event) => {
@@ -107,7 +107,7 @@ export class FlightRecorder {
 
   #take(inspected: InspectionEvent): void {
     const actor = inspected.actorRef as unknown as InspectedActor;
-    this.#witness(actor, inspected);
+    this.#observer(actor, inspected);
     switch (inspected.type) {
       case '@xstate.event':
         this.#takeEvent(actor, inspected);

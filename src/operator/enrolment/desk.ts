@@ -139,9 +139,9 @@ export class EnrolmentDesk {
   /** Whether this key passes the trust gate. A member does, because the answer to its first request may have been lost. */
   admits(fingerprint: string): boolean {
     const nowMs = this.#options.now();
-    const standing = this.#ends.tokens().filter(({ withdrawnAt }) => withdrawnAt === null);
+    const activeTokens = this.#ends.tokens().filter(({ withdrawnAt }) => withdrawnAt === null);
     return (
-      standing.some((token) => opensGate(this.#useOf(token), nowMs)) ||
+      activeTokens.some((token) => opensGate(this.#useOf(token), nowMs)) ||
       this.#labelOf(fingerprint) !== undefined
     );
   }

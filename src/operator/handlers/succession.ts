@@ -11,7 +11,7 @@ import {
   refuseField,
   type StartingPoint,
   signerOfSeed,
-  standing,
+  unacceptedGuards,
   unknownParts,
 } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
@@ -45,7 +45,7 @@ export const successionMethods = [
     async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
       if (from !== undefined && recovery === undefined)
         return refuseField('from', 'only together with the recovery key');
-      const outdated = standing(options, [leftByNewLeader(call)]);
+      const outdated = unacceptedGuards(options, [leftByNewLeader(call)]);
       if (outdated !== null) return outdated;
       const wanted: Change = {
         kind: 'take-over',

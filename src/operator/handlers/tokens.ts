@@ -12,7 +12,7 @@ import {
   parseAppSigners,
   refuseField,
   roomOf,
-  standing,
+  unacceptedGuards,
   usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
@@ -104,7 +104,7 @@ async function checkGroups(
   if (named.length === 0 || !held.ok) return { ok: true, value: { groups: named, notes: [] } };
   const groups = new Names(held.value).spellGroups(named);
   const changes = groups.map((group) => ({ change: 'group-added' as const, group }));
-  const refusal = standing(accepting, [
+  const refusal = unacceptedGuards(accepting, [
     newcomerProblem(held.value, groups),
     refuseOlder(older, held.value, changes),
   ]);

@@ -16,7 +16,7 @@ import {
   plainValue,
   refusalOf,
   secretsOf,
-  standing,
+  unacceptedGuards,
 } from '../../protocol/index.ts';
 import type { Change, Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import {
@@ -247,7 +247,7 @@ function foresee(
   accepting: Accepting,
   objections: Objections,
 ): Result<Refusal | null, Refusal> {
-  const refused = standing(accepting, [...objections, ...control.objections(wanted, after)]);
+  const refused = unacceptedGuards(accepting, [...objections, ...control.objections(wanted, after)]);
   if (refused === null) return { ok: true, value: null };
   return guardsOf(refused.reason).every(isNoteInPreview) ? { ok: true, value: refused.reason } : refused;
 }

@@ -75,14 +75,14 @@ export function listGroups(payload: Payload): readonly GroupStatus[] {
 export function listValues(payload: Payload, name?: string): readonly ValueStatus[] {
   const isAsked = (place: Place) => name === undefined || place.name === name;
   const countOf = holdersOf(payload);
-  const standing = allValues(payload).filter(isAsked);
+  const currentValues = allValues(payload).filter(isAsked);
   const tried = (payload.trial?.set ?? []).filter(isAsked).map((value) => ({ ...value, isTried: true }));
-  const rows = [...standing, ...tried].map((value): ValueStatus => {
+  const rows = [...currentValues, ...tried].map((value): ValueStatus => {
     const secret = isSealed(value) ? { secret: true as const } : {};
     return { ...showValue(payload, value), ...secret, members_count: countOf(value) };
   });
   const leaving = new Set((payload.trial?.unset ?? []).map(placeKey));
-  const unset = standing
+  const unset = currentValues
     .filter((value) => leaving.has(placeKey(value)))
     .map((value): ValueStatus => {
       const members_count = holdersWithoutTrial(payload)(value) - countOf(value);

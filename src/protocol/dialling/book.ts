@@ -201,7 +201,7 @@ export function hasAnswered(row: Pick<BookRow, 'addresses'> | undefined): boolea
 
 // g[impl hint.marks]
 /** A mark is passed on only for an address that this node has proven. */
-export function isMarkTold(row: Pick<BookRow, 'addresses'> | undefined): boolean {
+export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boolean {
   return (
     row?.addresses.some(({ proven, reach }) => proven && (reach === 'dialled' || reach === 'marked')) === true
   );

@@ -4,7 +4,7 @@ import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
 import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits.ts';
 import type { PeerEntry } from '../types.ts';
 import { parseAddress } from './address.ts';
-import { type Book, type BookRow, isMarkTold, mayAnswer } from './book.ts';
+import { type Book, type BookRow, isMarkShared, mayAnswer } from './book.ts';
 import { isTellable } from './judge-hints.ts';
 import { parseNamedAddress } from './named-address.ts';
 
@@ -38,7 +38,7 @@ export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
     view.random,
   );
   const all = [...known.filter(isLinked), ...others];
-  const ranks = all.map((name) => [isMarkTold(book[name]), mayAnswer(book[name]), true].indexOf(true));
+  const ranks = all.map((name) => [isMarkShared(book[name]), mayAnswer(book[name]), true].indexOf(true));
   const ordered = [0, 1, 2].flatMap((rank) => all.filter((_, index) => ranks[index] === rank));
   return [entriesOf(view, [own.fingerprint, ...ordered]), random];
 }
@@ -80,7 +80,10 @@ function entryOf(
   if (addresses.length + names.length === 0 && !(isOurs && own.says !== undefined)) return null;
   const says = isOurs
     ? own.says
-    : { ...(isMarkTold(row) && { dialled: true as const }), ...(row?.metered && { metered: true as const }) };
+    : {
+        ...(isMarkShared(row) && { dialled: true as const }),
+        ...(row?.metered && { metered: true as const }),
+      };
   return { fingerprint, addresses, ...(names.length === 0 ? {} : { names }), last_seen: lastSeen, ...says };
 }
 

@@ -51,7 +51,7 @@ export const failedDialsSavedMax = 5;
 /** A new address is dialled until the allowance is overdrawn by this much. */
 export const failedDialsAdvanceMax = 3;
 /** Larger debts are forgiven: they come from dials that needed no allowance. */
-export const failedDialsOwedMax = 16;
+export const failedDialsDebtMax = 16;
 /** A node without a link retries this many of the members that answered last, and keeps a dial free for each. */
 export const lastReachedMax = 2;
 /** A member that lost its hub waits at random up to this long for each member of the grove, so that a hub gets 200 handshakes a second. */

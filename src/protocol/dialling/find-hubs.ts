@@ -4,7 +4,7 @@
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
-import { type Book, type BookRow, hasReach, isMarkTold, mayAnswer } from './book.ts';
+import { type Book, type BookRow, hasReach, isMarkShared, mayAnswer } from './book.ts';
 import { parseNamedAddress } from './named-address.ts';
 import type { DialTarget } from './plan-round.ts';
 
@@ -31,7 +31,7 @@ export function isHub({ book, linked }: HubView): boolean {
 export function nextProbe(view: HubView, among: readonly string[]): DialTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
     const row = view.book[fingerprint];
-    const isDue = row?.direction === 'inbound' && !row.isProbed && !row.metered && !isMarkTold(row);
+    const isDue = row?.direction === 'inbound' && !row.isProbed && !row.metered && !isMarkShared(row);
     return isDue ? [{ fingerprint, row }] : [];
   });
   const dueAt = (addressOf: typeof ownAddressOf) =>

@@ -10,7 +10,7 @@ import { type Address, formatAddress, parseAddress } from './address.ts';
 import type { Book } from './book.ts';
 import { normalisePeerAddress } from './named-address.ts';
 
-export interface HintCircumstances {
+export interface HintContext {
   readonly own: string;
   /** The sender. */
   readonly from: string;
@@ -35,8 +35,8 @@ export interface JudgedHints {
 }
 
 // g[impl hint.members] g[impl hint.addresses] g[impl hint.flood]
-export function judgeHints(entries: readonly PeerEntry[], circumstances: HintCircumstances): JudgedHints {
-  const { own, members, book, addressesLeft } = circumstances;
+export function judgeHints(entries: readonly PeerEntry[], hintContext: HintContext): JudgedHints {
+  const { own, members, book, addressesLeft } = hintContext;
   const accepted = new Map<string, string[]>();
   let looked = 0;
   let refused = Math.max(0, entries.length - peersEntriesMax);
@@ -48,7 +48,7 @@ export function judgeHints(entries: readonly PeerEntry[], circumstances: HintCir
       continue;
     }
     // g[impl hint.names]
-    const names = entry.fingerprint === circumstances.from ? (entry.names ?? []) : [];
+    const names = entry.fingerprint === hintContext.from ? (entry.names ?? []) : [];
     const considered = (names.length === 0 ? entry.addresses : [...names, ...entry.addresses]).slice(
       0,
       Math.min(names.length + addressesPerPeerMax, addressesLeft - looked),
@@ -58,9 +58,7 @@ export function judgeHints(entries: readonly PeerEntry[], circumstances: HintCir
     refused += names.length + entry.addresses.length - considered.length;
     if (fresh.length === 0) continue;
     const usable = fresh.flatMap((text) =>
-      names.includes(text)
-        ? (usableName(text, circumstances) ?? [])
-        : (usableHint(text, circumstances) ?? []),
+      names.includes(text) ? (usableName(text, hintContext) ?? []) : (usableHint(text, hintContext) ?? []),
     );
     refused += fresh.length - usable.length;
     if (usable.length === 0) continue;
@@ -81,14 +79,14 @@ export function isTellable(address: Address, listensOnLoopback: boolean): boolea
 }
 
 /** The canonical text of a hint that could be dialled, or null. */
-function usableHint(text: string, circumstances: HintCircumstances): string | null {
+function usableHint(text: string, hintContext: HintContext): string | null {
   const address = parseAddress(text);
-  if (address === null || !isTellable(address, circumstances.listensOnLoopback)) return null;
+  if (address === null || !isTellable(address, hintContext.listensOnLoopback)) return null;
   const canonical = formatAddress(address);
-  return circumstances.ownAddresses.includes(canonical) ? null : canonical;
+  return hintContext.ownAddresses.includes(canonical) ? null : canonical;
 }
 
-function usableName(text: string, { ownAddresses }: HintCircumstances): string | null {
+function usableName(text: string, { ownAddresses }: HintContext): string | null {
   const name = normalisePeerAddress(text);
   return name === null || ownAddresses.includes(name) ? null : name;
 }

@@ -93,7 +93,7 @@ function leaveRoom(
 }
 
 /** Dials for these members at once, regardless of other dials. */
-export function planTold(view: DialView, fingerprints: readonly string[]): DialPlan {
+export function planImmediateDials(view: DialView, fingerprints: readonly string[]): DialPlan {
   const { dials, unverifiedLeft } = withTargets(fingerprints, view, { count: dialsMax, trading: false });
   return { dials, retire: [], more: fingerprints.length > dials.length, unverifiedLeft, random: view.random };
 }

@@ -896,7 +896,7 @@ class Turn {
    * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a graft,
    * or in answer to a hello that followed the announcement.
    */
-  #shouldSend(link: TreeLink, occasion: 'verified' | 'greeting' | 'hello'): boolean {
+  #shouldSend(link: TreeLink, trigger: 'verified' | 'greeting' | 'hello'): boolean {
     const { version, lineBytes, patch } = this.state.newest;
     const { theirs, sent, announced } = link;
     if (version.seq === 0 || isLater(theirs, version) || sameVersion(version, theirs)) return false;
@@ -905,16 +905,16 @@ class Turn {
     // g[impl gossip.fork]
     if (!isLater(version, theirs)) return true;
     // g[impl gossip.joiner]
-    if (theirs.seq === 0 && occasion !== 'verified') return true;
+    if (theirs.seq === 0 && trigger !== 'verified') return true;
     if (link.lacksPush) return true;
     if (link.theyWant !== 'version') return false;
     // g[impl gossip.announce-first]
-    const isPatchFirst = occasion === 'verified' && isFirstToHave(this.state);
+    const isPatchFirst = trigger === 'verified' && isFirstToHave(this.state);
     const isPatched = isPatchFirst && patch !== null && patch.base === this.#baseFor(link, version)?.hash;
     if ((isPatched ? patch.lineBytes : lineBytes) <= this.state.announceFirstBytes) return true;
-    if (occasion === 'hello') return link.grafted || (announced !== null && isLater(announced, theirs));
+    if (trigger === 'hello') return link.grafted || (announced !== null && isLater(announced, theirs));
     // g[impl gossip.branch]
-    return occasion === 'verified' && (sent !== null || link.grafted);
+    return trigger === 'verified' && (sent !== null || link.grafted);
   }
 
   #isBehind({ theirs }: TreeLink): boolean {

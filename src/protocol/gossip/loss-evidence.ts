@@ -11,7 +11,7 @@ import { reportLostMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import type { Report } from '../types.ts';
 import { judgeBoot } from '../wire/judge-boot.ts';
-import { earlierLosses, type LostLink, lostLinksOf, markTold, travelMsMax } from './member-losses.ts';
+import { earlierLosses, type LostLink, lostLinksOf, markReported, travelMsMax } from './member-losses.ts';
 import { informedLinks, nearestOf, nextHopOf } from './next-hop.ts';
 import {
   type EndedProcess,
@@ -66,7 +66,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   /** A hub can lose more members than one report holds. Returns whether losses remain for another report. */
   markReported({ lost }: Report): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
-    this.facts.lost = markTold(this.facts.lost, lost);
+    this.facts.lost = markReported(this.facts.lost, lost);
     return !isLeading(this.facts) && !this.facts.lost.every(({ isTold }) => isTold);
   }
 

@@ -101,7 +101,7 @@ export function lossesToTell(lost: readonly LostLink[]): readonly LostLink[] {
   );
 }
 
-export function markTold(lost: readonly LostLink[], reported: Report['lost']): readonly LostLink[] {
+export function markReported(lost: readonly LostLink[], reported: Report['lost']): readonly LostLink[] {
   return lost.map((link) => (reported.some(({ fp }) => fp === link.fp) ? { ...link, isTold: true } : link));
 }
 

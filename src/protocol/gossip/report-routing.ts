@@ -442,8 +442,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 function isUrgent(report: Report, earlier: Report): boolean {
   if (allowsBrief(earlier) && !allowsBrief(report)) return true;
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
-  const told = dismissedIn(earlier);
-  return keyPlaceOf(report) !== keyPlaceOf(earlier) || dismissedIn(report).some((id) => !told.includes(id));
+  const reported = dismissedIn(earlier);
+  return (
+    keyPlaceOf(report) !== keyPlaceOf(earlier) || dismissedIn(report).some((id) => !reported.includes(id))
+  );
 }
 
 /** As many reports as fit one line; the first always does. */

@@ -25,10 +25,10 @@ import {
 } from './wording.ts';
 
 /** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
-export type Gravity = 'grave' | 'warning' | 'advice';
+export type Severity = 'grave' | 'warning' | 'advice';
 
 export interface ProblemEntry {
-  readonly gravity: Gravity;
+  readonly gravity: Severity;
   readonly title: string;
   /** The message on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;

@@ -1,5 +1,5 @@
 /** Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members report. */
-import { type Gravity, type ProblemEntry, problemTable } from './problem-table.ts';
+import { type ProblemEntry, problemTable, type Severity } from './problem-table.ts';
 import type { Action, Wording } from './wording.ts';
 
 type Table = typeof problemTable;
@@ -13,7 +13,7 @@ export type Described<Code> = {
   readonly code: Code;
   /** In plain words, with the next steps. */
   readonly message: string;
-  readonly gravity?: Gravity;
+  readonly gravity?: Severity;
   readonly title?: string;
   /** The commands of `message`. */
   readonly actions?: readonly Action[];

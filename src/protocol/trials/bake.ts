@@ -11,7 +11,7 @@
 import type { Trial } from '../types.ts';
 
 /** What the leader knows of one member of the trial at one moment. */
-export interface Sighting {
+export interface MemberObservation {
   readonly fingerprint: string;
   readonly isWell: boolean;
   readonly isSilent: boolean;
@@ -31,7 +31,7 @@ export interface Setback {
   readonly cause: 'failed-check' | 'failed-prepare' | 'deferral' | 'restart';
 }
 
-interface MemberClock extends Pick<Sighting, 'tries' | 'process'> {
+interface MemberClock extends Pick<MemberObservation, 'tries' | 'process'> {
   /** The time that was left when the clock last started or stopped. */
   readonly leftMs: number;
   /** Null while the clock is stopped. */
@@ -72,19 +72,19 @@ export function setbackSpanMs(bakeMs: number): number {
 export function advanceBake(
   earlier: Bake | null,
   { id, since, bake_secs }: Trial,
-  sightings: readonly Sighting[],
+  observations: readonly MemberObservation[],
   nowMs: number,
 ): Bake {
   const known = earlier?.id === id ? earlier.clocks : undefined;
   const ofWave = earlier?.id === id && earlier.since === since ? earlier : null;
   const isNew = (fingerprint: string) =>
     since === id || known?.has(fingerprint) === false || ofWave?.clocks.get(fingerprint)?.isNew === true;
-  const setbacks = sightings.flatMap((seen) =>
+  const setbacks = observations.flatMap((seen) =>
     setbacksOf(seen, known?.get(seen.fingerprint), isNew(seen.fingerprint)),
   );
   const goesOn = ofWave !== null && setbacks.length === 0;
   const bakeMs = bake_secs * 1_000;
-  const clockOf = ({ fingerprint, isWell, isSilent, tries, process }: Sighting): MemberClock => {
+  const clockOf = ({ fingerprint, isWell, isSilent, tries, process }: MemberObservation): MemberClock => {
     const before = known?.get(fingerprint);
     // A member that has changed its group, or got an app, is no evidence yet for the values that it runs now.
     const time = goesOn && before?.tries === tries ? before : { leftMs: bakeMs, runsSinceMs: null };
@@ -105,7 +105,7 @@ export function advanceBake(
     id,
     since,
     earliestEndMs: goesOn ? ofWave.earliestEndMs : nowMs + bakeMs,
-    clocks: new Map(sightings.map((seen) => [seen.fingerprint, clockOf(seen)])),
+    clocks: new Map(observations.map((seen) => [seen.fingerprint, clockOf(seen)])),
     setbacks: [...(ofWave?.setbacks ?? []), ...setbacks].slice(0, setbacksMax),
   };
 }
@@ -115,7 +115,7 @@ export function advanceBake(
  * exception is the first run on a new member, which often fails before that report.
  */
 function setbacksOf(
-  { fingerprint, tries, process }: Sighting,
+  { fingerprint, tries, process }: MemberObservation,
   before: MemberClock | undefined,
   isNew: boolean,
 ): readonly Setback[] {
@@ -134,7 +134,7 @@ function setbacksOf(
   ];
 }
 
-function isRestart(before: Sighting['process'], now: Sighting['process']): boolean {
+function isRestart(before: MemberObservation['process'], now: MemberObservation['process']): boolean {
   return before !== null && now !== null && before.boot !== now.boot;
 }
 

@@ -37,7 +37,7 @@ export type Tester = JudgedMember & Said & Finding;
 /** A member that has not answered a publish for this long is silent. */
 export const trialAnswerMs = 2 * answerWithinMs;
 /** An app may wait this much longer than its `rest`, `spread` and `within` say: for its commands, and for a key. */
-export const trialPatienceMs = 15 * 60_000;
+export const trialTimeoutMs = 15 * 60_000;
 
 /** The number of the payload that a report has to name, or exceed, to confirm the trial now. */
 export function questionOf({
@@ -109,7 +109,7 @@ function judgeOne(
   const waitedMs = nowMs - Math.max(askedMs, heard.sinceMs);
   const waits = (
     text: string,
-    patienceMs = trialPatienceMs + detailsOf(report).takesSeconds * 1_000,
+    patienceMs = trialTimeoutMs + detailsOf(report).takesSeconds * 1_000,
   ): Finding => ({
     state: 'waiting',
     text,

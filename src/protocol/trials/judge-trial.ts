@@ -24,7 +24,14 @@ import type { FollowedBy } from '../levels/assigned-apps.ts';
 import { describePlaces } from '../levels/level-rules.ts';
 import { placeKey } from '../levels/places.ts';
 import type { Payload, Place, Trial, Widening } from '../types.ts';
-import { advanceBake, type Bake, type BakeProgress, progressOf, type Sighting, setbacksMax } from './bake.ts';
+import {
+  advanceBake,
+  type Bake,
+  type BakeProgress,
+  type MemberObservation,
+  progressOf,
+  setbacksMax,
+} from './bake.ts';
 import {
   type ChangedPlaces,
   coverageOf,
@@ -42,7 +49,7 @@ export {
   type TrialMember,
   type TrialMemberState,
   trialAnswerMs,
-  trialPatienceMs,
+  trialTimeoutMs,
 } from './judge-tester.ts';
 
 export interface TrialJudgement {
@@ -99,7 +106,7 @@ export function judgeWatchedTrial(
   const bake = advanceBake(
     earlier,
     trial,
-    testers.map((tester) => sightingOf(tester, changed)),
+    testers.map((tester) => observationOf(tester, changed)),
     nowMs,
   );
   const facts = { ...watched, changed, testers, bake };
@@ -225,7 +232,7 @@ function answerOf(facts: Facts): Outcome {
   );
 }
 
-function sightingOf(tester: Tester, changed: ChangedPlaces): Sighting {
+function observationOf(tester: Tester, changed: ChangedPlaces): MemberObservation {
   const { fp: fingerprint, state, report, apps } = tester;
   // Version 0.2.0 reports only the failures since the last check that passed.
   const inRow = apps?.trouble?.code === 'health-failing' ? (apps.trouble.count ?? 1) : 0;

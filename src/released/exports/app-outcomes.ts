@@ -2,7 +2,7 @@
 
 import { cancelledDetail, undoing } from '../../apps/rules/app-outcomes.ts';
 import type { AppFacts, AppFailure, PhaseChange } from '../../apps/rules/app-phase.ts';
-import { isGoingBack, settledPhase, stopped } from '../../apps/rules/app-phase.ts';
+import { isRollingBack, settledPhase, stopped } from '../../apps/rules/app-phase.ts';
 
 /** The probes have passed for long enough, or the tried values were promoted. */
 export function afterProbationPassed({ phase, triedParams }: AppFacts): PhaseChange {
@@ -23,5 +23,5 @@ export function afterProbationFailed(app: AppFacts, cause: AppFailure, isCancell
 /** The node died repeatedly during one run, so the app is stopped. An undo or a repair goes on, because it restores the last good state. */
 export function afterDeadlyRun({ phase }: AppFacts, why: string): PhaseChange {
   const failure = { step: null, message: why, exitCode: null };
-  return { phase: isGoingBack(phase) || phase.is === 'repairing' ? phase : stopped(phase, why), failure };
+  return { phase: isRollingBack(phase) || phase.is === 'repairing' ? phase : stopped(phase, why), failure };
 }

@@ -8,7 +8,7 @@ import { type AppCourse, courseOfTimedPhase } from '../app-course.ts';
 /** The last good values of an app without a copy of them in `lastGood`; null when there are none that its definition can use. */
 export function goodValues({ definition, values }: HeldApp, { hasGoodValues }: AppRow): AppValues | null {
   const delivered = Object.fromEntries(
-    Object.entries(values).map(([name, { toldValue }]) => [name, { value: toldValue }]),
+    Object.entries(values).map(([name, { toldValue: appliedValue }]) => [name, { value: appliedValue }]),
   );
   return hasGoodValues && missingValues(definition, delivered).length === 0
     ? effectiveValues(definition, delivered)

@@ -1,11 +1,11 @@
 /** Released exports of `src/daemon/control/mapping-views.ts`, which Grove no longer uses. */
 
 import { appStatus } from '../../apps/rules/index.ts';
-import type { AppStanding } from '../../daemon/control/mapping-views.ts';
+import type { MappedApp } from '../../daemon/control/mapping-views.ts';
 import { stateOfMapping } from '../../daemon/control/mapping-views.ts';
 import type { MappingRow } from '../../ports/index.ts';
 
-type ReleasedStanding = Omit<AppStanding, 'untold'> & {
+type ReleasedMappedApp = Omit<MappedApp, 'undelivered'> & {
   readonly runs: boolean;
   readonly isUndone?: boolean;
   readonly isHeld?: boolean;
@@ -14,15 +14,15 @@ type ReleasedStanding = Omit<AppStanding, 'untold'> & {
 /** @deprecated An export of version 0.2.0, whose callers pass the signs of the app. */
 export function mappingState(
   mapping: MappingRow,
-  standing: ReleasedStanding | null,
+  mappedApp: ReleasedMappedApp | null,
 ): ReturnType<typeof stateOfMapping> {
-  if (standing === null) return stateOfMapping(mapping, null);
-  const { runs: isUnderWay, isUndone, isHeld = false, lastError } = standing;
+  if (mappedApp === null) return stateOfMapping(mapping, null);
+  const { runs: isUnderWay, isUndone, isHeld = false, lastError } = mappedApp;
   const code = isUndone ? 'app-rolled-back' : 'app-failing';
   const status = appStatus({
     isUnderWay,
     isHeld,
     failure: isUndone || lastError !== null ? { code } : undefined,
   });
-  return stateOfMapping(mapping, { ...standing, untold: status.mapping });
+  return stateOfMapping(mapping, { ...mappedApp, undelivered: status.mapping });
 }

@@ -5,8 +5,8 @@
  */
 
 import type { AppRow, MappingRow } from '../../ports/index.ts';
-import { isWrongValue } from '../plan/app-deeds.ts';
-import { serviceApp } from '../plan/service-deeds.ts';
+import { isWrongValue } from '../plan/app-instructions.ts';
+import { serviceApp } from '../plan/service-instructions.ts';
 import type { ParamValues } from '../world/programs.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';

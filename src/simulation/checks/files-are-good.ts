@@ -3,7 +3,7 @@
  * same value, and that value was not refused or undone. It holds while the node is dead too.
  */
 import { isUnderWay } from '../../apps/rules/index.ts';
-import { guardedFilesOf, isWrongValue } from '../plan/app-deeds.ts';
+import { guardedFilesOf, isWrongValue } from '../plan/app-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 

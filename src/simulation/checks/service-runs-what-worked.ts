@@ -3,8 +3,8 @@
  * passed its health check there and was not aborted. It judges by the service and its files, not by what the node believes.
  */
 import { isUnderWay } from '../../apps/rules/index.ts';
-import { isWrongValue } from '../plan/app-deeds.ts';
-import { serviceApp, serviceFiles, serviceOf } from '../plan/service-deeds.ts';
+import { isWrongValue } from '../plan/app-instructions.ts';
+import { serviceApp, serviceFiles, serviceOf } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { trialBookOf } from './trial-book.ts';

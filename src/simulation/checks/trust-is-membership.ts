@@ -37,10 +37,13 @@ export function trustIsMembership(): Check {
 
 const nobody: readonly string[] = [];
 
-function trustedBy(state: string, { standing, revoked, companions }: Context): readonly string[] {
+function trustedBy(
+  state: string,
+  { standing, revoked, companions: formerMembers }: Context,
+): readonly string[] {
   if (state === 'member' && !revoked) return standing?.members ?? nobody;
   // A node removed from a grove with standbys accepts its former fellow members, any other revoked one the leader.
-  return state === 'revoked' && standing !== null ? [standing.leaderFingerprint] : companions;
+  return state === 'revoked' && standing !== null ? [standing.leaderFingerprint] : formerMembers;
 }
 
 function isSameList(some: readonly string[], others: readonly string[]): boolean {

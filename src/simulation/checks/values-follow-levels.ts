@@ -5,8 +5,8 @@
 
 import { allReturnedReaders, isSealed } from '../../protocol/index.ts';
 import type { Param, Payload, Value } from '../../protocol/types.ts';
-import { isWrongValue } from '../plan/app-deeds.ts';
-import { serviceApp } from '../plan/service-deeds.ts';
+import { isWrongValue } from '../plan/app-instructions.ts';
+import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, Finding, World } from '../world/world.ts';
 import {

@@ -6,7 +6,7 @@
  */
 import { verdictsOf } from '../../../actors/index.ts';
 import type { GroveVerdicts } from '../../protocol/index.ts';
-import { serviceOf } from '../plan/service-deeds.ts';
+import { serviceOf } from '../plan/service-instructions.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';

@@ -5,13 +5,13 @@
 
 import type { StoreDamage } from '../world/damaged-store.ts';
 import type { CrashPoint } from '../world/simulated-disk.ts';
-import type { HubDeed } from './hub-deeds.ts';
-import type { LevelDeed } from './level-deeds.ts';
-import type { MachineDeed } from './machine-deeds.ts';
-import type { RescueDeed } from './rescue-deeds.ts';
-import type { SecretDeed } from './secret-deeds.ts';
-import type { ServiceDeed } from './service-deeds.ts';
-import type { SignerDeed } from './signer-deeds.ts';
+import type { HubInstruction } from './hub-instructions.ts';
+import type { LevelInstruction } from './level-instructions.ts';
+import type { MachineInstruction } from './machine-instructions.ts';
+import type { RescueInstruction } from './rescue-instructions.ts';
+import type { SecretInstruction } from './secret-instructions.ts';
+import type { ServiceInstruction } from './service-instructions.ts';
+import type { SignerInstruction } from './signer-instructions.ts';
 
 /** How a lying member breaks the protocol. */
 export type Lie =
@@ -64,7 +64,7 @@ export const memberLies = [
 
 export const lies = [...memberLies, 'fork', 'understate', 'extend'] as const satisfies readonly Lie[];
 
-export type Deed =
+export type Instruction =
   /** The leader sets a param. */
   | {
       readonly do: 'publish';
@@ -76,13 +76,13 @@ export type Deed =
       readonly heardWithinMs?: number;
     }
   | { readonly do: 'unset'; readonly name: string }
-  | SecretDeed
-  | LevelDeed
-  | RescueDeed
-  | HubDeed
-  | ServiceDeed
-  | MachineDeed
-  | SignerDeed
+  | SecretInstruction
+  | LevelInstruction
+  | RescueInstruction
+  | HubInstruction
+  | ServiceInstruction
+  | MachineInstruction
+  | SignerInstruction
   | { readonly do: 'invite'; readonly node: number }
   /** `by`: another node than the newest leader, which may believe that it leads. */
   | { readonly do: 'revoke'; readonly node: number; readonly by?: number }
@@ -134,11 +134,11 @@ export type Deed =
   | { readonly do: 'damage-store'; readonly node: number; readonly how: StoreDamage }
   | { readonly do: 'lie'; readonly node: number; readonly how: Lie }
   | { readonly do: 'strict-window'; readonly node: number; readonly on: boolean }
-  | TokenDeed
-  | AppDeed;
+  | TokenInstruction
+  | AppInstruction;
 
 /** What is done with an enrolment token. `token` is its name in the plan. */
-export type TokenDeed =
+export type TokenInstruction =
   /** The leader makes a token: by default for one machine and five minutes. */
   | { readonly do: 'token'; readonly token: string; readonly uses?: number; readonly seconds?: number }
   | { readonly do: 'withdraw-token'; readonly token: string }
@@ -146,7 +146,7 @@ export type TokenDeed =
   | { readonly do: 'enrol'; readonly token: string; readonly node: number };
 
 /** What an operator does with an app, and how the app's commands behave. */
-export type AppDeed =
+export type AppInstruction =
   /**
    * An app with these params and an `on_change` command. `installs`: it also has an `install` command, which runs
    * first. `confirms`: it writes `greeting` into two files, its check fails for a value that begins with `refused`, and its
@@ -172,13 +172,13 @@ export type AppDeed =
    */
   | (OfApp<'commands'> & { readonly ms?: number; readonly fails?: number; readonly hangs?: boolean });
 
-interface OfApp<Deed extends string> {
-  readonly do: Deed;
+interface OfApp<Instruction extends string> {
+  readonly do: Instruction;
   readonly node: number;
   readonly app: string;
 }
 
-export type Action = Deed & {
+export type Action = Instruction & {
   /** Milliseconds after the grove has settled. */
   readonly at: number;
 };

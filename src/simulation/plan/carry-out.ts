@@ -11,16 +11,16 @@ import type { CrashPoint } from '../world/simulated-disk.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import type { Action } from './action.ts';
-import { carryOutOnApp } from './app-deeds.ts';
-import { carryOutOnHub } from './hub-deeds.ts';
-import { carryOutOnLevels } from './level-deeds.ts';
+import { carryOutOnApp } from './app-instructions.ts';
+import { carryOutOnHub } from './hub-instructions.ts';
+import { carryOutOnLevels } from './level-instructions.ts';
 import { lyingOf } from './lies.ts';
-import { carryOutOnMachine } from './machine-deeds.ts';
-import { carryOutRescue } from './rescue-deeds.ts';
-import { setSecret } from './secret-deeds.ts';
-import { carryOutOnService } from './service-deeds.ts';
-import { setSigners } from './signer-deeds.ts';
-import { carryOutOnToken, endRestoredTokens } from './token-deeds.ts';
+import { carryOutOnMachine } from './machine-instructions.ts';
+import { carryOutRescue } from './rescue-instructions.ts';
+import { setSecret } from './secret-instructions.ts';
+import { carryOutOnService } from './service-instructions.ts';
+import { setSigners } from './signer-instructions.ts';
+import { carryOutOnToken, endRestoredTokens } from './token-instructions.ts';
 
 /** Disk backups and other state while a plan runs. */
 export interface PlanState {

@@ -1,5 +1,5 @@
 /** Plans, and how they are played. */
-export { type Action, type Deed, type Lie, memberLies, type Plan } from './action.ts';
+export { type Action, type Instruction, type Lie, memberLies, type Plan } from './action.ts';
 export { parsePlan } from './plan-schema.ts';
 export { healMsMax, type Phase, type Played, type PlayOptions, play } from './play.ts';
 export { type Shrunk, shrink } from './shrink.ts';

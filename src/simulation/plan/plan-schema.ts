@@ -5,12 +5,12 @@ import { isName } from '../../protocol/index.ts';
 import { storeDamages } from '../world/damaged-store.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
-import { hubSchemas } from './hub-deeds.ts';
-import { levelSchemas } from './level-deeds.ts';
-import { machineSchemas } from './machine-deeds.ts';
-import { rescueSchemas } from './rescue-deeds.ts';
-import { serviceSchemas } from './service-deeds.ts';
-import { signerSchema } from './signer-deeds.ts';
+import { hubSchemas } from './hub-instructions.ts';
+import { levelSchemas } from './level-instructions.ts';
+import { machineSchemas } from './machine-instructions.ts';
+import { rescueSchemas } from './rescue-instructions.ts';
+import { serviceSchemas } from './service-instructions.ts';
+import { signerSchema } from './signer-instructions.ts';
 
 /** Actions of one plan. */
 const actionsMax = 100_000;
@@ -33,12 +33,15 @@ function action<Shape extends z.ZodRawShape>(shape: Shape) {
 /** A param's or an app's. */
 const name = z.string().max(63).refine(isName, 'is no name of a param or an app');
 
-function ofApp<Deed extends string, Shape extends z.ZodRawShape>(deed: Deed, shape: Shape) {
-  return action({ do: z.literal(deed), node, app: name, ...shape });
+function ofApp<Instruction extends string, Shape extends z.ZodRawShape>(
+  instruction: Instruction,
+  shape: Shape,
+) {
+  return action({ do: z.literal(instruction), node, app: name, ...shape });
 }
 
-function ofNode<Deed extends string>(deed: Deed) {
-  return action({ do: z.literal(deed), node });
+function ofNode<Instruction extends string>(instruction: Instruction) {
+  return action({ do: z.literal(instruction), node });
 }
 
 const actionSchema = z.discriminatedUnion('do', [

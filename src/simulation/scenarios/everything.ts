@@ -1,6 +1,6 @@
 /** A scenario with every kind of fault, in random order. */
-import { type Action, type Deed, memberLies } from '../plan/index.ts';
-import { someSecret } from '../plan/secret-deeds.ts';
+import { type Action, type Instruction, memberLies } from '../plan/index.ts';
+import { someSecret } from '../plan/secret-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario, Script } from './scenario.ts';
 import { everybody, minute, publishes, second } from './steps.ts';
@@ -59,8 +59,10 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
   for (let index = 0; index < count; index += 1) {
     let time = random.between(0, withinMs);
     const isSuccession = changesLeaders && random.chance(0.25);
-    for (const deed of isSuccession ? someSuccession(random, nodes, liar) : someDeeds(random, nodes)) {
-      plan.push({ ...deed, at: time });
+    for (const instruction of isSuccession
+      ? someSuccession(random, nodes, liar)
+      : someInstructions(random, nodes)) {
+      plan.push({ ...instruction, at: time });
       time += random.pick(mix.pausesMs) ?? 0;
     }
   }
@@ -73,12 +75,12 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
 }
 
 /** One random fault or operator command, with the action that ends it later. */
-export function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] {
+export function someInstructions(random: SeededRandom, nodes: number): readonly Instruction[] {
   const node = random.below(nodes);
   const follower = 1 + random.below(nodes - 1);
   const some = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
   const others = everybody(nodes).filter((one) => !some.includes(one));
-  const kinds: readonly (() => readonly Deed[])[] = [
+  const kinds: readonly (() => readonly Instruction[])[] = [
     () => [
       { do: 'crash', node },
       { do: 'start', node },
@@ -88,7 +90,7 @@ export function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] 
       { do: 'start', node },
     ],
     () => [crashSomewhere(random, node), { do: 'publish', value: 'deadly' }, { do: 'start', node }],
-    () => [{ do: 'power-cut', nodes: some }, ...some.map((one): Deed => ({ do: 'start', node: one }))],
+    () => [{ do: 'power-cut', nodes: some }, ...some.map((one): Instruction => ({ do: 'start', node: one }))],
     () => [{ do: 'partition', parts: [some] }, { do: 'mend' }],
     () => [{ do: 'cut-one-way', from: some, to: others }, { do: 'mend' }],
     () => [{ do: 'break-links', share: random.fraction() }],
@@ -142,10 +144,14 @@ export function someDeeds(random: SeededRandom, nodes: number): readonly Deed[] 
 }
 
 /** A change of leaders. An operator does not give the grove to the member that lies. */
-export function someSuccession(random: SeededRandom, nodes: number, liar: number | null): readonly Deed[] {
+export function someSuccession(
+  random: SeededRandom,
+  nodes: number,
+  liar: number | null,
+): readonly Instruction[] {
   const node = someHonest(random, nodes, liar);
-  const change: Deed = { do: 'publish', name: `lost-${random.below(4)}`, value: `${random.uint32()}` };
-  const kinds: readonly (readonly Deed[])[] = [
+  const change: Instruction = { do: 'publish', name: `lost-${random.below(4)}`, value: `${random.uint32()}` };
+  const kinds: readonly (readonly Instruction[])[] = [
     [
       { do: 'standby', node },
       { do: 'take-over', node },
@@ -189,7 +195,7 @@ function someHonest(random: SeededRandom, nodes: number, liar: number | null): n
   return random.pick(everybody(nodes).filter((node) => node !== liar)) ?? 0;
 }
 
-function rejoin(random: SeededRandom, node: number, nodes: number): readonly Deed[] {
+function rejoin(random: SeededRandom, node: number, nodes: number): readonly Instruction[] {
   const through = [0, random.below(nodes)].filter((one) => one !== node);
   return [
     { do: 'leave', node },
@@ -197,7 +203,7 @@ function rejoin(random: SeededRandom, node: number, nodes: number): readonly Dee
   ];
 }
 
-function crashSomewhere(random: SeededRandom, node: number): Deed {
+function crashSomewhere(random: SeededRandom, node: number): Instruction {
   const point = random.pick(['signing', 'verifying', 'before-commit', 'after-commit', 'sending'] as const);
   return { do: 'crash', node, point: point ?? 'sending', after: random.below(6) };
 }

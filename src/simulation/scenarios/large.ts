@@ -1,6 +1,6 @@
 /** Groves of the size that the product is built for. */
 import type { Place } from '../../protocol/types.ts';
-import type { Action, Deed } from '../plan/index.ts';
+import type { Action, Instruction } from '../plan/index.ts';
 import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
 import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';
 import type { Scenario } from './scenario.ts';
@@ -57,7 +57,7 @@ export const referenceFleet: Scenario = {
       const first = index * sitesAtOnce;
       return siteSettings(sites.slice(first, first + sitesAtOnce).map(String), first + 1);
     });
-    const deeds: readonly Deed[] = [
+    const instructions: readonly Instruction[] = [
       settingsOf(sharedSettings(simulatedSigner('recipes', new SignatureVerdicts()))),
       { do: 'stop', node: absent },
       { do: 'capacity', bytes: 4 * 1_048_576 },
@@ -68,12 +68,12 @@ export const referenceFleet: Scenario = {
       { do: 'start', node: absent },
       { do: 'settings', set: [{ name: 'site-name', on: absent, value: 'moved.example.org' }] },
     ];
-    return { plan: deeds.flatMap((deed, index) => at((index + 1) * 2 * everyMs, deed)) };
+    return { plan: instructions.flatMap((instruction, index) => at((index + 1) * 2 * everyMs, instruction)) };
   },
 };
 
 /** A plan names a site by its node's number, which the fixture was given in place of a fingerprint. */
-function settingsOf({ change: { set = [], secrets = [] } }: FleetChange): Deed {
+function settingsOf({ change: { set = [], secrets = [] } }: FleetChange): Instruction {
   const planned = ({ name, on }: Place) => (on === undefined ? { name } : { name, on: Number(on) });
   return {
     do: 'settings',

@@ -1,7 +1,7 @@
 /** A scenario in which a service on a modelled machine is changed in every way, and the machine fails meanwhile. */
 import { paramOfApp } from '../../protocol/index.ts';
-import type { Action, Deed } from '../plan/index.ts';
-import { shopKey } from '../plan/machine-deeds.ts';
+import type { Action, Instruction } from '../plan/index.ts';
+import { shopKey } from '../plan/machine-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { type ShopVariant, shopApp, shopParams, shopTitle } from '../world/shop-app.ts';
 import { signedValue } from '../world/simulated-signers.ts';
@@ -26,7 +26,7 @@ export function firstShop(isWatched: boolean): Shop {
   };
 }
 
-export function publishing(shop: Shop): Extract<Deed, { do: 'settings' }> {
+export function publishing(shop: Shop): Extract<Instruction, { do: 'settings' }> {
   const definition = { name: paramOfApp(shopApp), value: signedValue(`${shopKey} ${shopTitle(shop)}`) };
   return { do: 'settings', set: [definition, ...shopParams.map((name) => ({ name, value: shop[name] }))] };
 }

@@ -1,5 +1,5 @@
 /** A scenario in which secrets get new values while members and leaders come and go. */
-import { someSecret } from '../plan/secret-deeds.ts';
+import { someSecret } from '../plan/secret-instructions.ts';
 import type { Scenario } from './scenario.ts';
 import { at, second } from './steps.ts';
 

@@ -1,6 +1,6 @@
 /** Scenarios in which a service meets several faults at once. */
 import type { Action } from '../plan/index.ts';
-import { serviceParts } from '../plan/service-deeds.ts';
+import { serviceParts } from '../plan/service-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, second } from './steps.ts';

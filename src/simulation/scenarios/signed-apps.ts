@@ -1,8 +1,8 @@
 /** A scenario in which the definitions of a signed app meet faults and changes of leaders. */
-import type { Action, Deed } from '../plan/index.ts';
+import type { Action, Instruction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { signedParam, signedValue } from '../world/simulated-signers.ts';
-import { someDeeds, someSuccession } from './everything.ts';
+import { someInstructions, someSuccession } from './everything.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, second } from './steps.ts';
 
@@ -15,15 +15,15 @@ export const signedApps: Scenario = {
   nodes: 3,
   nodesMin: 3,
   write: (random, nodes) => {
-    const signers = (node: number): Deed => ({
+    const signers = (node: number): Instruction => ({
       do: 'signers',
       node,
       keys: random.pick([['old', 'new'], ['old', 'new'], ['old', 'new'], ['old'], ['new'], []]) ?? [],
     });
     const moment = () => (random.pick(roundsMs) ?? 0) + random.between(-200, 1_500);
-    const inTurn = (deeds: readonly Deed[]) => {
+    const inTurn = (instructions: readonly Instruction[]) => {
       const [from, pauseMs] = [moment(), random.pick([100, second]) ?? 0];
-      return deeds.flatMap((deed, index) => at(from + index * pauseMs, deed));
+      return instructions.flatMap((instruction, index) => at(from + index * pauseMs, instruction));
     };
     return {
       plan: [
@@ -32,7 +32,7 @@ export const signedApps: Scenario = {
         ...roundsMs.flatMap((time) => someChange(random, nodes, time)),
         ...inTurn([signers(random.below(nodes))]),
         // The action `restore` leaves out the step of the real command that makes every app run again.
-        ...inTurn(someDeeds(random, nodes).filter((deed) => deed.do !== 'restore')),
+        ...inTurn(someInstructions(random, nodes).filter((instruction) => instruction.do !== 'restore')),
         ...inTurn(someSuccession(random, nodes, null)),
       ],
     };
@@ -60,7 +60,7 @@ function someChange(random: SeededRandom, nodes: number, time: number): Action[]
 }
 
 /** Half of the definitions come with a value. */
-function assigning(random: SeededRandom, title: string): Extract<Deed, { do: 'settings' }> {
+function assigning(random: SeededRandom, title: string): Extract<Instruction, { do: 'settings' }> {
   const values = random.chance(0.5) ? [{ name: 'motd', value: `${random.uint32()}` }] : [];
   return { do: 'settings', set: [{ name: signedParam, value: signedValue(title) }, ...values] };
 }

@@ -1,13 +1,13 @@
 /** Helpers for writing the plans of scenarios. */
-import type { Action, Deed } from '../plan/index.ts';
+import type { Action, Instruction } from '../plan/index.ts';
 
 export const second = 1_000;
 export const minute = 60 * second;
 export const hour = 60 * minute;
 
 /** Several actions at the same virtual time. */
-export function at(time: number, ...deeds: readonly Deed[]): Action[] {
-  return deeds.map((deed) => ({ ...deed, at: time }));
+export function at(time: number, ...instructions: readonly Instruction[]): Action[] {
+  return instructions.map((instruction) => ({ ...instruction, at: time }));
 }
 
 /** `count` publishes, one every `everyMs`. */

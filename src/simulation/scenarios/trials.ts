@@ -1,8 +1,8 @@
 /** Scenarios in which groups, values on three levels and trials meet faults and changes of leaders. */
-import type { Action, Deed } from '../plan/index.ts';
-import type { PlannedPlace } from '../plan/level-deeds.ts';
+import type { Action, Instruction } from '../plan/index.ts';
+import type { PlannedPlace } from '../plan/level-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
-import { someDeeds, someSuccession } from './everything.ts';
+import { someInstructions, someSuccession } from './everything.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, second } from './steps.ts';
 
@@ -19,10 +19,10 @@ export const groupsAndTrials: Scenario = {
   nodesMin: 4,
   write: (random, nodes) => {
     const plan = fleet(random, nodes);
-    const add = (from: number, deeds: readonly Deed[]) => {
+    const add = (from: number, instructions: readonly Instruction[]) => {
       let time = from;
-      for (const deed of deeds) {
-        plan.push({ ...deed, at: time });
+      for (const instruction of instructions) {
+        plan.push({ ...instruction, at: time });
         time += random.pick(pausesMs) ?? 0;
       }
     };
@@ -39,7 +39,8 @@ export const groupsAndTrials: Scenario = {
     // Half of the faults come while a trial runs.
     const moment = () =>
       random.chance(0.5) ? sometime() : (random.pick(starts) ?? 0) + random.between(0, 4 * second);
-    for (let count = 1 + random.below(3); count > 0; count -= 1) add(moment(), someDeeds(random, nodes));
+    for (let count = 1 + random.below(3); count > 0; count -= 1)
+      add(moment(), someInstructions(random, nodes));
     for (let count = 1 + random.below(2); count > 0; count -= 1)
       add(moment(), someSuccession(random, nodes, null));
     return {
@@ -110,7 +111,7 @@ function fleet(random: SeededRandom, nodes: number): Action[] {
 /** An app each of whose params follows the grove's param of the same name. */
 export function following(
   node: number,
-  definition: Omit<Extract<Deed, { do: 'create-app' }>, 'do' | 'node'>,
+  definition: Omit<Extract<Instruction, { do: 'create-app' }>, 'do' | 'node'>,
 ): Action[] {
   const { app, params, secrets = [] } = definition;
   return [
@@ -122,7 +123,7 @@ export function following(
   ];
 }
 
-function someSetting(random: SeededRandom, nodes: number): Deed {
+function someSetting(random: SeededRandom, nodes: number): Instruction {
   const group = random.pick(groups) ?? '';
   const some = [random.below(nodes)];
   if (random.chance(0.3))
@@ -131,7 +132,7 @@ function someSetting(random: SeededRandom, nodes: number): Deed {
   return someChange(random, placeOf(name, someLevel(random, nodes)), 'good');
 }
 
-function someTrial(random: SeededRandom, nodes: number): Deed {
+function someTrial(random: SeededRandom, nodes: number): Instruction {
   const name = random.pick(['greeting', 'greeting', 'greeting', 'motd', 'site-key']) ?? '';
   const on = random.chance(0.6) ? undefined : someLevel(random, nodes);
   const word = name === 'greeting' ? random.pick(['good', 'good', 'wrong', 'refused']) : 'good';
@@ -150,7 +151,7 @@ function someChange(
   random: SeededRandom,
   place: PlannedPlace,
   word: string,
-): Extract<Deed, { do: 'settings' }> {
+): Extract<Instruction, { do: 'settings' }> {
   if ((place.on !== undefined || place.name === 'motd') && random.chance(0.15))
     return { do: 'settings', unset: [place] };
   if (place.name === 'site-key') return { do: 'settings', secrets: [place] };

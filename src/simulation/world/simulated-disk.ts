@@ -20,7 +20,7 @@ export const appPoints = [
 export const crashPoints = [...payloadPoints, ...appPoints] as const;
 export type CrashPoint = (typeof crashPoints)[number] | ChangePoint;
 
-export interface DiskCircumstances {
+export interface DiskConditions {
   readonly isDead: () => boolean;
   /** The disk takes no more bytes. */
   readonly isFull: () => boolean;
@@ -36,7 +36,7 @@ export interface DiskCircumstances {
 }
 
 /** The store as one process of the node uses it. A dead process cannot write any more. */
-export function diskOf(store: NodeStore, around: DiskCircumstances): GroveStore {
+export function diskOf(store: NodeStore, around: DiskConditions): GroveStore {
   const refuse = () => {
     if (around.isDead()) throw new StoreError('io', 'the process is gone');
     if (around.isFull()) throw new StoreError('disk_full', 'the disk is full: make room');
@@ -97,7 +97,7 @@ type Writing = <Given extends unknown[], Result>(
 function appsOf(
   apps: NodeStore['apps'],
   { writing, relaxed }: { readonly writing: Writing; readonly relaxed: Writing },
-  reach: DiskCircumstances['reach'],
+  reach: DiskConditions['reach'],
 ): NodeStore['apps'] {
   const between =
     <Given extends unknown[], Result>(

@@ -10,10 +10,10 @@ import type {
   AppActions,
   AppChanges,
   AppJournal,
+  FileComparison,
   FileDraft,
   FileLedger,
   FileSeals,
-  FileStanding,
   FlushRequest,
   FoundFile,
   HookEnd,
@@ -30,7 +30,7 @@ import type {
   SecretPlace,
   StageRequest,
   UnitRequest,
-  UnitStanding,
+  UnitRunState,
 } from '../../ports/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
@@ -43,7 +43,7 @@ interface Timers {
 }
 
 /** How a run goes. */
-export interface HookManner {
+export interface HookBehaviour {
   readonly ms?: number;
   readonly exitCode?: number;
   readonly cannotStart?: string;
@@ -94,7 +94,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
   readonly restarted: RestartRequest[] = [];
   readonly stopped: string[] = [];
   /** The state of an app's file when it is compared. A file that no app has written counts as right. */
-  standing: (request: RenderRequest) => FileStanding = (request) => {
+  standing: (request: RenderRequest) => FileComparison = (request) => {
     const { known, render, stamp } = request;
     const [found, wanted] = [this.files.text(render.target), renderedText(request)];
     const seal = this.files.file(render.target)?.seal ?? 'found';
@@ -110,7 +110,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     };
   };
   /** The state of a unit; unknown unless the machine is modelled or a test sets it. */
-  unitStanding: (request: UnitRequest) => UnitStanding = ({ wasRunning }) => {
+  unitStanding: (request: UnitRequest) => UnitRunState = ({ wasRunning }) => {
     if (this.#machine?.isUnitActive === true) return 'runs';
     return this.#machine !== null && wasRunning ? 'stopped' : 'unknown';
   };
@@ -119,7 +119,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
   /** Has the node hear that a file was written. */
   wrote: (path: string) => void = () => {};
   /** How the next runs go. */
-  manner: (run: HookRun) => HookManner = () => ({});
+  manner: (run: HookRun) => HookBehaviour = () => ({});
   readonly #handlers = new Map<string, HookHandler>();
   readonly #timers: Timers;
   readonly #host: HookHost;
@@ -214,7 +214,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     this.#timers.setTimeout(done, 0);
   }
 
-  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileStanding>) => void): () => void {
+  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileComparison>) => void): () => void {
     return this.#soon(() => done({ ok: true, result: this.standing(request) }));
   }
 
@@ -226,7 +226,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     return this.#soon(() => done({ ok: true, result: this.invocation() }));
   }
 
-  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitStanding>) => void): () => void {
+  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitRunState>) => void): () => void {
     return this.#soon(() => done({ ok: true, result: this.unitStanding(request) }));
   }
 

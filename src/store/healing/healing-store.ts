@@ -90,7 +90,7 @@ export class HealingStore implements StoreCare {
   #failingSinceMs: number | null = null;
   #canRecoverLost = false;
   /** The JSON of the condition that the watchers know. */
-  #told = '';
+  #announced = '';
   #isCheckpointDue = false;
   #isDiskFull = false;
   #lacksInodes = false;
@@ -180,7 +180,7 @@ export class HealingStore implements StoreCare {
     this.#damage = null;
     this.#isRowDamaged = false;
     this.#canRecoverLost = false;
-    void this.#keeper.mend();
+    void this.#keeper.repair();
     this.#lookSoon();
   };
 
@@ -351,7 +351,7 @@ export class HealingStore implements StoreCare {
     const wasFull = this.#isDiskFull;
     this.#isDiskFull = this.#guarded(() => this.#reserve.isDiskFull()) === true;
     if (this.#isDiskFull && this.#isOnDisk()) this.#releasePages();
-    if (wasFull && !this.#isDiskFull) void this.#keeper.mend();
+    if (wasFull && !this.#isDiskFull) void this.#keeper.repair();
     this.#lacksInodes = this.#guarded(() => this.#reserve.lacksInodes()) === true;
     this.#fillReserve('look');
     const isInTrouble =
@@ -375,9 +375,9 @@ export class HealingStore implements StoreCare {
   }
 
   #tellChange(): void {
-    const before = this.#told;
-    this.#told = JSON.stringify(this.condition());
-    if (this.#told !== before) this.#tell('changed');
+    const before = this.#announced;
+    this.#announced = JSON.stringify(this.condition());
+    if (this.#announced !== before) this.#tell('changed');
   }
 
   #tell(news: StoreNews): void {
@@ -404,7 +404,7 @@ export class HealingStore implements StoreCare {
     }
     dropPageCache(recordFiles.map((name) => join(directory, name)));
     // A failed write is repeated anyway, and its problem must not vanish meanwhile.
-    if (this.#keeper.failure === null) void this.#keeper.mend();
+    if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 
   #keepsReserve(): boolean {

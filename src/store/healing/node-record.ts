@@ -3,7 +3,7 @@
  * no time of day and no counter, so two records differ only if something has changed that is worth a write.
  */
 import type { AddressRow, GroveFloor, PayloadInForce, PeerRow } from '../../ports/store.ts';
-import type { Healing, WayToGrove } from '../../ports/store-care.ts';
+import type { Healing, RejoinRoute } from '../../ports/store-care.ts';
 import { beginnersOf, isLater, pinsOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../open-store.ts';
 import type { OperatorKey } from '../operator-keys.ts';
@@ -14,10 +14,10 @@ export type NodeRecord =
   { readonly is: 'leader' | 'new' } | LeaderRecord | HealableRecord;
 
 /** A leader does not heal. Its record serves when a sound database has lost its last writes. */
-export type LeaderRecord = { readonly is: 'leader'; readonly way: WayToGrove } & LocalState;
+export type LeaderRecord = { readonly is: 'leader'; readonly way: RejoinRoute } & LocalState;
 
 export type HealableRecord = (
-  | { readonly is: 'member'; readonly way: WayToGrove }
+  | { readonly is: 'member'; readonly way: RejoinRoute }
   | { readonly is: 'left'; readonly floor: GroveFloor }
   /** It has never been in a grove, and has a token. */
   | { readonly is: 'enrolling' }
@@ -45,14 +45,16 @@ export function hasLocalState(record: NodeRecord | undefined): record is LeaderR
 
 // g[impl healing.record]
 export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
-  const { wayBack = null, lostApps, healing = null } = store.notes();
+  const { wayBack: rejoinRoute = null, lostApps, healing = null } = store.notes();
   const membership = store.inForce();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
   // A leader never joins again, so a publish need not read its address book.
-  const way =
-    membership === null ? wayBack : wayOf(membership, role === 'leader' ? [] : store.peers(), wayBack);
+  const route =
+    membership === null
+      ? rejoinRoute
+      : rejoinRouteOf(membership, role === 'leader' ? [] : store.peers(), rejoinRoute);
   const floor = store.recording.lastFloor();
-  const place = way === null ? floor && { is: 'left' as const, floor } : { is: role, way };
+  const place = route === null ? floor && { is: 'left' as const, floor } : { is: role, way: route };
   if (place === null && !hasToken) return { is: 'new' };
   const { definitions, apps } = recordedApps(store.apps);
   // What changes most often comes last, because a change of its length moves all bytes behind it.
@@ -66,11 +68,11 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   };
 }
 
-function wayOf(
+function rejoinRouteOf(
   membership: PayloadInForce,
   peers: readonly PeerRow[],
-  earlier: WayToGrove | null,
-): WayToGrove {
+  earlier: RejoinRoute | null,
+): RejoinRoute {
   const { payload, leaderKey, current, revokedAtSeq } = membership;
   const { grove_id: groveId, leader_fp: leader } = payload;
   const { founder, recoveryKey } = pinsOf(leader, payload);
@@ -96,7 +98,7 @@ function wayOf(
 }
 
 /** The leaders' addresses, and then those that are most likely to answer a dial. */
-function targetsOf(members: readonly PeerRow[], leaders: readonly string[]): WayToGrove['targets'] {
+function targetsOf(members: readonly PeerRow[], leaders: readonly string[]): RejoinRoute['targets'] {
   return members
     .flatMap(({ fingerprint, addresses }) =>
       addresses

@@ -90,7 +90,7 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
   try {
     const isLogLost = leads && withRereads(() => wrapErrors(directory, () => isLogHeaderLost(directory)));
     const store = openReadable(directory, () => openStore({ ...opening, lock }));
-    if (leads && !isGone) closingOnError(store, () => mendLostWrites(store, record, isLogLost, opening.at));
+    if (leads && !isGone) closingOnError(store, () => repairLostWrites(store, record, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
     // Without a record, nothing says whether the node led.
@@ -104,7 +104,7 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
 }
 
 // g[impl healing.lost-writes]
-function mendLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boolean, at: string): void {
+function repairLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boolean, at: string): void {
   const { node } = record;
   const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, record);
   if (isBehind || isLogLost)

@@ -48,7 +48,7 @@ const retryMsMax = 60_000;
 export class RecordKeeper {
   /** Also while it is being written. */
   newest: StoredRecord | null;
-  /** Why the last write has failed; null after one that has succeeded, and during `mend`. */
+  /** Why the last write has failed; null after one that has succeeded, and during `repair`. */
   failure: string | null = null;
   #retryMs = retryMsMin;
   readonly #parts: RecordKeeperParts;
@@ -76,11 +76,11 @@ export class RecordKeeper {
   /** Resolves when both copies are current, or could not be written. */
   begin(machine: () => MachineRecord): Promise<void> {
     this.#machine = machine;
-    return this.mend();
+    return this.repair();
   }
 
   /** Writes both copies again unless they are whole, and belong to this database as it is now. */
-  mend(): Promise<void> {
+  repair(): Promise<void> {
     const hasFailed = this.failure !== null;
     this.failure = null;
     return this.#inTurn(async () => {

@@ -44,13 +44,17 @@ export function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
   const isUndoing = phase.is === 'undoing' && phase.isBad && isDefinitionGood;
   const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
   const isRunPending = phase.is !== 'undone' && (row.owed !== null || phase.is !== 'settled');
-  const values = apps.values(name).flatMap(({ name: param, value: wanted, toldValue }): RecordedValue[] => {
-    const isSecret = definition.params.some((one) => one.name === param && one.secret);
-    const isOwn = !follows.has(param);
-    const isCopied = lastGood !== null && lastGood.sealed.includes(param) === isSecret;
-    const good = isCopied ? (lastGood.values[param] ?? null) : toldValue;
-    return good === null && wanted === null ? [] : [{ name: param, isSecret, isOwn, kept: { good, wanted } }];
-  });
+  const values = apps
+    .values(name)
+    .flatMap(({ name: param, value: wanted, toldValue: appliedValue }): RecordedValue[] => {
+      const isSecret = definition.params.some((one) => one.name === param && one.secret);
+      const isOwn = !follows.has(param);
+      const isCopied = lastGood !== null && lastGood.sealed.includes(param) === isSecret;
+      const good = isCopied ? (lastGood.values[param] ?? null) : appliedValue;
+      return good === null && wanted === null
+        ? []
+        : [{ name: param, isSecret, isOwn, kept: { good, wanted } }];
+    });
   return {
     name,
     isSigned: definition.signed !== undefined,

@@ -2,7 +2,7 @@
  * Puts what a record knows into a database that lacks it: the version to wait for, the operator keys, and the apps.
  * A member does that to the rows that it has saved, and a leader to a sound database that has lost its last writes.
  */
-import type { RecordedApp, WayToGrove } from '../../ports/store-care.ts';
+import type { RecordedApp, RejoinRoute } from '../../ports/store-care.ts';
 import type { NodeStore } from '../open-store.ts';
 import type { LeaderRecord, LocalState } from './node-record.ts';
 import { createLocalApps, hashOf, type RecordedApps, recordedApps } from './recorded-apps.ts';
@@ -26,11 +26,11 @@ export function restoreLeader(store: NodeStore, record: LeaderRecord, at: string
 
 // g[impl healing.floor]
 /** `seqMax`: the floor in the term of the recorded version. */
-export function awaitVersion(store: NodeStore, way: WayToGrove, seqMax: number): void {
-  const { groveId, beginner, confirmed, targets } = way;
+export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
+  const { groveId, beginner, confirmed, targets } = rejoinRoute;
   const floor = { groveId, leaderFingerprint: beginner, seqMax };
   store.recording.keepFloor(confirmed.line === undefined ? floor : { ...floor, line: confirmed.line });
-  store.keepNotes({ wayBack: way });
+  store.keepNotes({ wayBack: rejoinRoute });
   const book = new Map(store.peers().map((row) => [row.fingerprint, row]));
   for (const { fingerprint, address } of targets) {
     const row = book.get(fingerprint) ?? { fingerprint, label: null, addresses: [], ...neverMet };

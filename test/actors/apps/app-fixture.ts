@@ -56,7 +56,7 @@ export function paramValue(node: TestNode, app: string, param: string): string |
 }
 
 /** Types of the events of apps, in order. */
-export function told(node: TestNode): readonly string[] {
+export function appEventTypes(node: TestNode): readonly string[] {
   const isOfApps = /^(App|Param|Operation|grove\.(mapping|param)-)/;
   return node.events.filter(({ type }) => isOfApps.test(type)).map(({ type }) => type);
 }

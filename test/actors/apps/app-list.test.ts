@@ -163,14 +163,14 @@ describe('an app with confirm.every', () => {
     expect(listed()?.health).toBe('unhealthy');
     grove.advance(minuteMs);
     expect([stateOfMember(), listed()?.health]).toEqual(['up-to-date', 'healthy']);
-    const told = [
-      member.told('AppUnhealthy'),
-      member.told('AppHealthy'),
-      leader.told('grove.app-unhealthy'),
-      leader.told('grove.app-healthy'),
-      member.told('AppRolledBack'),
+    const reported = [
+      member.eventsOfType('AppUnhealthy'),
+      member.eventsOfType('AppHealthy'),
+      leader.eventsOfType('grove.app-unhealthy'),
+      leader.eventsOfType('grove.app-healthy'),
+      member.eventsOfType('AppRolledBack'),
     ];
-    expect(told.map(({ length }) => length)).toEqual([1, 1, 1, 1, 0]);
+    expect(reported.map(({ length }) => length)).toEqual([1, 1, 1, 1, 0]);
   });
 
   it('is found unhealthy again after a restart, and is healthy with a value that works', async () => {

@@ -1,8 +1,8 @@
 /** Apps with changed definitions and changed files on whole nodes, and the operator commands for them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FileStanding } from '../../../src/ports/index.ts';
+import type { FileComparison } from '../../../src/ports/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
-import { appOf, create, map, paramOf, paramValue, runsOf, told } from './app-fixture.ts';
+import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
 let grove: TestGrove;
 let leader: TestNode;
@@ -18,7 +18,7 @@ afterEach(() => grove.close());
 const target = '/etc/site.conf';
 const file = { template: 'x', template_file: null, target, mode: null };
 const withFile = appOf('web', { render: [file] });
-const differs: FileStanding = {
+const differs: FileComparison = {
   state: 'differs',
   how: 'has another content',
   byOthers: true,
@@ -59,7 +59,7 @@ describe('a definition that is applied', () => {
     expect([run?.command, run?.input.reason, more]).toEqual([['/bin/other'], 'definition', []]);
     expect(run?.input.params).toEqual({ greeting: 'kia ora', key: 'pohutukawa', motto: null });
     expect(member.store.apps.mappings()).toHaveLength(1);
-    expect(told(member)).toContain('AppChanged');
+    expect(appEventTypes(member)).toContain('AppChanged');
     expect(await apply(appOf('web', { params, on_change }))).toMatchObject({
       value: { changed: [], schedule: 'not_scheduled' },
     });

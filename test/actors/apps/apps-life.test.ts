@@ -1,7 +1,7 @@
 /** Apps on whole nodes: failures, installation, removal and secrets. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { operator, TestGrove, type TestNode } from '../test-grove.ts';
-import { appOf, create, map, paramOf, paramValue, runsOf, told } from './app-fixture.ts';
+import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
 let grove: TestGrove;
 let leader: TestNode;
@@ -35,12 +35,15 @@ describe('an operation that fails', () => {
       ['retry', { greeting: 'second' }],
     ]);
     expect(member.store.apps.app('web')).toMatchObject({ attempts: 4, lastError: 'on_change exited with 3' });
-    expect(member.told('OperationFinished').at(-1)).toMatchObject({ outcome: 'failed', exit_code: 3 });
-    expect(member.told('grove.param-applied')).toHaveLength(1);
+    expect(member.eventsOfType('OperationFinished').at(-1)).toMatchObject({
+      outcome: 'failed',
+      exit_code: 3,
+    });
+    expect(member.eventsOfType('grove.param-applied')).toHaveLength(1);
     member.hooks.manner = () => ({});
     grove.advance(20_000);
     expect(member.store.apps.app('web')).toMatchObject({ attempts: 0, lastError: null });
-    expect(member.told('grove.param-applied')).toHaveLength(2);
+    expect(member.eventsOfType('grove.param-applied')).toHaveLength(2);
     const runs = runsOf(member).length;
     grove.advance(3_600_000);
     expect(runsOf(member)).toHaveLength(runs);
@@ -64,12 +67,14 @@ describe('an operation that fails', () => {
   it.each([
     ['cannot start', { cannotStart: 'no such program' }, /cannot start: no such program/],
     ['takes too long', { ms: 90_000 }, /took longer than 60 s/],
-  ])('says why: it %s', async (_title, manner, problem) => {
+  ])('says why: it %s', async (_title, behaviour, problem) => {
     await create(member, appOf('web'));
-    member.hooks.manner = () => manner;
+    member.hooks.manner = () => behaviour;
     await member.askApp('web', { what: 'set', name: 'motto', value: 'x' });
     grove.advance(60_500);
-    expect(member.told('OperationFinished')[0]).toMatchObject({ detail: expect.stringMatching(problem) });
+    expect(member.eventsOfType('OperationFinished')[0]).toMatchObject({
+      detail: expect.stringMatching(problem),
+    });
   });
 });
 
@@ -143,7 +148,7 @@ describe('apps of a node', () => {
     await publish('hail', 'first');
     await map(member, 'web', 'greeting', 'hail');
     expect(await member.askApp('web', { what: 'remove' })).toEqual({ ok: true, value: {} });
-    expect(told(member).slice(-2)).toEqual(['grove.mapping-removed', 'AppDeregistered']);
+    expect(appEventTypes(member).slice(-2)).toEqual(['grove.mapping-removed', 'AppDeregistered']);
     expect(member.store.apps.mappings()).toEqual([]);
     expect(await member.askApp('web', { what: 'remove' })).toMatchObject({ reason: { code: 'not_found' } });
     await publish('hail', 'second');
@@ -229,10 +234,10 @@ describe('more than a node takes', () => {
     await create(member, appOf('web'));
     await publish('hail', 'first');
     const { apps } = member.store;
-    const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+    const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
     const createdAt = '2026-05-07T12:00:00Z';
     for (let count = 1; count < 1_024; count += 1)
-      apps.createApp({ definition: appOf(`app-${count}`), installed: true, ...told, createdAt });
+      apps.createApp({ definition: appOf(`app-${count}`), installed: true, ...applied, createdAt });
     expect(await member.askApp('mail', { what: 'create', definition: appOf('mail') })).toMatchObject({
       reason: { code: 'requirements_invalid', details: { apps_max: 1_024 } },
     });

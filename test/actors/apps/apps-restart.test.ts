@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AnyActorRef } from 'xstate';
 import type { AppStore, GroveStore } from '../../../src/ports/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
-import { appOf, create, map, paramOf, paramValue, runsOf, told } from './app-fixture.ts';
+import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
@@ -30,7 +30,7 @@ describe('a node that starts again', () => {
     const again = grove.node(2, { directory });
     grove.advance(60_000);
     expect(again.hooks.runs).toEqual([]);
-    expect(told(again)).toEqual([]);
+    expect(appEventTypes(again)).toEqual([]);
     expect(paramValue(again, 'web', 'greeting')).toBe('first');
   });
 
@@ -174,7 +174,7 @@ describe('the actuator', () => {
     grove.advance(10_000);
     expect(member.store.apps.operations('web', 1)).toMatchObject([{ state: 'succeeded' }]);
     expect(member.failures).toEqual([]);
-    expect(member.told('grove.peer-disconnected')).toEqual([]);
+    expect(member.eventsOfType('grove.peer-disconnected')).toEqual([]);
   });
 
   // g[verify actuation.isolated]
@@ -300,11 +300,11 @@ function createMany(member: TestNode): void {
   const at = '2026-05-07T12:00:00Z';
   const params = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'].map((name) => paramOf(name));
   const actuator = member.system.supervisor.getSnapshot().children.paramActuator;
-  const told = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
   for (let number = 0; number < 200; number += 1) {
     const app = `app-${number}`;
     const definition = appOf(app, { params, on_change: null });
-    member.store.apps.createApp({ definition, installed: true, ...told, createdAt: at });
+    member.store.apps.createApp({ definition, installed: true, ...applied, createdAt: at });
     for (const [index, { name }] of params.entries()) {
       member.store.apps.changeApp({
         app,

@@ -101,10 +101,10 @@ describe('a change with confirm', () => {
     await begin({ confirm });
     await publish('better', 9_000);
     expect(standing()).toEqual(['better', 'probation', 'applying']);
-    expect(member.told('grove.param-applied')).toHaveLength(1);
+    expect(member.eventsOfType('grove.param-applied')).toHaveLength(1);
     grove.advance(2_000);
     expect(standing()).toEqual(['better', 'idle', 'in-sync']);
-    expect(member.told('grove.param-applied')).toHaveLength(2);
+    expect(member.eventsOfType('grove.param-applied')).toHaveLength(2);
     expect(member.hooks.files.journal.get('web')).toMatchObject({
       earlier: [],
       good: { values: { greeting: 'better' } },
@@ -137,7 +137,9 @@ describe('a change with confirm', () => {
     grove.advance(10_000);
     expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
     const reason = 'the health check failed: the command of confirm exited with 1';
-    expect(member.told('AppRolledBack')).toMatchObject([{ app: 'web', params: ['greeting'], reason }]);
+    expect(member.eventsOfType('AppRolledBack')).toMatchObject([
+      { app: 'web', params: ['greeting'], reason },
+    ]);
     expect(member.store.apps.safety()).toMatchObject([{ undone: { step: 'confirm', params: ['hail'] } }]);
     expect(problemsOf(member)).toMatchObject([
       { code: 'app-rolled-back', message: expect.stringContaining(reason) },
@@ -250,17 +252,17 @@ describe('a change with a link probe', () => {
       expect(standing(node)).toEqual(['good', 'idle', 'in-sync']);
       await publish('cut', 600_000);
       expect(received(node)).toEqual(['good', 'cut', 'good']);
-      expect(node.told('AppRolledBack')).toMatchObject([
+      expect(node.eventsOfType('AppRolledBack')).toMatchObject([
         { step: 'link', reason: expect.stringMatching(reason) },
       ]);
-      expect(node.told('grove.peer-disconnected')).toEqual([]);
+      expect(node.eventsOfType('grove.peer-disconnected')).toEqual([]);
     },
   );
 
   // g[verify change.undo]
   it('that cut the node off for an hour is followed by a link at once, and by the next value', async () => {
     member.hooks.manner = ({ environment }) => {
-      grove.network[environment.PARAM_GREETING === 'cut' ? 'cut' : 'mend'](
+      grove.network[environment.PARAM_GREETING === 'cut' ? 'cut' : 'heal'](
         member.transport,
         leader.transport,
       );
@@ -388,7 +390,7 @@ describe('a held app', () => {
     grove.advance(7_190_000);
     expect(standing()[0]).toBe('by hand');
     grove.advance(10_000);
-    expect([standing(), member.told('AppResumed').length]).toEqual([['good', 'idle', 'in-sync'], 1]);
+    expect([standing(), member.eventsOfType('AppResumed').length]).toEqual([['good', 'idle', 'in-sync'], 1]);
   });
 
   it('is not undone while it is held on probation', async () => {

@@ -1,7 +1,7 @@
 /** Apps on whole nodes: changes by operators and by the grove, the commands they run, and the events they cause. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { TestGrove, type TestNode } from '../test-grove.ts';
-import { appOf, create, map, paramOf, paramValue, runsOf, told } from './app-fixture.ts';
+import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
 let grove: TestGrove;
 let leader: TestNode;
@@ -79,7 +79,7 @@ describe('a mapped param', () => {
     await create(member, appOf('web'));
     await publish('hail', 'kia ora');
     await map(member, 'web', 'greeting', 'hail');
-    expect(told(member)).toEqual([
+    expect(appEventTypes(member)).toEqual([
       'AppRegistered',
       'grove.mapping-created',
       'ParamSet',
@@ -130,7 +130,7 @@ describe('a mapped param', () => {
     grove.advance(1_000);
     expect(paramValue(member, 'web', 'greeting')).toBe('kia ora');
     expect(member.store.apps.mappings()).toMatchObject([{ misfit: expect.stringContaining('multiline') }]);
-    expect(member.told('grove.param-deferred')).toMatchObject([
+    expect(member.eventsOfType('grove.param-deferred')).toMatchObject([
       { app: 'web', app_param: 'greeting', reason: expect.stringContaining('incompatible') },
     ]);
     await publish('hail', 'mōrena');
@@ -147,7 +147,7 @@ describe('a mapped param', () => {
     await publish('mood', 'glad');
     await map(member, 'web', 'motto', 'mood');
     await member.leave();
-    expect(member.told('grove.mapping-removed')).toEqual([]);
+    expect(member.eventsOfType('grove.mapping-removed')).toEqual([]);
     expect(paramValue(member, 'web', 'greeting')).toBe('kia ora');
     expect(await member.askApp('web', { what: 'set', name: 'greeting', value: 'mine' })).toMatchObject({
       ok: true,
@@ -196,7 +196,7 @@ describe('while something runs', () => {
       busy,
     );
     expect(paramValue(member, 'web', 'greeting')).toBe('first');
-    expect(member.told('grove.param-deferred')).toHaveLength(3);
+    expect(member.eventsOfType('grove.param-deferred')).toHaveLength(3);
     grove.advance(60_000);
     expect(runsOf(member)).toEqual([
       ['bound', { greeting: 'first' }],

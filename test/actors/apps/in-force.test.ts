@@ -45,13 +45,13 @@ let machine: {
 
 function behave(hooks: SimulatedHooks): void {
   hooks.manner = ({ command, environment: { PARAM_RELEASE } }) => {
-    const manner = machine.manners[command.join(' ')];
+    const behaviour = machine.manners[command.join(' ')];
     if (command[0] === 'health')
-      return manner ?? { exitCode: Number(!machine.isUp() || machine.runs.includes('bad')) };
+      return behaviour ?? { exitCode: Number(!machine.isUp() || machine.runs.includes('bad')) };
     if (command[0] === 'apt') machine.installed = command[1] ?? '';
     if (command[0] === 'restart') machine.runs = `${machine.installed} ${PARAM_RELEASE}`;
     machine.ran.push(command[0] === 'restart' ? machine.runs : command.join(' '));
-    return manner ?? { exitCode: Number(command[0] === 'restart' && machine.installed === 'crashing') };
+    return behaviour ?? { exitCode: Number(command[0] === 'restart' && machine.installed === 'crashing') };
   };
 }
 
@@ -112,7 +112,11 @@ describe('an undo', () => {
     await begin();
     machine.isUp = () => false;
     await publish('converts the data', 10_500);
-    expect([phase(), problems(), member.told('AppRolledBack')]).toEqual(['undoing', ['app-failing'], []]);
+    expect([phase(), problems(), member.eventsOfType('AppRolledBack')]).toEqual([
+      'undoing',
+      ['app-failing'],
+      [],
+    ]);
     grove.advance(minuteMs);
     expect(machine.ran.slice(0, 4)).toEqual(['one converts the data', 'one good', 'one good', 'one good']);
     await publish('good', 2 * minuteMs);
@@ -128,7 +132,7 @@ describe('an undo', () => {
     machine.isUp = () => false;
     const params = [paramOf('release'), paramOf('zone', { required: true })];
     await apply({ user: 'web', params, follow: { release: 'release', zone: 'zone' } }, minuteMs);
-    expect([problems(), member.told('AppRolledBack')]).toEqual([['app-failing'], []]);
+    expect([problems(), member.eventsOfType('AppRolledBack')]).toEqual([['app-failing'], []]);
     machine.isUp = () => true;
     grove.advance(6 * minuteMs);
     expect(phase()).toBe('undone');
@@ -142,7 +146,7 @@ describe('an undo', () => {
     await publish('good', 5_000);
     expect(stateOfMember()).not.toBe('up-to-date');
     grove.advance(20_000);
-    expect([machine.ran, stateOfMember(), member.told('AppRolledBack').length]).toEqual([
+    expect([machine.ran, stateOfMember(), member.eventsOfType('AppRolledBack').length]).toEqual([
       [],
       'up-to-date',
       1,
@@ -294,9 +298,9 @@ describe('an app that has never worked', () => {
 
   it('is tried again although its undo fails, because its command needs the file', async () => {
     const { hooks } = member;
-    const { manner } = hooks;
+    const { manner: behaviour } = hooks;
     hooks.manner = (run) =>
-      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : manner(run);
+      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : behaviour(run);
     await apply({}, 10_000);
     expect([tries(), phase(), stateOfMember()]).toEqual([2, 'probation', 'failing']);
     machine.isUp = () => true;
@@ -310,9 +314,9 @@ describe('an app that has never worked', () => {
     apps.changeSafety('web', afterRestore(storedApp(member, 'web')));
     await reboot();
     const { hooks } = member;
-    const { manner } = hooks;
+    const { manner: behaviour } = hooks;
     hooks.manner = (run) =>
-      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : manner(run);
+      run.command[0] === 'restart' && hooks.files.text(target) === null ? { exitCode: 1 } : behaviour(run);
     machine.isUp = () => true;
     grove.advance(minuteMs);
     expect([phase(), stateOfMember()]).toEqual(['settled', 'up-to-date']);
@@ -349,9 +353,9 @@ describe('a command that reboots the machine', () => {
     ['is ended by the shutdown', { exitCode: 143 }, 5],
     ['fails before the shutdown', { exitCode: 1 }, 3],
     ['ends well before the shutdown', {}, 4],
-  ])('and %s stops the app, also in its undo, until a retry', async (_how, manner, count) => {
+  ])('and %s stops the app, also in its undo, until a retry', async (_how, behaviour, count) => {
     await begin();
-    machine.manners.restart = manner;
+    machine.manners.restart = behaviour;
     machine.isUp = () => false;
     await publish('reboots', 0);
     expect([await boots(), phase(), stateOfMember()]).toEqual([count, 'stopped', 'failing']);
@@ -410,9 +414,9 @@ describe('a command that reboots the machine', () => {
 describe('a command that exits with 75', () => {
   const failDownload = () => {
     behave(member.hooks);
-    const { manner } = member.hooks;
+    const { manner: behaviour } = member.hooks;
     member.hooks.manner = (run) => ({
-      ...manner(run),
+      ...behaviour(run),
       ...(run.environment.PARAM_RELEASE === 'new' && { exitCode: 75 }),
     });
   };
@@ -613,11 +617,9 @@ describe('the health of an app', () => {
     let checks = 0;
     machine.isUp = () => ++checks % 3 === 0;
     grove.advance(minuteMs);
-    expect([health(), member.told('AppUnhealthy').length, member.told('AppHealthy')]).toEqual([
-      'unhealthy',
-      1,
-      [],
-    ]);
+    expect([health(), member.eventsOfType('AppUnhealthy').length, member.eventsOfType('AppHealthy')]).toEqual(
+      ['unhealthy', 1, []],
+    );
   });
 
   it('is unknown after a reboot, and known within the time of a probation however rare the checks are', async () => {
@@ -638,7 +640,10 @@ describe('the health of an app', () => {
     machine.manners.restart = { ms: minuteMs };
     await publish('new', 2 * minuteMs);
     const { checks } = actorOfApp(member.system.supervisor.system, 'web')?.getSnapshot().context ?? {};
-    expect([member.told('AppUnhealthy'), checks]).toEqual([[], { health: 'healthy', recentFailures: 0 }]);
+    expect([member.eventsOfType('AppUnhealthy'), checks]).toEqual([
+      [],
+      { health: 'healthy', recentFailures: 0 },
+    ]);
   });
 
   // g[verify actuation.isolated]
@@ -675,6 +680,6 @@ describe('the health of an app', () => {
     expect(member.store.apps.operations('web', 1)[0]?.checks?.at(-1)).toMatchObject({ passed: false });
     machine.manners.health = { ms: 20_000 };
     grove.advance(10 * minuteMs);
-    expect([health(), member.told('AppUnhealthy').length]).toEqual(['healthy', 1]);
+    expect([health(), member.eventsOfType('AppUnhealthy').length]).toEqual(['healthy', 1]);
   });
 });

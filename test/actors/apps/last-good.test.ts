@@ -240,7 +240,11 @@ describe('confirmed values', () => {
     expect([state()[0], problemsOf(member)[0]?.code]).toEqual(['good', 'app-failing']);
     failing.clear();
     grove.advance(20_000);
-    expect([state(), member.told('AppRolledBack'), problemsOf(member)]).toEqual([['good', 'idle'], [], []]);
+    expect([state(), member.eventsOfType('AppRolledBack'), problemsOf(member)]).toEqual([
+      ['good', 'idle'],
+      [],
+      [],
+    ]);
   });
 
   it('get the time that a service needs which recovers slowly after each reload', async () => {

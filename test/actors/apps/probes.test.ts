@@ -68,7 +68,7 @@ it('a value is undone when its unit restarts during the probation, although ever
   const ran = await onProbation(member, { restart });
   member.hooks.invocation = () => 'the next start';
   expect(ran()).toEqual(['first', 'second', 'first']);
-  expect(member.told('AppRolledBack')).toMatchObject([
+  expect(member.eventsOfType('AppRolledBack')).toMatchObject([
     { reason: expect.stringContaining('web.service restarted') },
   ]);
 });

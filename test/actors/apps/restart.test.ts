@@ -113,9 +113,9 @@ it.each([
 
 it('a restart mends an unhealthy app, and one that fails is reported and tried again', async () => {
   await install({ confirm: { ...confirm, every_ms: 1_000 } });
-  const { manner } = site.hooks;
+  const { manner: behaviour } = site.hooks;
   site.hooks.manner = (run) =>
-    run.command[0] === 'health' && runs.length < 2 ? { exitCode: 1 } : manner(run);
+    run.command[0] === 'health' && runs.length < 2 ? { exitCode: 1 } : behaviour(run);
   grove.advance(60_000);
   await restart(site.fingerprint, 30_000);
   expect([site.store.apps.app('web')?.lastError, stateOfSite()]).toEqual([
@@ -130,13 +130,13 @@ it.each([{}, { restart: true as const }])(
   'a request %j that cannot mend an app backs off, and fails until the app works',
   async (kind) => {
     await install({ confirm: { ...confirm, every_ms: 10_000 } });
-    const { manner } = site.hooks;
-    site.hooks.manner = (run) => (run.command[0] === 'health' ? { exitCode: 1 } : manner(run));
+    const { manner: behaviour } = site.hooks;
+    site.hooks.manner = (run) => (run.command[0] === 'health' ? { exitCode: 1 } : behaviour(run));
     grove.advance(60_000);
     await leader.change({ kind: 'retry', scope: { app: 'web', on: site.fingerprint, ...kind } });
     grove.advance(300_000);
     expect([runs.length, stateOfSite()]).toEqual([4, 'failing']);
-    site.hooks.manner = manner;
+    site.hooks.manner = behaviour;
     grove.advance(300_000);
     expect(stateOfSite()).toBe('up-to-date');
   },

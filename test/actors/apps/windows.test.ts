@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { actorOfApp } from '../../../machines/index.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
-import type { HookManner } from '../../../src/simulation/world/simulated-hooks.ts';
+import type { HookBehaviour } from '../../../src/simulation/world/simulated-hooks.ts';
 import { type NodeOptions, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
@@ -26,7 +26,7 @@ let options: NodeOptions;
 /** The values of each `on_change` since the first, across restarts. */
 let runs: string[];
 /** By a command and its release, such as `confirm 2`. */
-let manners: { [run: string]: HookManner };
+let manners: { [run: string]: HookBehaviour };
 
 beforeEach(async () => {
   grove = new TestGrove();
@@ -97,7 +97,7 @@ describe('a change outside the window', () => {
     ]);
     const { worker } = actorOfApp(site.system.supervisor.system, 'shop')?.getSnapshot().children ?? {};
     expect(worker.getSnapshot().value).toEqual({ free: 'awaitingWindow' });
-    expect(site.told('grove.param-deferred')).toHaveLength(1);
+    expect(site.eventsOfType('grove.param-deferred')).toHaveLength(1);
     waitUntil('12:30:10');
     expect([runs, seen()?.state]).toEqual([['3'], 'up-to-date']);
   });

@@ -171,14 +171,14 @@ describe('a payload', () => {
   // g[verify gossip.announcement]
   it('a payload is announced after a moment to every peer that was not sent it', async () => {
     const { leader, played } = await groveWith(1, 2, 3);
-    const [told, sent] = played as [HandMadePeer, HandMadePeer];
+    const [reported, sent] = played as [HandMadePeer, HandMadePeer];
     for (const peer of played) peer.dial(leader);
-    told.hello(leader, { push: 'hello' });
+    reported.hello(leader, { push: 'hello' });
     sent.hello(leader);
     for (const peer of played) heard(peer);
     await leader.set('greeting', 'kia ora');
     grove.advance(1_000);
-    expect([heard(told), heard(sent)]).toEqual([['hello 4'], ['version 4']]);
+    expect([heard(reported), heard(sent)]).toEqual([['hello 4'], ['version 4']]);
   });
 
   // g[verify gossip.advice]
@@ -243,7 +243,7 @@ describe('a fork', () => {
     const hashes = forks.map(({ hash }) => hash);
     for (const node of [first, second, third]) {
       expect(node.hash).toBe(smaller?.hash);
-      expect(node.told('grove.fork-detected')).toEqual([expect.objectContaining({ seq: 6, hashes })]);
+      expect(node.eventsOfType('grove.fork-detected')).toEqual([expect.objectContaining({ seq: 6, hashes })]);
     }
   });
 
@@ -352,7 +352,7 @@ describe('two links to one member', () => {
     const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
     grove.network.cut(leader.transport, member.transport);
     grove.advance(1_000);
-    grove.network.mend(leader.transport, member.transport);
+    grove.network.heal(leader.transport, member.transport);
     for (const node of [leader, member])
       node.system.supervisor.getSnapshot().children.dialLoop?.send({ type: 'wake' });
     grove.advance(10);
@@ -372,10 +372,10 @@ describe('two machines with one key', () => {
       peer.dial(leader);
       peer.hello(leader, { nonce });
     }
-    expect(leader.told('grove.identity-conflict')).toEqual([]);
+    expect(leader.eventsOfType('grove.identity-conflict')).toEqual([]);
     peer.dial(leader);
     peer.hello(leader, { nonce: 8 });
-    expect(leader.told('grove.identity-conflict')).toEqual([{ fp: peer.fingerprint }]);
+    expect(leader.eventsOfType('grove.identity-conflict')).toEqual([{ fp: peer.fingerprint }]);
   });
 
   // g[verify gossip.once]

@@ -115,7 +115,7 @@ describe('a member whose clock was an hour ahead, and which left the grove and j
     grove.advance(60_000);
     await loseCount(leader, member, () => {
       network.cut(one.transport, member.transport);
-      network.mend(other.transport, member.transport);
+      network.heal(other.transport, member.transport);
       return member.join(other);
     });
     await leader.set('greeting', 'tena koe');

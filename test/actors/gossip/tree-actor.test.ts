@@ -20,9 +20,9 @@ const settlingMs = 10_000;
 function startTree() {
   const manual = new ManualClock();
   const clock = Object.assign(manual, { monotonicMs: () => manual.now() });
-  const told: string[] = [];
+  const sent: string[] = [];
   const note = (linkId: string, event: AnyEventObject) =>
-    void told.push(`${clock.now() - settlingMs} ${linkId}: ${wordOf(event as TreeToPeer | TreeToWire)}`);
+    void sent.push(`${clock.now() - settlingMs} ${linkId}: ${wordOf(event as TreeToPeer | TreeToWire)}`);
   const wire = fromCallback<AnyEventObject, string>(({ receive, input }) =>
     receive((event) => note(input, event)),
   );
@@ -70,8 +70,8 @@ function startTree() {
   for (const linkId of ['a', 'b']) send(opens(linkId), greets(linkId, 'p4'));
   send(brings('a', 'p5'), stores('p5'), says('b', 'p5', { push: 'hello' }));
   clock.advance(settlingMs);
-  told.splice(0);
-  return { clock, told, send, trickle };
+  sent.splice(0);
+  return { clock, told: sent, send, trickle };
 }
 
 /** A hello as its claim and wish, a payload as its hash, a close as its code. */
@@ -84,36 +84,36 @@ const wantsPayloads = 'hello p5 version';
 
 describe('the tree of a running node', () => {
   it('sends hellos, payloads and closes to their link', () => {
-    const { told, send } = startTree();
+    const { told: sent, send } = startTree();
     send(says('b', 'p5'), brings('a', 'p6'), { type: 'link.surplus', fingerprint: 'b' });
-    expect(told).toEqual(['0 b: p6', `0 b: close ${closeCodes.ok}`]);
+    expect(sent).toEqual(['0 b: p6', `0 b: close ${closeCodes.ok}`]);
   });
 
   it('skips a link whose peer actor has stopped', () => {
-    const { told, send } = startTree();
+    const { told: sent, send } = startTree();
     send(opens('c'), greets('c', 'p4'));
-    expect(told).toEqual([]);
+    expect(sent).toEqual([]);
   });
 
   // g[verify gossip.announcement]
   it('announces what is stored a moment later', () => {
-    const { clock, told, send } = startTree();
+    const { clock, told: sent, send } = startTree();
     send(brings('a', 'p6'), stores('p6'));
     clock.advance(treeTimes.announceMin - 1);
-    expect(told).toEqual([]);
+    expect(sent).toEqual([]);
     clock.advance(1);
-    expect(told).toEqual([`${treeTimes.announceMin} b: hello p6 version`]);
+    expect(sent).toEqual([`${treeTimes.announceMin} b: hello p6 version`]);
   });
 
   // g[verify gossip.ask-one] g[verify gossip.pull]
   it('grafts one announcer after the other for a missing payload, and leaves no timer behind', () => {
-    const { clock, told, send } = startTree();
+    const { clock, told: sent, send } = startTree();
     send(says('b', 'p6'));
     clock.advance(treeTimes.search);
     // Another announcement does not prolong the patience with the one that was asked.
     send(says('a', 'p6'));
     clock.advance(60_000);
-    expect(told).toEqual([
+    expect(sent).toEqual([
       `${treeTimes.search} b: ${wantsPayloads}`,
       `${treeTimes.search + treeTimes.answer} a: ${wantsPayloads}`,
     ]);
@@ -126,31 +126,31 @@ describe('the tree of a running node', () => {
     ['turns to the next announcer below the least rate', arrivalBytesPerSecondMin - 1, 2_000],
     ['turns to the next announcer when more arrives than a payload has', arrivalBytesMax / 4, 5_000],
   ])('%s', (_title, bytesPerSecond, turnsAfterMs) => {
-    const { clock, told, send, trickle } = startTree();
+    const { clock, told: sent, send, trickle } = startTree();
     send(says('a', 'p6'), says('b', 'p6'));
     trickle('a', bytesPerSecond, 60);
     clock.advance(60_000);
-    expect(told).toEqual([`0 a: ${wantsPayloads}`, `${turnsAfterMs} b: ${wantsPayloads}`]);
+    expect(sent).toEqual([`0 a: ${wantsPayloads}`, `${turnsAfterMs} b: ${wantsPayloads}`]);
   });
 
   // g[verify gossip.pull] g[verify gossip.one-copy]
   it('grafts no announcer while the eager link is in the middle of a line, and does when that line stalls', () => {
-    const { clock, told, send, trickle } = startTree();
+    const { clock, told: sent, send, trickle } = startTree();
     send(says('b', 'p6'));
     trickle('a', 8_000, 20);
-    expect(told).toEqual([]);
+    expect(sent).toEqual([]);
     clock.advance(9_000);
-    expect(told).toEqual([expect.stringContaining(`b: ${wantsPayloads}`)]);
+    expect(sent).toEqual([expect.stringContaining(`b: ${wantsPayloads}`)]);
   });
 
   // g[verify gossip.ask-one]
   it('grafts no link when the payload arrives before the search begins', () => {
-    const { clock, told, send } = startTree();
+    const { clock, told: sent, send } = startTree();
     send(says('b', 'p6'));
     clock.advance(treeTimes.search - 1);
     send(brings('a', 'p6'));
     clock.advance(60_000);
-    expect([told, clock.pending]).toEqual([[], 0]);
+    expect([sent, clock.pending]).toEqual([[], 0]);
   });
 });
 
@@ -164,7 +164,7 @@ describe('a payload that was refused', () => {
 
   // g[verify gossip.refused]
   it('is asked for again an hour after the last time it was refused', () => {
-    const { clock, told, send } = startTree();
+    const { clock, told: sent, send } = startTree();
     send(refused(hour));
     clock.advance(hour / 2);
     send(refused(hour));
@@ -173,16 +173,16 @@ describe('a payload that was refused', () => {
     clock.advance(treeTimes.search);
     send(says('b', 'p6'));
     clock.advance(treeTimes.search);
-    expect(told).toEqual([`${1.5 * hour - 1 + 2 * treeTimes.search} b: ${wantsPayloads}`]);
+    expect(sent).toEqual([`${1.5 * hour - 1 + 2 * treeTimes.search} b: ${wantsPayloads}`]);
   });
 
   // g[verify gossip.refused]
   it('stays set aside when the hour is over for which it was refused in a grove left since', () => {
-    const { clock, told, send } = startTree();
+    const { clock, told: sent, send } = startTree();
     send(refused(hour), { type: 'grove.left' }, refused(null));
     clock.advance(hour);
     send(says('b', 'p6'));
     clock.advance(60_000);
-    expect([told, clock.pending]).toEqual([[], 0]);
+    expect([sent, clock.pending]).toEqual([[], 0]);
   });
 });

@@ -34,13 +34,13 @@ describe('a node whose network changes', () => {
   it('tells its peers its new addresses', async () => {
     const [, other] = (await grove.formed(2)) as [TestNode, TestNode];
     grove.advance(60_000);
-    const told: string[] = [];
-    other.transport.onSend = (line) => told.push(Buffer.from(line).toString());
+    const reported: string[] = [];
+    other.transport.onSend = (line) => reported.push(Buffer.from(line).toString());
     const changed = '192.0.2.9:7891';
     other.transport.addresses = () => [changed];
     other.clock.wallOffsetMs += 60_000;
     grove.advance(30_000);
-    expect(told.filter((line) => line.includes(changed))).toHaveLength(1);
+    expect(reported.filter((line) => line.includes(changed))).toHaveLength(1);
   });
 });
 
@@ -83,19 +83,19 @@ describe('two nodes that dial each other at the same time', () => {
   it('exchange their addresses over only one of the two links', async () => {
     const [one, other] = (await grove.formed(2)) as [TestNode, TestNode];
     grove.advance(60_000);
-    const told: string[] = [];
+    const reported: string[] = [];
     for (const { transport, number } of [one, other]) {
       transport.onSend = (line) => {
-        if (Buffer.from(line).includes('"type":"peers"')) told.push(`node ${number}`);
+        if (Buffer.from(line).includes('"type":"peers"')) reported.push(`node ${number}`);
       };
     }
     dialAtOnce(one, other);
     grove.advance(1_000);
-    expect([one.told('grove.peer-connected'), other.told('grove.peer-connected')]).toMatchObject([
-      { length: 3 },
-      { length: 3 },
-    ]);
-    expect(told.sort()).toEqual(['node 1', 'node 2']);
+    expect([
+      one.eventsOfType('grove.peer-connected'),
+      other.eventsOfType('grove.peer-connected'),
+    ]).toMatchObject([{ length: 3 }, { length: 3 }]);
+    expect(reported.sort()).toEqual(['node 1', 'node 2']);
   });
 
   // g[verify gossip.duplicate-links]
@@ -123,13 +123,13 @@ describe('a second process with the key of a node', () => {
     clone.dial(leader);
     clone.hello(leader);
     grove.advance(5_000);
-    expect(leader.told('grove.identity-conflict')).toEqual([{ fp: member.fingerprint }]);
+    expect(leader.eventsOfType('grove.identity-conflict')).toEqual([{ fp: member.fingerprint }]);
     expect(problemsOf(leader)).toEqual([expect.objectContaining({ code: 'identity-conflict' })]);
-    const linksBefore = leader.told('grove.peer-connected').length;
+    const linksBefore = leader.eventsOfType('grove.peer-connected').length;
     grove.advance(9 * minute);
-    expect(leader.told('grove.identity-conflict')).toHaveLength(1);
+    expect(leader.eventsOfType('grove.identity-conflict')).toHaveLength(1);
     expect(clone.end).toBeNull();
-    expect(leader.told('grove.peer-connected').length - linksBefore).toBeLessThan(20);
+    expect(leader.eventsOfType('grove.peer-connected').length - linksBefore).toBeLessThan(20);
     clone.hangUp();
     grove.advance(11 * minute);
     expect(problemsOf(leader)).toEqual([]);
@@ -169,10 +169,10 @@ describe('a second process with the key of a node', () => {
       clone.hello(leader);
       expect(clone.end).toEqual(['peer', 5, 'this is the node itself']);
     }
-    expect(leader.told('grove.identity-conflict')).toEqual([{ fp: leader.fingerprint }]);
+    expect(leader.eventsOfType('grove.identity-conflict')).toEqual([{ fp: leader.fingerprint }]);
     clone.dial(leader);
     clone.hello(leader, { nonce: Number(leader.context.input.boot) });
-    expect(leader.told('grove.identity-conflict')).toHaveLength(1);
+    expect(leader.eventsOfType('grove.identity-conflict')).toHaveLength(1);
   });
 });
 
@@ -183,5 +183,5 @@ function linkOf({ context }: TestNode, { fingerprint }: TestNode) {
 /** Breaks the link between two nodes, which answer that with a dial each. */
 function dialAtOnce(one: TestNode, other: TestNode): void {
   grove.network.cut(one.transport, other.transport);
-  grove.network.mend(one.transport, other.transport);
+  grove.network.heal(one.transport, other.transport);
 }

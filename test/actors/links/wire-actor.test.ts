@@ -7,7 +7,7 @@ import { WiredEnrolmentLines } from '../../../actors/links/enrolment-lines.ts';
 import { createLinkTable } from '../../../actors/links/link-table.ts';
 import { wireActor } from '../../../actors/links/wire-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
-import { createPayloadShelf } from '../../../actors/payloads/payload-shelf.ts';
+import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
 import type { Link, LinkClosed } from '../../../src/ports/index.ts';
@@ -54,9 +54,9 @@ async function startWire() {
   const links = createLinkTable();
   links.put(ours);
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
-  const shelf = createPayloadShelf(store, { fingerprint: '', publicKey: '' }, plainWork);
+  const cache = createPayloadCache(store, { fingerprint: '', publicKey: '' }, plainWork);
   const work = { ...plainWork, encodeMessage: vi.fn(plainWork.encodeMessage) };
-  const parts = { ...emptyParts(), links, shelf, counters, work } as unknown as NodeResources;
+  const parts = { ...emptyParts(), links, shelf: cache, counters, work } as unknown as NodeResources;
   const events = new Inbox<AnyEventObject>();
   const peer = setup({
     types: { events: {} as AnyEventObject },
@@ -93,7 +93,7 @@ async function startWire() {
   });
   const first = await lines.next();
   const leave = () => actor.send({ type: 'leave' });
-  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, shelf, work };
+  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, shelf: cache, work };
 }
 
 describe('a wire', () => {
@@ -159,50 +159,50 @@ describe('a wire', () => {
 
   // g[verify gossip.version-line]
   it('sends the line of a payload as it was made once, unknown fields and all', async () => {
-    const { say, lines, shelf } = await startWire();
+    const { say, lines, shelf: cache } = await startWire();
     const payload = { ...examplePayload(), of_a_later_version: [1, 2] };
     const { signature, leader_key = '' } = versionOf(payload);
     const { hash, canonical } = digestPayload(payload);
-    const shelve = () => shelf.put({ payload, signature, leader_key }, { hash, canonical });
-    const { line } = shelve();
+    const putInCache = () => cache.put({ payload, signature, leader_key }, { hash, canonical });
+    const { line } = putInCache();
     say({ type: 'version', seq: 42, hash, base: null });
     expect(await lines.next()).toBe(Buffer.from(line).toString('utf8'));
-    expect(shelf.get({ seq: 42, hash })?.line).toBe(line);
-    expect(shelve().line).toBe(line);
+    expect(cache.get({ seq: 42, hash })?.line).toBe(line);
+    expect(putInCache().line).toBe(line);
   });
 
   // g[verify gossip.one-queued]
   it('holds back one payload while the peer does not read, and replaces it by a newer one', async () => {
-    const { ours, say, lines, shelf } = await startWire();
-    const shelved = [42, 43, 44].map((seq) => {
+    const { ours, say, lines, shelf: cache } = await startWire();
+    const cached = [42, 43, 44].map((seq) => {
       const value = String(seq).repeat(32_000);
       const payload = examplePayload({ seq, params: [{ name: 'motd', kind: 'text', value }] });
       const { signature, leader_key = '' } = versionOf(payload);
-      const { hash, line } = shelf.put({ payload, signature, leader_key }, digestPayload(payload));
+      const { hash, line } = cache.put({ payload, signature, leader_key }, digestPayload(payload));
       return { seq, hash, text: Buffer.from(line).toString('utf8') };
     });
     // Sent within one turn of the event loop, so the peer cannot read meanwhile.
-    for (const { seq, hash } of shelved) say({ type: 'version', seq, hash, base: null });
+    for (const { seq, hash } of cached) say({ type: 'version', seq, hash, base: null });
     say({ type: 'peers', entries: [] });
     expect(ours.waitingBytes).toBeGreaterThan(0);
-    expect(await lines.next()).toBe(shelved[0]?.text);
+    expect(await lines.next()).toBe(cached[0]?.text);
     expect(await lines.next()).toBe('{"type":"peers","entries":[]}');
-    expect(await lines.next()).toBe(shelved[2]?.text);
+    expect(await lines.next()).toBe(cached[2]?.text);
   });
 
   // g[verify gossip.one-copy]
   it('sends the patch that waited behind its base, and no second whole payload', async () => {
-    const { ours, say, lines, shelf } = await startWire();
-    const shelve = (seq: number) => {
+    const { ours, say, lines, shelf: cache } = await startWire();
+    const putInCache = (seq: number) => {
       const payload = examplePayload({
         seq,
         params: [{ name: 'motd', kind: 'text', value: 'x'.repeat(64_000) }],
       });
       const { signature, leader_key = '' } = versionOf(payload);
-      return shelf.put({ payload, signature, leader_key }, digestPayload(payload));
+      return cache.put({ payload, signature, leader_key }, digestPayload(payload));
     };
-    const [base, next] = [shelve(42), shelve(43)];
-    shelf.patch(next, { seq: 42, hash: base.hash });
+    const [base, next] = [putInCache(42), putInCache(43)];
+    cache.patch(next, { seq: 42, hash: base.hash });
     say({ type: 'version', seq: 42, hash: base.hash, base: null });
     expect(ours.waitingBytes).toBeGreaterThan(0);
     say({ type: 'version', seq: 43, hash: next.hash, base: base.hash });
@@ -244,17 +244,17 @@ describe('a wire', () => {
   });
 
   it('reports a link that was already closed when the actor started', () => {
-    const told: AnyEventObject[] = [];
+    const sent: AnyEventObject[] = [];
     const peer = setup({
       types: { events: {} as AnyEventObject },
       actors: { wire: wireActor(emptyParts() as unknown as NodeResources) },
-      actions: { note: ({ event }) => void told.push(event) },
+      actions: { note: ({ event }) => void sent.push(event) },
     }).createMachine({
       invoke: { src: 'wire', input: { linkId: 'gone' } },
       on: { '*': { actions: 'note' } },
     });
     createActor(peer).start().stop();
-    expect(told).toEqual([
+    expect(sent).toEqual([
       { type: 'wire.closed', by: 'transport', code: null, reason: 'the link is gone', at },
     ]);
   });

@@ -58,7 +58,7 @@ describe('a subscriber that uses its node while it handles an event', () => {
   function expectPublished(seqs: readonly number[]): void {
     grove.advance(1_000);
     for (const node of [leader, member]) {
-      const applied = node.told('grove.payload-applied').map(({ seq }) => Number(seq));
+      const applied = node.eventsOfType('grove.payload-applied').map(({ seq }) => Number(seq));
       expect(applied.filter((seq) => seq >= Math.min(...seqs))).toEqual(seqs);
       expect([node.seq, node.warnings, node.failures]).toEqual([seqs.at(-1), [], []]);
     }

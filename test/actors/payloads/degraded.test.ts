@@ -51,8 +51,8 @@ describe('a member whose disk is full', () => {
     await leader.change({ kind: 'params', set: [], unset: ['greeting'] });
     grove.advance(11_000);
     expect([member.context.degraded, member.seq, member.param('greeting')]).toEqual([null, leader.seq, null]);
-    expect(member.told('grove.store-degraded')).toHaveLength(1);
-    expect(member.told('grove.store-recovered')).toHaveLength(1);
+    expect(member.eventsOfType('grove.store-degraded')).toHaveLength(1);
+    expect(member.eventsOfType('grove.store-recovered')).toHaveLength(1);
   });
 
   // g[verify membership.degraded]

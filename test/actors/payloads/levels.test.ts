@@ -27,7 +27,7 @@ it('an app follows the label of its member through a rename, and no event calls 
     ['changed', { value: 'clinic-2' }],
   ]);
   expect([member.store.params(), member.store.apps.missingFollows()]).toEqual([[], []]);
-  expect(JSON.stringify(member.told('grove.payload-applied'))).not.toContain(memberLabelName);
+  expect(JSON.stringify(member.eventsOfType('grove.payload-applied'))).not.toContain(memberLabelName);
 });
 
 // g[verify levels.after-upgrade]

@@ -28,7 +28,7 @@ describe('a payload from the future, in the strict window', () => {
     await leader.set('greeting', 'kia ora');
     grove.advance(1_000);
     expect([member.seq, member.store.parked().map(({ seq }) => seq)]).toEqual([2, [3]]);
-    expect(member.told('grove.payload-rejected')).toEqual([
+    expect(member.eventsOfType('grove.payload-rejected')).toEqual([
       { peer_fp: leader.fingerprint, reason: 'created_in_future' },
     ]);
     return { leader, member };
@@ -41,7 +41,7 @@ describe('a payload from the future, in the strict window', () => {
     expect(member.seq).toBe(2);
     grove.advance(2 * minute);
     expect([member.seq, member.param('greeting'), member.store.parked()]).toEqual([3, 'kia ora', []]);
-    expect(member.told('grove.payload-rejected')).toHaveLength(1);
+    expect(member.eventsOfType('grove.payload-rejected')).toHaveLength(1);
     expect(Object.keys(leader.context.links)).toHaveLength(1);
   });
 
@@ -217,7 +217,7 @@ describe('a payload that is refused', () => {
     peer.say(message);
     grove.advance(10_000);
     expect(peer.received.filter(({ type }) => type !== 'peers')).toEqual([]);
-    expect([again.seq, again.told('grove.payload-rejected'), peer.end]).toEqual([3, [], null]);
+    expect([again.seq, again.eventsOfType('grove.payload-rejected'), peer.end]).toEqual([3, [], null]);
   });
 
   // g[verify membership.refused]

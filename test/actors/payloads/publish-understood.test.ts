@@ -1,7 +1,7 @@
 /** A leader does not publish on top of a payload with unknown fields. */
 import { expect, it } from 'vitest';
 import type { NodeResources } from '../../../actors/node-resources.ts';
-import { createPayloadShelf } from '../../../actors/payloads/payload-shelf.ts';
+import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import { publishChange } from '../../../actors/payloads/publish-change.ts';
 import { signPayload } from '../../../src/protocol/index.ts';
@@ -12,13 +12,13 @@ import { operator } from '../test-grove.ts';
 // g[verify terms.understood]
 it('a payload with a field of a newer program is forwarded, and the leader refuses to publish on top of it', () => {
   const store = openStore({ directory: ':memory:' });
-  const shelf = createPayloadShelf(store, leader, plainWork);
+  const cache = createPayloadCache(store, leader, plainWork);
   const { signed, digest } = signPayload({ ...examplePayload(), quorum: 3 }, leader);
-  shelf.put(signed, digest);
+  cache.put(signed, digest);
   const ports = { store, signer: leader, clock: { now: () => noon } };
   const publish = publishChange({
     ports,
-    shelf,
+    shelf: cache,
     work: plainWork,
   } as unknown as NodeResources);
   const request = {

@@ -42,7 +42,7 @@ describe('a change', () => {
     expect(back.seq).toBe(2);
     grove.advance(1_000);
     expect([back.seq, back.param('greeting')]).toEqual([5, 'day 3']);
-    expect(back.told('grove.payload-applied').map(({ seq }) => seq)).toEqual([5]);
+    expect(back.eventsOfType('grove.payload-applied').map(({ seq }) => seq)).toEqual([5]);
   });
 
   it('passes on among members when the leader is gone', async () => {
@@ -76,7 +76,7 @@ describe('a change', () => {
     });
     grove.advance(1_000);
     expect([leader.seq, member.seq, leader.store.membership()?.current.seq]).toEqual([2, 2, 2]);
-    expect(leader.told('grove.publish-rejected')).toEqual([
+    expect(leader.eventsOfType('grove.publish-rejected')).toEqual([
       expect.objectContaining({ cap_bytes: 245_760, current_bytes: expect.any(Number) }),
     ]);
     expect(await leader.set('greeting', 'kia ora')).toMatchObject({ ok: true, value: { seq: 3 } });

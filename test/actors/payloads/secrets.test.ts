@@ -37,8 +37,8 @@ it('a secret reaches secret params of apps only, and a new seal of the same valu
   grove.advance(1_000);
   expect(runsOf(member).at(-1)).toEqual(['changed', { key: 'hunter3' }]);
   expect(adviceOf(leader)).not.toContainEqual(expect.stringContaining('could read'));
-  const told = JSON.stringify([leader, member].map(({ events }) => events));
-  expect(told).not.toContain('hunter');
+  const reported = JSON.stringify([leader, member].map(({ events }) => events));
+  expect(reported).not.toContain('hunter');
 });
 
 // g[verify mapping.key-awaited]

@@ -58,7 +58,7 @@ it('a member that was cut off for hours has no wrong clock', async () => {
   grove.network.cut(leader.transport, member.transport);
   grove.advance(3 * 60 * minute);
   expect([said(leader), said(member)]).toEqual([[], []]);
-  grove.network.mend(leader.transport, member.transport);
+  grove.network.heal(leader.transport, member.transport);
   for (let minutes = 0; minutes < 15; minutes += 1) {
     grove.advance(minute);
     expect([said(leader), said(member)]).toEqual([[], []]);

@@ -97,7 +97,8 @@ function ranWith({ hooks }: TestNode, variable = 'PARAM_RELEASE'): readonly stri
   return [...new Set(hooks.runs.flatMap(({ environment }) => environment[variable] ?? []))];
 }
 
-const told = (node = leader) => node.events.flatMap(({ type }) => /^grove\.trial-(.*)/.exec(type)?.[1] ?? []);
+const reported = (node = leader) =>
+  node.events.flatMap(({ type }) => /^grove\.trial-(.*)/.exec(type)?.[1] ?? []);
 
 describe('a change that is good', () => {
   // g[verify trial.passed] g[verify trial.shown] g[verify trial.words]
@@ -132,9 +133,9 @@ describe('a change that is good', () => {
 
     grove.advance(20_000);
     expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed', ended_seq: id + 2 });
-    expect(told()).toEqual(['started', 'passed', 'promoted']);
+    expect(reported()).toEqual(['started', 'passed', 'promoted']);
     expect(ranWith(other)).toEqual(['1.5', '1.6']);
-    expect(one.told('OperationStarted')).toHaveLength(2);
+    expect(one.eventsOfType('OperationStarted')).toHaveLength(2);
   });
 
   it('is promoted in a grove of 2,000 members, of which those outside the trial never answer', async () => {
@@ -149,7 +150,7 @@ describe('a change that is good', () => {
     grove.advance(bakeMs);
     expect([rollout(leader).members.length, ranWith(other)]).toEqual([2_000, ['1.5']]);
     grove.advance(20_000);
-    expect([told(), ranWith(other)]).toEqual([
+    expect([reported(), ranWith(other)]).toEqual([
       ['started', 'passed', 'promoted'],
       ['1.5', '1.6'],
     ]);
@@ -181,7 +182,7 @@ describe('a change that is good', () => {
     one.hooks.manner = (run) => ({ ...before(run), ms: 8_000 });
     await tryRelease('1.6');
     grove.advance(4 * bakeMs);
-    expect(told()).toEqual(['started', 'passed', 'promoted']);
+    expect(reported()).toEqual(['started', 'passed', 'promoted']);
   });
 
   // g[verify trial.verdict]
@@ -202,7 +203,7 @@ describe('a change that is good', () => {
     await create(one, shop());
     await tryRelease('1.6');
     grove.advance(2 * bakeMs);
-    expect(told()).toEqual(['started', 'passed', 'promoted']);
+    expect(reported()).toEqual(['started', 'passed', 'promoted']);
   });
 
   // g[verify report.apps]
@@ -239,7 +240,7 @@ describe('a change that is good', () => {
     expect(JSON.stringify(await status())).not.toContain('the key');
     grove.advance(20_000);
     expect(keysOf(other)).toContain('the key that is tried');
-    expect(one.told('OperationStarted')).toHaveLength(2);
+    expect(one.eventsOfType('OperationStarted')).toHaveLength(2);
   });
 });
 
@@ -256,13 +257,13 @@ describe('a change that is bad', () => {
     grove.advance(4_000);
     const reason = expect.stringMatching(/^node-\d undid release: the health check failed/);
     expect(await status()).toMatchObject({ state: 'aborted', verdict: 'failed', reason });
-    expect(leader.told('grove.trial-aborted')).toMatchObject([{ reason }]);
-    expect([one, two].map((node) => node.told('AppRolledBack').length)).toEqual([1, 1]);
+    expect(leader.eventsOfType('grove.trial-aborted')).toMatchObject([{ reason }]);
+    expect([one, two].map((node) => node.eventsOfType('AppRolledBack').length)).toEqual([1, 1]);
     expect(ranWith(other)).toEqual([]);
 
     grove.advance(20_000);
     // The first value, the tried one and the undo: the abort runs nothing.
-    expect([one, two].map((node) => node.told('OperationStarted').length)).toEqual([3, 3]);
+    expect([one, two].map((node) => node.eventsOfType('OperationStarted').length)).toEqual([3, 3]);
     expect(rollout(leader)).toMatchObject({
       up_to_date: 4,
       sentences: [{ mood: 'good' }, { mood: 'bad', text: expect.stringContaining('aborted the trial') }],
@@ -388,8 +389,8 @@ describe('a secret for some readers', () => {
   // g[verify levels.unread-secret]
   it('gets trial members only from the readers of its old or new value', async () => {
     const held = () => {
-      const { standing, shelf } = leader.system;
-      const payload = standing === null ? undefined : shelf.get(standing.version)?.payload;
+      const { standing, shelf: cache } = leader.system;
+      const payload = standing === null ? undefined : cache.get(standing.version)?.payload;
       if (payload === undefined) throw new Error('no payload');
       return payload;
     };
@@ -454,7 +455,7 @@ describe('a trial in doubt', () => {
     grove.advance(bakeMs - 1_000);
     expect(other.param('release')).toBe('1.5');
     grove.advance(10_000);
-    expect(told()).toEqual(['started', 'paused', 'resumed', 'passed', 'promoted']);
+    expect(reported()).toEqual(['started', 'paused', 'resumed', 'passed', 'promoted']);
   });
 
   it('waits for a member that is cut off unnoticed, and says after the abort that it has the tried values', async () => {
@@ -501,7 +502,7 @@ describe('a trial in doubt', () => {
     await tryRelease('1.6');
     leader.system.supervisor.system.get(trialName).send({ type: 'trial.judged', judgement: null });
     grove.advance(2 * bakeMs);
-    expect([leader.context.restarts, leader.failures, told()]).toEqual([0, [], ['started', 'paused']]);
+    expect([leader.context.restarts, leader.failures, reported()]).toEqual([0, [], ['started', 'paused']]);
   });
 
   // g[verify trial.paused-after-start]
@@ -554,7 +555,7 @@ describe('a trial in doubt', () => {
       expect(ranWith(other)).toEqual(['1.5']);
       await step('resume', id, other);
       grove.advance(bakeMs + 10_000);
-      expect(told(other)).toEqual(['paused', 'resumed', 'passed', 'promoted']);
+      expect(reported(other)).toEqual(['paused', 'resumed', 'passed', 'promoted']);
     },
   );
 });
@@ -848,7 +849,7 @@ describe('a trial in waves', () => {
       value: { changes: [{ change: 'trial-widened' }] },
     });
     grove.advance(20_000);
-    expect([told(), one.param('release'), ranWith(two)]).toEqual([
+    expect([reported(), one.param('release'), ranWith(two)]).toEqual([
       ['started', 'widened', 'aborted'],
       '1.5',
       ['1.5'],
@@ -906,7 +907,7 @@ describe('a file that is applied during a trial', () => {
       value: { state: 'aborted', reason: 'a newer change replaced it' },
     });
     grove.advance(bakeMs + 20_000);
-    expect([told(), ranWith(other)]).toEqual([
+    expect([reported(), ranWith(other)]).toEqual([
       ['started', 'aborted', 'started', 'passed', 'promoted'],
       ['1.5', '1.7'],
     ]);
@@ -997,7 +998,7 @@ it('a tried secret reaches the members of a later wave', async () => {
   await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
   await apply({ set: [key('the tried one')], ...job, waves: [1] });
   grove.advance(2 * bakeMs + 20_000);
-  expect(told()).toEqual(['started', 'widened', 'passed', 'promoted']);
+  expect(reported()).toEqual(['started', 'widened', 'passed', 'promoted']);
 });
 
 // g[verify report.lost-after]
@@ -1035,15 +1036,15 @@ it('a member whose key is on its way is not up to date, and its app waits withou
   });
   await leader.change({ kind: 'share-keys' });
   grove.advance(bakeMs + 20_000);
-  expect([standing()?.state, told()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
+  expect([standing()?.state, reported()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
 });
 
 // g[verify trial.choice]
 it('chooses reachable members whose apps follow a changed param, and the leader last', async () => {
   await install(shop(), [leader, one, two]);
   await install(shop({ follow: { release: 'motto' } }), [other]);
-  const { standing, shelf } = leader.system;
-  const before = standing === null ? undefined : shelf.get(standing.version)?.payload;
+  const { standing, shelf: cache } = leader.system;
+  const before = standing === null ? undefined : cache.get(standing.version)?.payload;
   if (before === undefined) throw new Error('no payload');
   const after = { ...before, params: [{ name: 'release', kind: 'text' as const, value: '1.6' }] };
   const choose = (count: number) => chooseTrialMembers(leader, before, after, count);

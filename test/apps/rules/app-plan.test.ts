@@ -55,8 +55,8 @@ function held(change: Partial<HeldApp> = {}): HeldApp {
   };
 }
 
-const value = (current: string | null, told: string | null, generation = 4): HeldValue => {
-  return { value: current, toldValue: told, generation };
+const value = (current: string | null, applied: string | null, generation = 4): HeldValue => {
+  return { value: current, toldValue: applied, generation };
 };
 const waiting = (groveValue: string | null, change: Partial<WaitingValue> = {}): WaitingValue => ({
   appParam: 'greeting',
@@ -281,7 +281,7 @@ describe('what the grove changed', () => {
 });
 
 describe('a change whose earlier operation failed', () => {
-  const untold = held({
+  const undelivered = held({
     generation: 5,
     attempts: 2,
     values: { greeting: value('kia ora', 'hello', 5) },
@@ -290,7 +290,7 @@ describe('a change whose earlier operation failed', () => {
 
   // g[verify actuation.retry]
   it('runs again with the number of its payload', () => {
-    expect(planned(untold, [], null)).toEqual({
+    expect(planned(undelivered, [], null)).toEqual({
       ...nothing,
       generation: 5,
       run: {
@@ -303,7 +303,7 @@ describe('a change whose earlier operation failed', () => {
   });
 
   it('runs again together with later changes, even if a later change restores the old value', () => {
-    const plan = planned(untold, [waiting('hello', { pendingSeq: 10 })], null);
+    const plan = planned(undelivered, [waiting('hello', { pendingSeq: 10 })], null);
     expect(plan).toMatchObject({ generation: 6, told: false });
     expect(plan.run).toMatchObject({
       attempt: 3,

@@ -52,7 +52,7 @@ const plans = [plan, { ...plan, generation: 3, values: [{ name: 'motto', value: 
     { ...one, run: { reason: 'changed', attempt: 1, groveSeq: null, changes: [] } },
   ],
 );
-const occasions = combined({
+const triggers = combined({
   ask: [null, 'set', 'retry'],
   plan: plans,
   bringsDefinition: both,
@@ -76,7 +76,7 @@ const brakes: readonly rules.AppAsk[] = [
 
 function* stepsOf(app: rules.AppFacts): Generator<rules.PhaseMove | null> {
   const { is } = app.phase;
-  for (const occasion of occasions) yield rules.decide(app, occasion);
+  for (const trigger of triggers) yield rules.decide(app, trigger);
   for (const brake of brakes.map((ask) => rules.applyBrake(app, ask, 0))) if (brake.ok) yield brake.value;
   yield* [
     rules.beforeEnd(app),

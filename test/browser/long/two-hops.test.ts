@@ -77,7 +77,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
 
   // g[verify report.rollout] g[verify report.lost] w[verify view.standing]
   it('reports repaired members as up to date after the next publish', async () => {
-    await says({ 'far-4': 'revoked', laptop: 'invited' }, await grove.mend());
+    await says({ 'far-4': 'revoked', laptop: 'invited' }, await grove.heal());
     expect(await grove.leader.ctl('grove', 'rollout', '--wait')).toMatchObject({ exitCode: 0 });
     await shows([/^14 of 15 members are up to date\./, /^laptop: invited/, /^far-4: revoked/]);
   });

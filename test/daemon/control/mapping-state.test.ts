@@ -12,7 +12,7 @@ const mapping = {
   pendingSeq: null,
   misfit: null,
 };
-const told: Standing = {
+const applied: Standing = {
   toldGeneration: 3,
   runs: false,
   isInstalled: true,
@@ -22,49 +22,49 @@ const told: Standing = {
   isOwed: false,
   generations: new Map([['greeting', 3]]),
 };
-const untold = { ...told, toldGeneration: 2 };
+const undelivered = { ...applied, toldGeneration: 2 };
 
 describe('a mapping', () => {
   // g[verify mapping.states]
   it.each([
-    ['is in sync when the app was told', mapping, told, 'in-sync', null],
-    ['is pending while a change waits', { ...mapping, pendingSeq: 6 }, told, 'pending', null],
-    ['does not fit', { ...mapping, misfit: 'too odd' }, told, 'incompatible', 'too odd'],
+    ['is in sync when the app was told', mapping, applied, 'in-sync', null],
+    ['is pending while a change waits', { ...mapping, pendingSeq: 6 }, applied, 'pending', null],
+    ['does not fit', { ...mapping, misfit: 'too odd' }, applied, 'incompatible', 'too odd'],
     [
       'no longer does not fit when another change waits',
       { ...mapping, misfit: 'x', pendingSeq: 6 },
-      told,
+      applied,
       'pending',
       null,
     ],
-    ['is applied while something runs', mapping, { ...untold, runs: true }, 'applying', null],
-    ['failed', mapping, { ...untold, lastError: 'exited with 3' }, 'failed', 'exited with 3'],
-    ['waits for a value that is missing', mapping, untold, 'pending', null],
+    ['is applied while something runs', mapping, { ...undelivered, runs: true }, 'applying', null],
+    ['failed', mapping, { ...undelivered, lastError: 'exited with 3' }, 'failed', 'exited with 3'],
+    ['waits for a value that is missing', mapping, undelivered, 'pending', null],
     [
       'is in sync with an app that is not installed',
       mapping,
-      { ...untold, isInstalled: false },
+      { ...undelivered, isInstalled: false },
       'in-sync',
       null,
     ],
     [
       'waits until the files of its app were looked at',
       mapping,
-      { ...told, filesState: 'unseen' },
+      { ...applied, filesState: 'unseen' },
       'pending',
       'the files of the app were not looked at yet',
     ],
     [
       'says which file of its app differs',
       mapping,
-      { ...told, filesState: 'differs', difference: '/etc/a is missing' },
+      { ...applied, filesState: 'differs', difference: '/etc/a is missing' },
       'pending',
       '/etc/a is missing',
     ],
     [
       'waits for a grove that has its param',
       { ...mapping, appliedSeq: null },
-      told,
+      applied,
       'pending',
       'the grove has no param hail: the app keeps its value',
     ],
@@ -78,6 +78,8 @@ describe('a mapping', () => {
       ['greeting', 2],
       ['motto', 3],
     ]);
-    expect(mappingState(mapping, { ...untold, generations: other, lastError: 'x' }).state).toBe('in-sync');
+    expect(mappingState(mapping, { ...undelivered, generations: other, lastError: 'x' }).state).toBe(
+      'in-sync',
+    );
   });
 });

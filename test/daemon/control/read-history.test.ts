@@ -160,7 +160,7 @@ describe('the history', () => {
     const next = { fingerprint: member.fingerprint, label: 'node-2' };
     const entries = await readHistory(leader, { beforeSeq: 7 });
     expect(
-      entries.slice(0, 4).map(({ seq, created_at, received_at, actor, changes, ...told }) => told),
+      entries.slice(0, 4).map(({ seq, created_at, received_at, actor, changes, ...reported }) => reported),
     ).toEqual([{ next_leader: next }, { names_recovery_key: true }, { standbys: [next] }, { standbys: [] }]);
   });
 });

@@ -377,7 +377,7 @@ it('a member that loses its log in a burst of versions never runs an older value
   rmSync(join(machine, 'runs'));
   overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
   const healed = await start();
-  expect(healed.system.supervisor.getSnapshot().context.wayBack?.confirmed.seq).toBe(seq);
+  expect(healed.system.supervisor.getSnapshot().context.rejoinRoute?.confirmed.seq).toBe(seq);
   await again(leader);
   await soon(() => expect(runs()).toEqual(['5']));
   expect([read('route.conf'), read('shop.conf')]).toEqual(['5', '5 k8Zq-Vw3x-T7pL-9sRd attic']);

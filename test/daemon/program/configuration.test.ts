@@ -85,13 +85,13 @@ describe('the options of the daemon', () => {
   it('on the command line counts before the environment, and that before the file', () => {
     writeFileSync(configFile, `listen: ['${anyPort}', '${anyPort}', '${anyPort}']\nlog_level: silent\n`);
     const environment = { SEEDLING_LISTEN: `${anyPort}, ${anyPort}`, SEEDLING_LOG_LEVEL: 'error' };
-    const told = (argv: readonly string[], variables = {}) => {
+    const reported = (argv: readonly string[], variables = {}) => {
       const { listen, logLevel } = readAll(argv, variables);
       return [listen.length, logLevel];
     };
-    expect(told([])).toEqual([3, 'silent']);
-    expect(told([], environment)).toEqual([2, 'error']);
-    expect(told(['--listen', anyPort, '--log-level', 'info'], environment)).toEqual([1, 'info']);
+    expect(reported([])).toEqual([3, 'silent']);
+    expect(reported([], environment)).toEqual([2, 'error']);
+    expect(reported(['--listen', anyPort, '--log-level', 'info'], environment)).toEqual([1, 'info']);
   });
 
   // i[verify daemon.configuration]

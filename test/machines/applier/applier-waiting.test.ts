@@ -160,7 +160,7 @@ describe('a fork', () => {
       held: theirs.version,
     },
   };
-  const forkTold = (offered: Offer, held: { readonly hash: string }): Row => ({
+  const forkReported = (offered: Offer, held: { readonly hash: string }): Row => ({
     to: 'parent',
     event: {
       type: 'fork.detected',
@@ -181,7 +181,7 @@ describe('a fork', () => {
     const forked = toLink({ kind: 'forked', version: offered.version });
     for (const end of ends) {
       const kept = leadTo(keeping.snapshot, end);
-      expect(kept.out).toEqual([forkTold(offered, held), forked]);
+      expect(kept.out).toEqual([forkReported(offered, held), forked]);
       const again = judged(offered, kept.snapshot);
       expect(leadTo(again.snapshot, { type: 'kept' }).out).toEqual([forked]);
     }
@@ -200,9 +200,9 @@ describe('a fork', () => {
       const stored = leadTo(storing.snapshot, storedAs({ ...standing, version: offered.version }));
       expect(stored.out).toEqual([
         { to: 'parent', event: expect.objectContaining({ type: 'payload.applied' }) },
-        forkTold(offered, held),
+        forkReported(offered, held),
       ]);
-      expect(leadTo(storing.snapshot, full).out).toContainEqual(forkTold(offered, held));
+      expect(leadTo(storing.snapshot, full).out).toContainEqual(forkReported(offered, held));
     }
   });
 });

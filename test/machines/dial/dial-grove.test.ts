@@ -16,7 +16,7 @@ class Grove {
   readonly loops: Loop[] = [];
   /** `client>server`, by index. */
   readonly links = new Set<string>();
-  readonly #told = new Map<number, readonly PeerEntry[]>();
+  readonly #announced = new Map<number, readonly PeerEntry[]>();
   /** Nodes of different sides cannot reach each other. */
   sideOf: (index: number) => number = () => 0;
 
@@ -89,11 +89,11 @@ class Grove {
       this.links.add(`${index}>${server}`);
       loop.linkUp(server, 'outbound');
       this.loops[server]?.linkUp(index, 'inbound');
-      this.#tell(index, server, this.#told.get(index));
-      this.#tell(server, index, this.#told.get(server));
+      this.#tell(index, server, this.#announced.get(index));
+      this.#tell(server, index, this.#announced.get(server));
     }
     for (const { entries, news } of loop.take('peers.changed')) {
-      this.#told.set(index, entries);
+      this.#announced.set(index, entries);
       for (const peer of Object.keys(loop.context().linked))
         this.#tell(index, Number.parseInt(peer, 16), news);
     }

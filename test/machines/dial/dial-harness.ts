@@ -139,7 +139,7 @@ export function startLoop(
 ) {
   const network = fakeNetwork();
   prepare(network);
-  const told: DialLoopToSupervisor[] = [];
+  const sent: DialLoopToSupervisor[] = [];
   const dialAttempt = dialAttemptMachine.provide({
     actors: { dialAddress: fakeDialAddress(network, clock) },
   });
@@ -157,7 +157,7 @@ export function startLoop(
     },
     actions: {
       note: ({ event }) => {
-        told.push(event as DialLoopToSupervisor);
+        sent.push(event as DialLoopToSupervisor);
       },
     },
   }).createMachine({
@@ -182,7 +182,7 @@ export function startLoop(
   return {
     clock,
     network,
-    told,
+    told: sent,
     context,
     state: () => loop().getSnapshot().value.members,
     children: () => Object.keys(loop().getSnapshot().children),
@@ -193,8 +193,8 @@ export function startLoop(
       const isOfType = (
         event: DialLoopToSupervisor,
       ): event is Extract<DialLoopToSupervisor, { type: Type }> => event.type === type;
-      const taken = told.filter(isOfType);
-      told.splice(0, told.length, ...told.filter((event) => !isOfType(event)));
+      const taken = sent.filter(isOfType);
+      sent.splice(0, sent.length, ...sent.filter((event) => !isOfType(event)));
       return taken;
     },
     /** Returns the id of the link. */

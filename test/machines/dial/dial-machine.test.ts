@@ -9,7 +9,7 @@ import type { PeerEntry } from '../../../src/protocol/types.ts';
 import { addressOf, fingerprintOf, inputFor, membersUpTo, own, startLoop } from './dial-harness.ts';
 
 /** The addresses that newly linked peers and already linked peers will be told, by member. */
-function told(loop: ReturnType<typeof startLoop>) {
+function announced(loop: ReturnType<typeof startLoop>) {
   const about = (entries: readonly PeerEntry[]) => entries.map(({ fingerprint }) => fingerprint);
   return loop
     .take('peers.changed')
@@ -142,17 +142,17 @@ describe('the dial loop', () => {
   it('sends peers several changed addresses together, and nothing while nothing changes', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: [own], news: [own] }]);
+    expect(announced(loop)).toEqual([{ entries: [own], news: [own] }]);
     loop.linkUp(1, 'outbound');
     loop.linkUp(2, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: membersUpTo(2) }]);
+    expect(announced(loop)).toEqual([{ entries: membersUpTo(2), news: membersUpTo(2) }]);
     loop.linkDown(1, true);
     loop.linkUp(1, 'outbound');
     loop.clock.advance(120_000);
-    expect(told(loop)).toEqual([]);
+    expect(announced(loop)).toEqual([]);
     loop.clock.advance(3_600_000 - 120_000);
-    const repeats = told(loop);
+    const repeats = announced(loop);
     expect(repeats.length).toBeGreaterThanOrEqual(9);
     expect(repeats.length).toBeLessThanOrEqual(15);
     for (const { entries, news } of repeats) expect([entries, news]).toEqual([membersUpTo(2), []]);
@@ -164,7 +164,7 @@ describe('the dial loop', () => {
     expect(loop.context().untold).toEqual({ everything: true, members: [] });
     loop.linkUp(1, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: membersUpTo(1), news: membersUpTo(1) }]);
+    expect(announced(loop)).toEqual([{ entries: membersUpTo(1), news: membersUpTo(1) }]);
     expect(loop.context().untold).toBeNull();
     loop.linkUp(2, 'outbound');
     const waiting = { ...loop.context(), roundsSinceTelling: roundsBetweenTellings };
@@ -184,7 +184,7 @@ describe('the dial loop', () => {
     loop.take('peers.changed');
     loop.send({ type: 'membership.changed', members: membersUpTo(2) });
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([{ entries: membersUpTo(2), news: [] }]);
+    expect(announced(loop)).toEqual([{ entries: membersUpTo(2), news: [] }]);
     loop.send({
       type: 'addresses.changed',
       ownAddresses: ['[::ffff:192.0.2.9]:1'],
@@ -196,7 +196,7 @@ describe('the dial loop', () => {
     expect(changed?.entries).toHaveLength(3);
     loop.send({ type: 'addresses.changed', ownAddresses: ['192.0.2.9:1'], listensOnLoopback: false });
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(told(loop)).toEqual([]);
+    expect(announced(loop)).toEqual([]);
   });
 
   // g[verify dial.trade]
@@ -298,7 +298,7 @@ it('in a large grove a new link is news for peers only while links are missing, 
   const loop = startLoop(inputFor(70, { rows: [] }));
   const news = () => {
     loop.clock.advance(dialDelays.tellPeersDelay);
-    return told(loop).flatMap((telling) => telling.news);
+    return announced(loop).flatMap((telling) => telling.news);
   };
   news();
   for (let member = 1; member <= 7; member += 1) loop.linkUp(member, 'outbound');

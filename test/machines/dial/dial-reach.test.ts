@@ -195,8 +195,8 @@ describe('a hub', () => {
     link(1, '192.0.2.1:50001', {});
     loop.clock.advance(10 * minute);
     expect(loop.network.probes.toSorted()).toEqual([open, forwarded, closed]);
-    const told = loop.take('peers.changed').flatMap(({ news }) => news);
-    const marked = told.filter(({ dialled, fingerprint }) => dialled && fingerprint !== own);
+    const announced = loop.take('peers.changed').flatMap(({ news }) => news);
+    const marked = announced.filter(({ dialled, fingerprint }) => dialled && fingerprint !== own);
     expect(new Set(marked.map(({ addresses }) => addresses[0]))).toEqual(new Set([open, forwarded]));
   });
 
@@ -213,20 +213,22 @@ describe('a hub', () => {
     const rows = [{ fingerprint: fingerprintOf(4), addresses, lastConnectedAt: null, lastSeenAt: null }];
     const loop = startLoop(inputFor(4, { rows }));
     loop.network.answers.set(forwarded, { afterMs: 5 });
-    const toldSources = () => {
-      const told = loop.take('peers.changed').flatMap(({ news }) => news.flatMap((one) => one.addresses));
-      return [named, forwarded, mapped, upgraded].filter((source) => told.includes(source));
+    const announcedSources = () => {
+      const announced = loop
+        .take('peers.changed')
+        .flatMap(({ news }) => news.flatMap((one) => one.addresses));
+      return [named, forwarded, mapped, upgraded].filter((source) => announced.includes(source));
     };
     for (const [index, source] of [named, forwarded, mapped].entries())
       loop.linkUp(index + 1, 'inbound', source);
     loop.clock.advance(dialDelays.tellPeersDelay);
-    expect(toldSources()).toEqual([]);
+    expect(announcedSources()).toEqual([]);
     loop.linkUp(4, 'inbound', upgraded);
     hint(loop, 1, entry(1, { addresses: [named] }));
     for (const index of [2, 3, 4])
       hint(loop, index, entry(index, { addresses: [`192.168.0.${index}:7891`] }));
     loop.clock.advance(2 * minute);
-    expect(toldSources()).toEqual([named, forwarded]);
+    expect(announcedSources()).toEqual([named, forwarded]);
   });
 
   // g[verify hint.marks]

@@ -249,17 +249,17 @@ describe('a dial loop that is replaced', () => {
 });
 
 describe('a member whose peers say that it was revoked', () => {
-  const voice = (linkId: string, fingerprint: string) =>
+  const reportRemoval = (linkId: string, fingerprint: string) =>
     closed(linkId, fingerprint, { code: 4, reason: 'seq=43' });
   const suspect = (on: boolean) => ({ to: 'dialLoop', event: { type: 'revocation.suspected', on } });
 
   // g[verify membership.suspected]
   it('believes two members, and no less', () => {
-    const one = walk(pair, linked, voice('1', second));
+    const one = walk(pair, linked, reportRemoval('1', second));
     expect(one.value).toEqual({ member: { following: 'trusted' } });
-    const again = walk(pair, one, accepted('3', second), voice('3', second));
+    const again = walk(pair, one, accepted('3', second), reportRemoval('3', second));
     expect(again.value).toEqual({ member: { following: 'trusted' } });
-    const two = step(pair, one, voice('2', third));
+    const two = step(pair, one, reportRemoval('2', third));
     expect([two.value, two.rows.at(-1)]).toEqual([
       { member: { following: 'suspectedRevoked' } },
       suspect(true),

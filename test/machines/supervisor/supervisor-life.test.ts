@@ -200,8 +200,8 @@ describe('joining', () => {
     const arrived = walk(pair, outside, more, joinReached, greeted('9', second));
     const { rows } = step(pair, arrived, applied(held, { membersAdded: members }));
     const events = rows.flatMap((row) => ('to' in row ? [row.event as SupervisorToDialLoop] : []));
-    const told = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
-    expect(told.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
+    const sent = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
+    expect(sent.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
       [address, '192.0.2.7:7891'],
       ['10.0.0.3:7891'],
     ]);

@@ -29,9 +29,9 @@ describe('a link', () => {
   // g[verify gossip.fresh]
   it('is reported to the tree with whether its peer was linked before', () => {
     const before = walk(pair, following, accepted('1', second), greeted('1', second), closed('1', second));
-    const told = (fingerprint: string) => step(pair, before, accepted('2', fingerprint)).rows;
-    expect(told(second)).toContainEqual(opened('2', second, true));
-    expect(told(third)).toContainEqual(opened('2', third, false));
+    const sent = (fingerprint: string) => step(pair, before, accepted('2', fingerprint)).rows;
+    expect(sent(second)).toContainEqual(opened('2', second, true));
+    expect(sent(third)).toContainEqual(opened('2', third, false));
   });
 
   it.each([

@@ -136,13 +136,13 @@ describe('a payload', () => {
 
 describe('a fork', () => {
   const fork = { type: 'fork.detected', seq: 42, hashes: ['a', 'b'], fingerprint: second } as const;
-  const told = { emit: { type: 'grove.fork-detected', seq: 42, hashes: ['a', 'b'], peer_fp: second } };
+  const sent = { emit: { type: 'grove.fork-detected', seq: 42, hashes: ['a', 'b'], peer_fp: second } };
 
   // g[verify leader.fork]
   it('reports a fork on every node, and makes the leader publish again at once', () => {
-    expect(step(pair, linked, fork).rows).toEqual([told]);
+    expect(step(pair, linked, fork).rows).toEqual([sent]);
     expect(step(pair, leadingLinked, fork).rows).toEqual([
-      told,
+      sent,
       {
         to: 'publisher',
         event: {

@@ -96,7 +96,7 @@ describe('where members are now', () => {
     lastConnectedAt: null,
     lastSeenAt: null,
   }));
-  const told = { to: 'dialLoop', event: { type: 'addresses.told', rows } };
+  const sent = { to: 'dialLoop', event: { type: 'addresses.told', rows } };
   const value = { grove_id, seq: held.version.seq, leader_fp, already_member: true };
 
   // g[verify dial.told] g[verify membership.join-again]
@@ -109,7 +109,7 @@ describe('where members are now', () => {
     expect([learnt.value, learnt.changes, learnt.rows]).toEqual([
       following.value,
       {},
-      [told, { emit: { type: 'request.settled', requestId, verdict: { ok: true, value } } }],
+      [sent, { emit: { type: 'request.settled', requestId, verdict: { ok: true, value } } }],
     ]);
   });
 

@@ -50,7 +50,7 @@ export interface ApplierMemory {
 }
 
 /** The state within one step: the new memory, the demanded messages, and the demanded actor or action. */
-interface Course {
+interface Expectation {
   readonly memory: ApplierMemory;
   readonly says: readonly string[];
   readonly starts: readonly string[];
@@ -63,23 +63,23 @@ export function beginApplier(standing: Standing | null, rows: readonly Row[]): A
 }
 
 export function judgeApplier(before: ApplierMemory, happening: Happening<ApplierEvent>): ApplierMemory {
-  const course = goOn(happens({ memory: before, says: [], starts: [] }, happening));
+  const expected = goOn(happens({ memory: before, says: [], starts: [] }, happening));
   const isRetry = happening.event.type.startsWith('xstate.after.');
-  compare(course, happening.rows, isRetry);
-  const { held, parked, reads } = course.memory;
+  compare(expected, happening.rows, isRetry);
+  const { held, parked, reads } = expected.memory;
   const dates = happening.after.planned.filter(({ event }) => event.type === 'parked.due').length;
   demand(dates <= 1, 'parked payloads have one date');
   const wait = parked.some(({ name }) => held !== null && offerOf(name).seq > held.seq);
   demand(!wait || reads || dates === 1, 'what is parked is looked at again');
   const retries = happening.after.planned.some(({ event }) => event.type.includes('.storeRetry.'));
   demand(
-    retries === (course.memory.current?.stage === 'degraded'),
+    retries === (expected.memory.current?.stage === 'degraded'),
     'what could not be stored is tried again',
   );
-  return course.memory;
+  return expected.memory;
 }
 
-function compare({ says, starts }: Course, rows: readonly Row[], isRetry = false): void {
+function compare({ says, starts }: Expectation, rows: readonly Row[], isRetry = false): void {
   const isForward = (row: Row) => 'act' in row && row.act === 'forwardPayload';
   const words = rows.flatMap((row) => {
     if ('act' in row && isForward(row)) return [wordOf(row.with as Said)];
@@ -101,60 +101,63 @@ function compare({ says, starts }: Course, rows: readonly Row[], isRetry = false
   demand(stored === -1 || sent < stored, 'a payload is sent on before it is stored');
 }
 
-function happens(course: Course, { event, rows }: Happening<ApplierEvent>): Course {
-  const { memory } = course;
+function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>): Expectation {
+  const { memory } = expected;
   const { current } = memory;
   const stage = current?.stage ?? (memory.reads ? 'reading' : 'idle');
   switch (event.type) {
     case 'candidate': {
       const waiting = { name: nameOf(event.message), parked: false, wanted: false, told: false };
-      return knows(course, { queue: [...memory.queue, waiting] });
+      return knows(expected, { queue: [...memory.queue, waiting] });
     }
     case 'standing.changed':
-      return publishes(course, event.standing.version);
+      return publishes(expected, event.standing.version);
     case 'join.began':
-      return knows(course, { joins: true, held: null });
+      return knows(expected, { joins: true, held: null });
     case 'standing.lost': {
       const isWanted = [current, ...memory.queue].some((one) => one?.wanted === true) || memory.wish !== null;
-      return { ...course, memory: empty, says: isWanted ? ['settled refused'] : [] };
+      return { ...expected, memory: empty, says: isWanted ? ['settled refused'] : [] };
     }
     case 'jump.accept':
-      return knows(course, { wish: event.seq });
+      return knows(expected, { wish: event.seq });
     case 'clock.moved':
     case 'parked.due':
-      return stage === 'idle' ? { ...knows(course, { reads: true }), starts: ['read'] } : course;
+      return stage === 'idle' ? { ...knows(expected, { reads: true }), starts: ['read'] } : expected;
     case 'parked.read':
-      if (stage !== 'reading') return course;
+      if (stage !== 'reading') return expected;
       return read(
-        course,
+        expected,
         event.candidates.map(({ message }) => nameOf(message)),
       );
     case 'candidate.verified':
-      return stage === 'verifying' ? judged(course, event.now, event.floorSeq) : course;
+      return stage === 'verifying' ? judged(expected, event.now, event.floorSeq) : expected;
     case 'payload.stored':
-      return stage === 'storing' ? stored(course, event.standing.version) : course;
+      return stage === 'storing' ? stored(expected, event.standing.version) : expected;
     case 'store.failed': {
-      if (stage !== 'storing' || current === null) return course;
+      if (stage !== 'storing' || current === null) return expected;
       // The payload's receipt is reported at its first failure or when it is stored.
-      const isTold = to(rows, 'parent').some(({ type }) => type === 'payload.received');
+      const isReported = to(rows, 'parent').some(({ type }) => type === 'payload.received');
       demand(
-        !isTold || !(current.told || current.parked),
+        !isReported || !(current.told || current.parked),
         'operators hear once that a link brought a payload',
       );
       const says = [
-        ...(isTold ? [`received ${offerOf(current.name).seq}`] : []),
+        ...(isReported ? [`received ${offerOf(current.name).seq}`] : []),
         ...(memory.degraded ? [] : ['degraded']),
         ...(current.wanted ? ['settled refused'] : []),
       ];
-      const told = current.told || isTold;
-      const failed = knows(course, { degraded: true, current: { ...current, told, stage: 'degraded' } });
-      return reportFork({ ...failed, says: [...course.says, ...says] });
+      const sent = current.told || isReported;
+      const failed = knows(expected, {
+        degraded: true,
+        current: { ...current, told: sent, stage: 'degraded' },
+      });
+      return reportFork({ ...failed, says: [...expected.says, ...says] });
     }
     case 'kept':
     case 'keep.failed':
-      return keeps(course, event.type === 'kept');
+      return keeps(expected, event.type === 'kept');
     default:
-      return retry(course);
+      return retry(expected);
   }
 }
 
@@ -162,8 +165,8 @@ function happens(course: Course, { event, rows }: Happening<ApplierEvent>): Cour
  * Parked payloads are judged again, starting with the payload that the operator accepted. The operator gets an error if that
  * payload is not parked.
  */
-function read(course: Course, found: readonly string[]): Course {
-  const { held, queue, wish } = course.memory;
+function read(expected: Expectation, found: readonly string[]): Expectation {
+  const { held, queue, wish } = expected.memory;
   const names = held === null ? [] : found;
   const isWanted = (name: string) => offerOf(name).seq === wish;
   const wanted = names.filter(isWanted).map((name) => ({ name, parked: true, wanted: true, told: false }));
@@ -171,20 +174,20 @@ function read(course: Course, found: readonly string[]): Course {
     .filter((name) => !isWanted(name))
     .map((name) => ({ name, parked: true, wanted: false, told: false }));
   const says = wish !== null && wanted.length === 0 ? ['settled refused'] : [];
-  const known = knows(course, { reads: false, wish: null, queue: [...wanted, ...queue, ...others] });
-  return { ...known, says: [...course.says, ...says] };
+  const known = knows(expected, { reads: false, wish: null, queue: [...wanted, ...queue, ...others] });
+  return { ...known, says: [...expected.says, ...says] };
 }
 
 /**
  * The leader stored its own payload. Candidates judged against the previous one and not stored yet are judged again.
  */
-function publishes(course: Course, version: Version): Course {
-  const { current, held } = course.memory;
+function publishes(expected: Expectation, version: Version): Expectation {
+  const { current, held } = expected.memory;
   const seq = held?.seq ?? 0;
   const known = { held: version.seq >= seq ? version : held };
-  if (current?.stage === 'degraded') return requeue(recover(knows(course, known)));
-  if (current?.stage !== 'evidence' || version.seq <= seq) return knows(course, known);
-  return requeue(knows(reportFork(course), known));
+  if (current?.stage === 'degraded') return requeue(recover(knows(expected, known)));
+  if (current?.stage !== 'evidence' || version.seq <= seq) return knows(expected, known);
+  return requeue(knows(reportFork(expected), known));
 }
 
 const empty: ApplierMemory = {
@@ -202,14 +205,15 @@ const empty: ApplierMemory = {
 };
 
 /** Takes the next candidates until one needs another actor. */
-function goOn(course: Course): Course {
-  const { memory } = course;
+function goOn(expected: Expectation): Expectation {
+  const { memory } = expected;
   const [next, ...queue] = memory.queue;
-  if (memory.current !== null || memory.reads) return course;
+  if (memory.current !== null || memory.reads) return expected;
   // The operator's request waits for earlier candidates.
-  if (next === undefined && memory.wish === null) return course;
-  if (next === undefined) return { ...knows(course, { reads: true }), starts: [...course.starts, 'read'] };
-  const taken = knows(course, { queue, current: { ...next, stage: 'verifying', fork: false, why: '' } });
+  if (next === undefined && memory.wish === null) return expected;
+  if (next === undefined)
+    return { ...knows(expected, { reads: true }), starts: [...expected.starts, 'read'] };
+  const taken = knows(expected, { queue, current: { ...next, stage: 'verifying', fork: false, why: '' } });
   const { seq, foreign, name } = offerOf(next.name);
   const held = memory.held?.seq ?? 0;
   if (foreign === 'grove_mismatch' && memory.held !== null) return goOn(refuses(taken, foreign));
@@ -222,51 +226,51 @@ function goOn(course: Course): Course {
 }
 
 /** The verdict on a payload whose signature and content were checked. */
-function judged(course: Course, now: number, floor: number): Course {
-  const { memory } = course;
+function judged(expected: Expectation, now: number, floor: number): Expectation {
+  const { memory } = expected;
   const { current, held } = memory;
-  if (current === null) return course;
+  if (current === null) return expected;
   const offered = offerOf(current.name);
   const known = memory.refused.find(({ name }) => name === current.name);
-  if (known !== undefined && known.until > now) return answers(course, 'ignored');
-  if (!offered.genuine) return refuses(course, 'signature_invalid');
-  if (offered.broken !== null) return keepsAside(knows(course, { now }), 'refusing');
-  if (held !== null && offered.seq < held.seq) return answers(course, 'stale');
+  if (known !== undefined && known.until > now) return answers(expected, 'ignored');
+  if (!offered.genuine) return refuses(expected, 'signature_invalid');
+  if (offered.broken !== null) return keepsAside(knows(expected, { now }), 'refusing');
+  if (held !== null && offered.seq < held.seq) return answers(expected, 'stale');
   if (held !== null && offered.seq === held.seq) {
-    return offered.hash === held.hash ? answers(course, 'duplicate') : keepsAside(course, 'evidence');
+    return offered.hash === held.hash ? answers(expected, 'duplicate') : keepsAside(expected, 'evidence');
   }
   const early = offered.dated === 'future' && now < later;
   const jumps = held !== null && offered.seq > held.seq + 1_000_000 && !current.wanted;
   if (early || jumps) {
     const why = early ? 'created_in_future' : 'seq_jump';
     const isParked = memory.parked.some((one) => one.name === current.name && one.why === why);
-    return isParked ? answers(course, 'ignored') : keepsAside(course, 'parking', why);
+    return isParked ? answers(expected, 'ignored') : keepsAside(expected, 'parking', why);
   }
-  if (held === null && !offered.listsUs) return answers(course, 'unfit', 'not-listed');
-  if (held === null && offered.seq < floor) return answers(course, 'unfit', 'below-floor');
-  return sendsOn(course);
+  if (held === null && !offered.listsUs) return answers(expected, 'unfit', 'not-listed');
+  if (held === null && offered.seq < floor) return answers(expected, 'unfit', 'below-floor');
+  return sendsOn(expected);
 }
 
-function sendsOn(course: Course): Course {
-  const { current } = course.memory;
-  if (current === null) return course;
-  return stores({ ...course, says: [...course.says, `verified ${payloadOf(current)}`] });
+function sendsOn(expected: Expectation): Expectation {
+  const { current } = expected.memory;
+  if (current === null) return expected;
+  return stores({ ...expected, says: [...expected.says, `verified ${payloadOf(current)}`] });
 }
 
-function stores(course: Course): Course {
-  const { current, held } = course.memory;
-  if (current === null) return course;
-  const next = knows(course, { current: { ...current, stage: 'storing' } });
+function stores(expected: Expectation): Expectation {
+  const { current, held } = expected.memory;
+  if (current === null) return expected;
+  const next = knows(expected, { current: { ...current, stage: 'storing' } });
   return { ...next, starts: [`store ${payloadOf(current)} over ${nameOfHash(held?.hash ?? '')}`] };
 }
 
-function stored(course: Course, version: Version): Course {
-  const { current, held, parked } = course.memory;
-  if (current === null) return course;
+function stored(expected: Expectation, version: Version): Expectation {
+  const { current, held, parked } = expected.memory;
+  if (current === null) return expected;
   const rises = version.seq > (held?.seq ?? 0);
   const settles = current.fork && version.seq === held?.seq && version.hash < held.hash;
   demand(rises || settles, 'the number in force rises, or a fork is settled with the smaller hash');
-  const recovered = recover(course);
+  const recovered = recover(expected);
   const isNews = !current.parked && !current.told;
   const reported = reportFork({
     ...recovered,
@@ -283,85 +287,93 @@ function stored(course: Course, version: Version): Course {
 /**
  * Fork evidence that cannot be stored has no consequence. A payload that cannot be parked does not count as parked.
  */
-function keeps(course: Course, done: boolean): Course {
-  const { current, held, parked, refused, now } = course.memory;
-  if (current === null) return course;
+function keeps(expected: Expectation, done: boolean): Expectation {
+  const { current, held, parked, refused, now } = expected.memory;
+  if (current === null) return expected;
   const { name, why } = current;
   switch (current.stage) {
     case 'evidence': {
-      const fork = knows(course, { current: { ...current, fork: true } });
+      const fork = knows(expected, { current: { ...current, fork: true } });
       if (offerOf(name).hash < (held?.hash ?? '')) return sendsOn(fork);
       return answers(reportFork(fork), 'forked');
     }
     case 'parking': {
       const others = parked.filter((one) => one.name !== name);
-      return answers(done ? knows(course, { parked: [...others, { name, why }] }) : course, 'parked', why);
+      return answers(
+        done ? knows(expected, { parked: [...others, { name, why }] }) : expected,
+        'parked',
+        why,
+      );
     }
     case 'refusing': {
       const others = refused.filter((one) => one.name !== name && one.until > now);
       const until = now + refusedMs;
-      return refuses(knows(course, { refused: [...others, { name, until }] }), offerOf(name).broken ?? '');
+      return refuses(knows(expected, { refused: [...others, { name, until }] }), offerOf(name).broken ?? '');
     }
     default:
-      return course;
+      return expected;
   }
 }
 
 /** When the disk is full, a newer and smaller payload may still fit. */
-function retry(course: Course): Course {
-  const { current, queue } = course.memory;
-  if (current === null) return course;
+function retry(expected: Expectation): Expectation {
+  const { current, queue } = expected.memory;
+  if (current === null) return expected;
   const newer = queue.some(({ name }) => offerOf(name).seq > offerOf(current.name).seq);
-  return newer ? requeue(course) : stores(course);
+  return newer ? requeue(expected) : stores(expected);
 }
 
-function requeue(course: Course): Course {
-  const { current, queue } = course.memory;
-  if (current === null) return course;
+function requeue(expected: Expectation): Expectation {
+  const { current, queue } = expected.memory;
+  if (current === null) return expected;
   const { name, parked, wanted, told } = current;
-  return knows(course, { current: null, queue: [...queue, { name, parked, wanted, told }] });
+  return knows(expected, { current: null, queue: [...queue, { name, parked, wanted, told }] });
 }
 
-function recover(course: Course): Course {
-  if (!course.memory.degraded) return course;
-  return { ...knows(course, { degraded: false }), says: [...course.says, 'recovered'] };
+function recover(expected: Expectation): Expectation {
+  if (!expected.memory.degraded) return expected;
+  return { ...knows(expected, { degraded: false }), says: [...expected.says, 'recovered'] };
 }
 
 /** Each payload of a fork is reported once. */
-function reportFork(course: Course): Course {
-  const { current, forks, held } = course.memory;
-  if (current === null || !current.fork || forks.includes(payloadOf(current))) return course;
+function reportFork(expected: Expectation): Expectation {
+  const { current, forks, held } = expected.memory;
+  if (current === null || !current.fork || forks.includes(payloadOf(current))) return expected;
   const ours = nameOfHash(held?.hash ?? '');
-  const known = knows(course, { forks: [...forks, ours, payloadOf(current)] });
-  return { ...known, says: [...course.says, 'fork'] };
+  const known = knows(expected, { forks: [...forks, ours, payloadOf(current)] });
+  return { ...known, says: [...expected.says, 'fork'] };
 }
 
-function keepsAside(course: Course, stage: 'evidence' | 'parking' | 'refusing', why = ''): Course {
-  const { current } = course.memory;
-  if (current === null) return course;
+function keepsAside(
+  expected: Expectation,
+  stage: 'evidence' | 'parking' | 'refusing',
+  why = '',
+): Expectation {
+  const { current } = expected.memory;
+  if (current === null) return expected;
   const fork = stage === 'evidence';
   const starts = [`keep ${stage} ${payloadOf(current)}`];
-  return { ...knows(course, { current: { ...current, stage, fork, why } }), starts };
+  return { ...knows(expected, { current: { ...current, stage, fork, why } }), starts };
 }
 
-function refuses(course: Course, reason: string): Course {
-  return answers(course, 'refused', reason);
+function refuses(expected: Expectation, reason: string): Expectation {
+  return answers(expected, 'refused', reason);
 }
 
 /**
  * Reports the candidate's outcome to its link or to the operator who asked. Nobody waits for the outcome of a parked
  * one.
  */
-function answers(course: Course, outcome: string, reason: string | null = null): Course {
-  const { current } = course.memory;
-  const done = knows(course, { current: null, now: 0 });
+function answers(expected: Expectation, outcome: string, reason: string | null = null): Expectation {
+  const { current } = expected.memory;
+  const done = knows(expected, { current: null, now: 0 });
   if (current === null) return done;
   const settled = outcome === 'applied' ? 'settled' : 'settled refused';
-  if (current.wanted) return { ...done, says: [...course.says, settled] };
+  if (current.wanted) return { ...done, says: [...expected.says, settled] };
   // Links learn of an applied payload through other events.
   if (current.parked || outcome === 'applied') return done;
   const rejected = reason === null ? [] : [`rejected ${reason}`];
-  return { ...done, says: [...course.says, ...rejected, `judged ${outcome}`] };
+  return { ...done, says: [...expected.says, ...rejected, `judged ${outcome}`] };
 }
 
 /** Two candidates that differ only in their signature carry the same payload. */
@@ -369,8 +381,8 @@ function payloadOf({ name }: Waiting): string {
   return nameOfHash(offerOf(name).hash);
 }
 
-function knows(course: Course, changes: Partial<ApplierMemory>): Course {
-  return { ...course, memory: { ...course.memory, ...changes } };
+function knows(expected: Expectation, changes: Partial<ApplierMemory>): Expectation {
+  return { ...expected, memory: { ...expected.memory, ...changes } };
 }
 
 type Said = { readonly type: string; readonly [field: string]: unknown };

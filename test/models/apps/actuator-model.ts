@@ -45,14 +45,14 @@ function alphabet(moment: Moment<ActuatorMachine, ActuatorMemory>): readonly Pos
   const mayOffer = reach === 'walk' || memory.apps.length + memory.broken.length + memory.asked.length === 0;
   const askedMax = reach === 'walk' ? 6 : 2;
   const requests = memory.asked.length < askedMax ? ask(memory, reach === 'walk') : [];
-  const told = possible('something happened', {
+  const sent = possible('something happened', {
     type: 'app.happened',
     events: [{ type: 'AppDeregistered', app: 'web' }],
   });
   const changed = possible('params changed', { type: 'params.changed', seq: 5 });
   return [
     ...requests,
-    told,
+    sent,
     changed,
     ...fromRegistry(memory),
     ...fromApps(memory),

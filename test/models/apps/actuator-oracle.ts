@@ -234,7 +234,7 @@ function wordsOf(event: object): readonly string[] {
     events?: readonly { type: string }[];
   };
   if (type === 'app.settled') return [`answers ${requestId} ${verdict?.reason?.code ?? 'ok'}`];
-  return (events ?? []).map((told) => `tells ${told.type}`);
+  return (events ?? []).map((sent) => `tells ${sent.type}`);
 }
 
 function shortOf(event: object): string {

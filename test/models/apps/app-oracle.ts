@@ -72,8 +72,8 @@ export function judgePhase(before: AppMemory, { event, rows, after }: Happening<
   const pace = paceOf(event) ?? before.pace;
   const hasHealth = type === 'health.restart' || (before.hasHealth && type !== 'xstate.error.actor.health');
   const tells = (receiver: string, expected: readonly object[]) => {
-    const [told, due] = [to(rows, receiver), expected].map((events) => JSON.stringify(events));
-    demand(told === due, `tells the ${receiver} ${told}, should tell ${due}`);
+    const [sent, due] = [to(rows, receiver), expected].map((events) => JSON.stringify(events));
+    demand(sent === due, `tells the ${receiver} ${sent}, should tell ${due}`);
   };
   tells('worker', forWorker(before, event));
   const isPaced = paceOf(event) !== null || (type === 'health.restart' && pace !== 'paused');

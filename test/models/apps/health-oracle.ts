@@ -34,8 +34,8 @@ export function judgeHealth(
   const plan = orders.find((order) => order.type === 'check.plan');
   if (goesOn.test(event.type)) demand(plan !== undefined || after.planned.length > 0, 'the checks go on');
 
-  const told = to(rows, '#_parent').map(({ type }) => type);
-  demand(told.join() === forApp(before, event).join(), `tells the app [${told}]`);
+  const sent = to(rows, '#_parent').map(({ type }) => type);
+  demand(sent.join() === forApp(before, event).join(), `tells the app [${sent}]`);
   const endsRetry =
     pace !== 'routine' || event.type === 'check.failed' || (event.type === 'check.passed' && event.isHealthy);
   return { pace, running, isRetried: !endsRetry && (before.isRetried || plan?.isDue === true) };

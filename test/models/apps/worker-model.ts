@@ -13,7 +13,7 @@ type WorkerMachine = typeof workerMachine;
 type AppEvent = EventFrom<WorkerMachine>;
 
 const app = 'web';
-const told = { type: 'AppDeregistered', app } as const;
+const sent = { type: 'AppDeregistered', app } as const;
 const refusal = { code: 'requirements_invalid', message: 'no' } as const;
 
 function possible(label: string, event: AppEvent): Possible<WorkerMachine> {
@@ -89,7 +89,7 @@ function answers(
         work: false,
         installAgain: false,
         failed: true,
-        events: [told],
+        events: [sent],
       }),
       possible('cannot be recorded', { type: 'record.failed', detail: 'no room' }),
     ];
@@ -106,7 +106,7 @@ function answers(
     return [
       made('made', null, 0),
       ...(memory.request === null
-        ? [possible('no longer assigned', { type: 'app.removed', events: [told] })]
+        ? [possible('no longer assigned', { type: 'app.removed', events: [sent] })]
         : []),
       ...runs.map((operation) => made(`made, ${operation.kind} is to run`, operation, tries + 1)),
       possible('refused', { type: 'change.refused', refusal }),
@@ -120,7 +120,7 @@ function answers(
   }
   if (lives(surroundings, 'recordOperation')) {
     return [
-      possible('recorded', { type: 'operation.recorded', succeeded, events: [told] }),
+      possible('recorded', { type: 'operation.recorded', succeeded, events: [sent] }),
       ...(succeeded
         ? []
         : [
@@ -128,7 +128,7 @@ function answers(
               type: 'operation.recorded',
               succeeded,
               held: true,
-              events: [told],
+              events: [sent],
             }),
           ]),
       possible('cannot be recorded', { type: 'record.failed', detail: 'no room' }),
@@ -136,7 +136,7 @@ function answers(
   }
   if (!lives(surroundings, 'removeApp')) return [];
   return [
-    possible('removed', { type: 'app.removed', events: [told, told] }),
+    possible('removed', { type: 'app.removed', events: [sent, sent] }),
     possible('cannot be removed', { type: 'remove.failed', refusal }),
   ];
 }
@@ -158,7 +158,7 @@ const timedPhases: { readonly [label: string]: TimedPhase } = {
 /** The further answers for an app with `check`, `confirm`, `rest` or a hold. */
 function safeAnswers({ memory }: Moment<WorkerMachine, AppMemory>): readonly Possible<WorkerMachine>[] {
   const { doing: now, installed, request, succeeded, verdict, operation } = memory;
-  const events = [told];
+  const events = [sent];
   const named = (...labels: string[]) =>
     Object.entries(timedPhases).filter(([label]) => labels.includes(label));
   switch (now) {
@@ -249,7 +249,7 @@ function operations({ installed, installAgain, request }: AppMemory): readonly A
 }
 
 function made(label: string, operation: AppOperation | null, attempts: number): Possible<WorkerMachine> {
-  const events = operation === null ? [] : [told];
+  const events = operation === null ? [] : [sent];
   return possible(label, { type: 'change.made', operation, attempts, value: {}, events });
 }
 

@@ -213,8 +213,8 @@ function hear(memory: AppMemory, event: AppMachineEvent): Outcome {
         said: answer(memory, busy),
       };
     case 'app.removed': {
-      const told = event.events.map(({ type }) => type);
-      return { memory: { ...memory, doing: 'gone' }, said: [...told, 'gone', ...answer(memory, 'ok')] };
+      const sent = event.events.map(({ type }) => type);
+      return { memory: { ...memory, doing: 'gone' }, said: [...sent, 'gone', ...answer(memory, 'ok')] };
     }
     case 'remove.failed':
       return {
@@ -344,10 +344,10 @@ function wordsOf(event: object): readonly string[] {
   if (type === 'app.gone') return ['gone'];
   if (type === 'app.settled') return [`answers ${requestId} ${verdict?.reason?.code ?? 'ok'}`];
   demand(events !== undefined && events.length > 0, 'nothing to tell is not told');
-  return events.map((told) =>
-    told.type === 'grove.param-deferred' && told.reason === busy
-      ? `${told.type} ${told.app_param}`
-      : told.type,
+  return events.map((sent) =>
+    sent.type === 'grove.param-deferred' && sent.reason === busy
+      ? `${sent.type} ${sent.app_param}`
+      : sent.type,
   );
 }
 
@@ -380,9 +380,9 @@ function judgeNews(
 ): void {
   const news =
     operation === null ? { type: 'worker.rested', timedPhase, failed } : { type: 'operation.began' };
-  const [told, due] = [to(rows, '#_parent'), [news]].map((events) => JSON.stringify(events));
+  const [sent, due] = [to(rows, '#_parent'), [news]].map((events) => JSON.stringify(events));
   if (isDue && (doing === 'nothing' || operation !== null))
-    demand(told === due, `tells ${told}, should tell ${due}`);
+    demand(sent === due, `tells ${sent}, should tell ${due}`);
 }
 
 function isUndoNext(timedPhase: TimedPhase | null): boolean {

@@ -54,7 +54,7 @@ export interface DialMemory {
 }
 
 /** The limits of one step: the peers that may be dialled, and the number of links that may be closed. */
-interface Course {
+interface Expectation {
   readonly memory: DialMemory;
   readonly dials: { readonly count: number; readonly from: readonly string[]; readonly trading: boolean };
   readonly retires: number;
@@ -118,20 +118,20 @@ export function judgeDial(before: DialMemory, happening: Happening<DialEvent>): 
 
 function judge(
   before: DialMemory,
-  course: Course,
+  expected: Expectation,
   { rows, after }: Omit<Happening<never>, 'event' | 'planned'>,
 ) {
   const spawned = rows.flatMap((row) => ('spawn' in row ? [row.spawn] : []));
-  const isHub = linked(course.memory).some((peer) => course.memory.peers[peer]?.reach === 'source');
+  const isHub = linked(expected.memory).some((peer) => expected.memory.peers[peer]?.reach === 'source');
   demand(isHub || !spawned.includes('probe'), 'only a hub probes its peers');
   const dialled = dialledPeers(spawned);
-  const { count, from, trading } = course.dials;
+  const { count, from, trading } = expected.dials;
   demand(
     dialled.every((peer) => from.includes(peer)),
     `dials ${dialled}, may dial ${from}`,
   );
   demand(dialled.length === count, `dials ${dialled.length} members, should dial ${count} of ${from}`);
-  const { memory } = course;
+  const { memory } = expected;
   const passed = hubs(memory).filter((peer) => from.includes(peer) && !dialled.includes(peer));
   demand(
     passed.length === 0 || linked(memory).length > 0 || dialled.every((peer) => hubs(memory).includes(peer)),
@@ -146,8 +146,8 @@ function judge(
       !configured || !spawned.includes(`introduction.${addressOf(peer)}`),
       'a member is dialled, and asked for no introduction',
     );
-  judgeSaid(course, rows);
-  judgeRests(course, rows);
+  judgeSaid(expected, rows);
+  judgeRests(expected, rows);
   const running = dialledPeers(after.children.map(({ id }) => id)).toSorted();
   const dialling = inPhase(next, 'dialling').toSorted();
   demand(running.join() === dialling.join(), `attempts for ${running}, should be for ${dialling}`);
@@ -183,13 +183,13 @@ function judgePlans(
   ).length;
   demand(rounds === 1, 'there is one next round');
   const telling = plans('tell.due').length;
-  const told = to(rows, 'parent').some(({ type }) => type === 'peers.changed');
+  const isSent = to(rows, 'parent').some(({ type }) => type === 'peers.changed');
   demand(telling <= 1, 'changes are told together');
-  demand(!told || before.telling, 'peers are told when it is due');
+  demand(!isSent || before.telling, 'peers are told when it is due');
   return { ...next, telling: telling === 1 };
 }
 
-function judgeSaid({ memory, retires, said }: Course, rows: readonly Row[]): void {
+function judgeSaid({ memory, retires, said }: Expectation, rows: readonly Row[]): void {
   const events = to(rows, 'parent') as readonly {
     type: string;
     fingerprint?: string;
@@ -212,7 +212,7 @@ function judgeSaid({ memory, retires, said }: Course, rows: readonly Row[]): voi
 }
 
 /** Between half of and all of a second, doubled with each failure, up to the longest. */
-function judgeRests(course: Course, rows: readonly Row[]): void {
+function judgeRests(expected: Expectation, rows: readonly Row[]): void {
   const started = rows.flatMap((row) => {
     if (!('raise' in row)) return [];
     const { type, fingerprint = '' } = row.raise as { type: string; fingerprint?: string };
@@ -221,26 +221,26 @@ function judgeRests(course: Course, rows: readonly Row[]): void {
   demand(
     same(
       started.map(({ fingerprint }) => fingerprint),
-      Object.keys(course.rests),
+      Object.keys(expected.rests),
     ),
     'who failed rests',
   );
   for (const { fingerprint, delay } of started) {
-    const failures = course.rests[fingerprint] ?? 1;
-    const longest = Math.min(rests.baseMs * 2 ** (failures - 1), course.restMostMs);
+    const failures = expected.rests[fingerprint] ?? 1;
+    const longest = Math.min(rests.baseMs * 2 ** (failures - 1), expected.restMostMs);
     demand(delay >= longest / 2 - 1 && delay <= longest, `rests ${delay} ms after ${failures} failures`);
   }
 }
 
-function happens(memory: DialMemory, event: DialEvent): Course {
-  const course = still(memory);
+function happens(memory: DialMemory, event: DialEvent): Expectation {
+  const expected = still(memory);
   const { type } = event;
-  if (type.startsWith('xstate.after.sweep')) return course;
-  if (type.startsWith('xstate.after.')) return round(course);
-  if ('actorId' in event) return ended(course, String(event.actorId).replace('dial.', ''), outputOf(event));
+  if (type.startsWith('xstate.after.sweep')) return expected;
+  if (type.startsWith('xstate.after.')) return round(expected);
+  if ('actorId' in event) return ended(expected, String(event.actorId).replace('dial.', ''), outputOf(event));
   switch (type) {
     case 'round.wanted':
-      return memory.suspected ? course : round(course);
+      return memory.suspected ? expected : round(expected);
     case 'wake': {
       const fresh = { failures: 0, unsteady: 0 };
       const woken = Object.keys(memory.peers).reduce(
@@ -253,7 +253,7 @@ function happens(memory: DialMemory, event: DialEvent): Course {
     }
     case 'revocation.suspected':
       if (event.on) return still({ ...memory, suspected: true });
-      return memory.suspected ? round(still({ ...memory, suspected: false })) : course;
+      return memory.suspected ? round(still({ ...memory, suspected: false })) : expected;
     case 'rest.over': {
       const rested = still(withPeer(memory, event.fingerprint, idle));
       return event.retry ? wants(rested, [event.fingerprint]) : rested;
@@ -263,33 +263,33 @@ function happens(memory: DialMemory, event: DialEvent): Course {
       return still({ ...memory, unheard: 0, doubts: false, untilTrade });
     }
     case 'acceptance.over':
-      return fails(course, event.fingerprint);
+      return fails(expected, event.fingerprint);
     case 'link.up':
-      return up(course, event.fingerprint, event.direction === 'inbound');
+      return up(expected, event.fingerprint, event.direction === 'inbound');
     case 'link.down':
-      return down(course, event);
+      return down(expected, event);
     case 'hints':
       if (event.entries[0]?.links !== undefined)
         return still(withPeer(memory, event.from, { says: event.entries[0].links < 6 ? 'few' : 'enough' }));
       // Members are told of by members.
       return event.from in memory.peers
         ? hinted(
-            course,
+            expected,
             event.entries.map(({ fingerprint }) => fingerprint),
           )
-        : course;
+        : expected;
     case 'addresses.told':
-      return event.rows.reduce((after, { fingerprint }) => told(after, fingerprint), course);
+      return event.rows.reduce((after, { fingerprint }) => addressGiven(after, fingerprint), expected);
     case 'membership.changed':
-      return changes(course, event);
+      return changes(expected, event);
     default:
-      return course;
+      return expected;
   }
 }
 
 const idle = { phase: 'idle' as const };
 
-function still(memory: DialMemory): Course {
+function still(memory: DialMemory): Expectation {
   return {
     memory,
     dials: { count: 0, from: [], trading: false },
@@ -300,8 +300,8 @@ function still(memory: DialMemory): Course {
   };
 }
 
-function round(course: Course): Course {
-  const { memory } = course;
+function round(expected: Expectation): Expectation {
+  const { memory } = expected;
   const steadied = linked(memory).reduce(
     (known, peer) => withPeer(known, peer, { unsteady: 0 }),
     aged(memory),
@@ -311,7 +311,7 @@ function round(course: Course): Course {
   const untilTrade = memory.suspected
     ? 0
     : Math.max(0, Math.min(memory.untilTrade, roundsOfTrade(steadied)) - 1);
-  const next = { ...course, memory: { ...steadied, untilTrade } };
+  const next = { ...expected, memory: { ...steadied, untilTrade } };
   if (isMesh(memory) || links < enough) return plans(next, Object.keys(memory.peers));
   const retires = Math.min(spare(steadied).length, Math.ceil((links - most) / limits.surplusShare));
   if (retires > 0) return { ...quiet(next), retires };
@@ -372,20 +372,20 @@ function linksOf({ leads }: DialMemory): typeof linksOfMember {
 }
 
 /** No peer waits for the end of another dial. */
-function quiet(course: Course): Course {
-  return { ...course, memory: { ...course.memory, more: false } };
+function quiet(expected: Expectation): Expectation {
+  return { ...expected, memory: { ...expected.memory, more: false } };
 }
 
 /** Dials between two rounds, to some peers or to any. A node that seems to be revoked makes none. */
-function wants(course: Course, some: readonly string[] | null): Course {
-  const { suspected, peers, more } = course.memory;
-  if (suspected) return course;
-  const planned = plans(course, some ?? Object.keys(peers));
+function wants(expected: Expectation, some: readonly string[] | null): Expectation {
+  const { suspected, peers, more } = expected.memory;
+  if (suspected) return expected;
+  const planned = plans(expected, some ?? Object.keys(peers));
   return some !== null && more ? { ...planned, memory: { ...planned.memory, more } } : planned;
 }
 
-function plans(course: Course, peers: readonly string[]): Course {
-  const { memory } = course;
+function plans(expected: Expectation, peers: readonly string[]): Expectation {
+  const { memory } = expected;
   const waiting = waits(memory, peers);
   const under = inFlight(memory).length;
   const missing = isMesh(memory) ? waiting.length : linksOf(memory).enough - counted(memory).length - under;
@@ -393,7 +393,7 @@ function plans(course: Course, peers: readonly string[]): Course {
   const count = Math.max(0, Math.min(wanted, limits.parallel - under));
   const more = (isMesh(memory) || memory.leads) && wanted > count;
   const dials = { count: Math.min(count, dialsWithRoom(memory, waiting)), from: waiting, trading: false };
-  return { ...course, memory: { ...memory, more }, dials };
+  return { ...expected, memory: { ...memory, more }, dials };
 }
 
 /** A node without a link keeps two dials for members that answered. */
@@ -409,32 +409,32 @@ function dialsWithRoom(memory: DialMemory, waiting: readonly string[]): number {
 }
 
 /** A peer without a link is dialled at its new address, regardless of back-off and other dials. */
-function told(course: Course, peer: string): Course {
-  const known = course.memory.peers[peer];
-  if (known === undefined) return course;
-  const memory = withPeer(course.memory, peer, {
+function addressGiven(expected: Expectation, peer: string): Expectation {
+  const known = expected.memory.peers[peer];
+  if (known === undefined) return expected;
+  const memory = withPeer(expected.memory, peer, {
     configured: known.configured || !known.proven,
     reach: known.reach === 'source' ? null : known.reach,
   });
-  if (known.links > 0 || known.phase === 'settling') return { ...course, memory };
+  if (known.links > 0 || known.phase === 'settling') return { ...expected, memory };
   return {
-    ...course,
+    ...expected,
     memory: withPeer(memory, peer, idle),
     dials: { count: 1, from: [peer], trading: false },
   };
 }
 
-function ended(course: Course, peer: string, failures: readonly AddressFailure[] | null): Course {
-  const known = course.memory.peers[peer];
-  if (known === undefined) return course;
+function ended(expected: Expectation, peer: string, failures: readonly AddressFailure[] | null): Expectation {
+  const known = expected.memory.peers[peer];
+  if (known === undefined) return expected;
   if (failures === null) {
-    const said = [...course.said, `link.dialled ${peer}`];
-    return { ...course, memory: withPeer(course.memory, peer, { phase: 'settling' }), said };
+    const said = [...expected.said, `link.dialled ${peer}`];
+    return { ...expected, memory: withPeer(expected.memory, peer, { phase: 'settling' }), said };
   }
   const wrong = failures.some(({ kind }) => kind === 'wrong_fingerprint');
   const hinted = known.hinted && !wrong;
-  const memory = withPeer(course.memory, peer, { hinted, trading: false });
-  return fails({ ...course, memory, restMostMs: longestRest(memory, peer) }, peer);
+  const memory = withPeer(expected.memory, peer, { hinted, trading: false });
+  return fails({ ...expected, memory, restMostMs: longestRest(memory, peer) }, peer);
 }
 
 /** After a dial without an answer. */
@@ -447,27 +447,27 @@ function longestRest(memory: DialMemory, peer: string): number {
 }
 
 /** A peer with an inbound link has no back-off. */
-function fails(course: Course, peer: string): Course {
-  const { memory } = course;
+function fails(expected: Expectation, peer: string): Expectation {
+  const { memory } = expected;
   const known = memory.peers[peer];
-  if (known === undefined) return course;
+  if (known === undefined) return expected;
   if (known.links > 0)
-    return goOn({ ...course, memory: withPeer(memory, peer, { ...idle, trading: false }) });
+    return goOn({ ...expected, memory: withPeer(memory, peer, { ...idle, trading: false }) });
   const failures = known.failures + 1;
   const allowance = Math.max(memory.allowance - 1, -allowed.owed);
   const rested = withPeer({ ...memory, allowance }, peer, { phase: 'resting', failures, trading: false });
-  return goOn({ ...course, memory: rested, rests: { ...course.rests, [peer]: failures } });
+  return goOn({ ...expected, memory: rested, rests: { ...expected.rests, [peer]: failures } });
 }
 
 /** A dial has ended, so a waiting peer may be dialled. */
-function goOn(course: Course): Course {
-  return course.memory.more ? wants(course, null) : course;
+function goOn(expected: Expectation): Expectation {
+  return expected.memory.more ? wants(expected, null) : expected;
 }
 
-function up(course: Course, peer: string, inbound: boolean): Course {
-  const { memory } = course;
+function up(expected: Expectation, peer: string, inbound: boolean): Expectation {
+  const { memory } = expected;
   const known = memory.peers[peer];
-  if (known === undefined) return course;
+  if (known === undefined) return expected;
   const { links, unsteady, trading, phase } = known;
   const others = counted(memory).filter((one) => one !== peer).length;
   const mayRetire = others >= linksOf(memory).enough && spare(memory).some((one) => one !== peer);
@@ -486,17 +486,17 @@ function up(course: Course, peer: string, inbound: boolean): Course {
     phase: phase === 'dialling' ? phase : 'idle',
   });
   const untilTrade = trading ? roundsOfTrade(memory) : memory.untilTrade;
-  return { ...goOn({ ...course, memory: { ...next, untilTrade, wasDialled } }), retires };
+  return { ...goOn({ ...expected, memory: { ...next, untilTrade, wasDialled } }), retires };
 }
 
-function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): Course {
-  const { memory } = course;
+function down(expected: Expectation, { fingerprint: peer, error, greeted }: LinkDown): Expectation {
+  const { memory } = expected;
   const known = memory.peers[peer];
-  if (known === undefined) return course;
+  if (known === undefined) return expected;
   if (known.links === 0 || greeted === false)
-    return known.phase === 'settling' ? fails(course, peer) : course;
+    return known.phase === 'settling' ? fails(expected, peer) : expected;
   const fewer = withPeer(memory, peer, { links: known.links - 1 });
-  if (known.links > 1) return { ...course, memory: fewer };
+  if (known.links > 1) return { ...expected, memory: fewer };
   const woken = (linked(fewer).length > 0 ? [] : hubs(fewer)).filter(
     (hub) => hub !== peer && phaseOf(fewer, hub) === 'resting' && (fewer.peers[hub]?.unsteady ?? 0) <= 1,
   );
@@ -504,7 +504,7 @@ function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): 
     (after, hub) => withPeer(after, hub, idle),
     withPeer({ ...fewer, doubts: memory.doubts || error }, peer, { inbound: false, says: null }),
   );
-  const lost = { ...course, memory: next };
+  const lost = { ...expected, memory: next };
   if (known.phase !== 'idle') return lost;
   const left = linked(next).length;
   if (known.unsteady > 1) {
@@ -517,19 +517,21 @@ function down(course: Course, { fingerprint: peer, error, greeted }: LinkDown): 
   return error ? wants(lost, [peer]) : lost;
 }
 
-function hinted(course: Course, told: readonly string[]): Course {
-  const { memory } = course;
-  const news = told.filter((peer) => memory.peers[peer]?.hinted === false);
+function hinted(expected: Expectation, isSent: readonly string[]): Expectation {
+  const { memory } = expected;
+  const news = isSent.filter((peer) => memory.peers[peer]?.hinted === false);
   const next = news.reduce((known, peer) => {
     const rested = phaseOf(known, peer) === 'resting' ? idle : {};
     return withPeer(known, peer, { hinted: true, fresh: known.peers[peer]?.links === 0, ...rested });
   }, memory);
   const misses = isMesh(next) || counted(next).length < linksOf(next).enough;
-  return news.length > 0 && misses ? wants({ ...course, memory: next }, news) : { ...course, memory: next };
+  return news.length > 0 && misses
+    ? wants({ ...expected, memory: next }, news)
+    : { ...expected, memory: next };
 }
 
-function changes(course: Course, { members, leads = false }: MembershipChanged): Course {
-  const { memory } = course;
+function changes(expected: Expectation, { members, leads = false }: MembershipChanged): Expectation {
+  const { memory } = expected;
   const kept = Object.entries(memory.peers).filter(([peer]) => members.includes(peer));
   const fresh = members.filter((peer) => peer !== 'us' && !(peer in memory.peers));
   const peers = Object.fromEntries([...kept, ...fresh.map((peer) => [peer, newcomer] as const)]);
@@ -537,7 +539,7 @@ function changes(course: Course, { members, leads = false }: MembershipChanged):
     (peer) => !members.includes(peer) && memory.peers[peer]?.reach === 'dialled',
   );
   const next = { ...memory, peers, leads, size: members.length, doubts: memory.doubts || hasLostHub };
-  return wants({ ...course, memory: next }, memory.more ? null : fresh);
+  return wants({ ...expected, memory: next }, memory.more ? null : fresh);
 }
 
 /** What an attempt failed with; null when it gave a link. */
@@ -546,8 +548,8 @@ function outputOf(event: DialEvent): readonly AddressFailure[] | null {
   return event.output.outcome === 'failed' ? event.output.attempts : null;
 }
 
-export function addressesOf({ configured, hinted: told, proven }: PeerState): number {
-  return [configured, told, proven].filter(Boolean).length;
+export function addressesOf({ configured, hinted: isSent, proven }: PeerState): number {
+  return [configured, isSent, proven].filter(Boolean).length;
 }
 
 function withPeer(memory: DialMemory, peer: string, change: Partial<PeerState>): DialMemory {

@@ -67,8 +67,8 @@ function compare(
 ): void {
   const said = to(rows, 'wire').map(wordOf).join(', ');
   demand(said === wire.join(', '), `says "${said}" to the wire, should say "${wire.join(', ')}"`);
-  const told = to(rows, 'parent').map(wordOf).join(', ');
-  demand(told === others.join(', '), `tells "${told}", should tell "${others.join(', ')}"`);
+  const sent = to(rows, 'parent').map(wordOf).join(', ');
+  demand(sent === others.join(', '), `tells "${sent}", should tell "${others.join(', ')}"`);
   const { phase, retiring } = memory;
   if (phase === 'closed') return;
   const waits = (name: string) => after.planned.some(({ event }) => event.type.includes(name));

@@ -105,12 +105,12 @@ function goOn({ targets, leaderFingerprint, leaderDials }: JoinInput, memory: Jo
 
 function check(
   { targets }: JoinInput,
-  [next, told]: Heard,
+  [next, sent]: Heard,
   { rows, after }: Step,
   mustDial: boolean,
 ): JoinMemory {
   const said = to(rows, 'parent').map(({ type }) => type);
-  demand(said.join() === (told ?? ''), `tells the supervisor "${said}", should tell "${told ?? ''}"`);
+  demand(said.join() === (sent ?? ''), `tells the supervisor "${said}", should tell "${sent ?? ''}"`);
   const dialled = rows.flatMap((row) =>
     'spawn' in row ? ((row.input as Partial<JoinInput>).targets ?? []) : [],
   );

@@ -66,7 +66,7 @@ const ofOtherLeaders = [
   'supervisor.removed publish[1]',
   'links.open members.sought[0]',
   'links.open.deciding always[0]',
-  'links.open.toCompanions',
+  'links.open.toFormerMembers',
 ];
 /** Changes of groves: `test/machines/supervisor/supervisor-change.test.ts` goes through them. */
 const ofOtherGroves = [

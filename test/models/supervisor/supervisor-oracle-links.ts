@@ -15,7 +15,7 @@ type Said = { readonly type: string };
 export const linkedLives = ['following', 'leading', 'leaving', 'revoked'];
 
 /** The links that received an event of this type, in order, once for each event. */
-function toldTo(rows: readonly Row[], type: string): readonly string[] {
+function receiversOf(rows: readonly Row[], type: string): readonly string[] {
   return rows.flatMap((row) =>
     'to' in row && row.to.startsWith('peer.') && (row.event as Said).type === type
       ? [row.to.replace('peer.', '')]
@@ -81,7 +81,7 @@ export function judgeDuplicates(
   rows: readonly Row[],
 ): SupervisorMemory {
   const { links, clones } = memory;
-  const told = toldTo(rows, 'peer.retire');
+  const sent = receiversOf(rows, 'peer.retire');
   const ids = linkedLives.includes(memory.life)
     ? linksTo(links, fingerprint).filter((id) => stays(links[id]))
     : [];
@@ -89,13 +89,13 @@ export function judgeDuplicates(
   const may = [-1, ...(clones.includes(fingerprint) ? [0] : [])].map((process) =>
     keptOf(links, ids, process),
   );
-  const kept = may.find((id) => isSame(surplus(id), told));
+  const kept = may.find((id) => isSame(surplus(id), sent));
   demand(
     kept !== undefined,
-    `of ${ids} the surplus ones go: ${told} were told so, should be all that stayed but ${may}`,
+    `of ${ids} the surplus ones go: ${sent} were told so, should be all that stayed but ${may}`,
   );
   const replaced = to(rows, 'tree').filter(({ type }) => type === 'link.replaced');
-  const due = told.map((linkId) => {
+  const due = sent.map((linkId) => {
     const isSameProcess = links[linkId]?.boot === links[kept ?? '']?.boot;
     return { type: 'link.replaced', linkId, keptId: kept, isSameProcess };
   });
@@ -103,7 +103,7 @@ export function judgeDuplicates(
     JSON.stringify(replaced) === JSON.stringify(due),
     `the tree hears of ${JSON.stringify(replaced)}, should hear of ${JSON.stringify(due)}`,
   );
-  const going = Object.fromEntries(told.map((id) => [id, { ...(links[id] as Link), retiring: true }]));
+  const going = Object.fromEntries(sent.map((id) => [id, { ...(links[id] as Link), retiring: true }]));
   return { ...memory, links: { ...links, ...going } };
 }
 

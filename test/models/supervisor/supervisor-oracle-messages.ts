@@ -16,16 +16,16 @@ export function judgeMessages(before: SupervisorMemory, next: SupervisorMemory, 
   if (event.type === 'payload.applied' || event.type === 'payload.published')
     judgeRevocation(before, next, event, rows);
   if (event.type === 'payload.applied' && before.life === 'leading' && next.life === 'leading') {
-    const told = to(rows, 'publisher') as readonly { readonly standing?: Standing }[];
+    const sent = to(rows, 'publisher') as readonly { readonly standing?: Standing }[];
     demand(
-      told.some(({ standing }) => standing?.version.seq === event.standing.version.seq),
+      sent.some(({ standing }) => standing?.version.seq === event.standing.version.seq),
       'a leader that takes a payload from a member publishes on top of it',
     );
   }
   if (event.type === 'candidate.judged') {
-    const told = to(rows, `peer.${event.linkId}`).filter(({ type }) => type === 'candidate.judged').length;
+    const sent = to(rows, `peer.${event.linkId}`).filter(({ type }) => type === 'candidate.judged').length;
     const due = event.linkId in before.links && ['refused', 'parked'].includes(event.outcome.kind);
-    demand(told === (due ? 1 : 0), 'a link hears once that its payload was refused');
+    demand(sent === (due ? 1 : 0), 'a link hears once that its payload was refused');
   }
   const ended = rows.some((row) => 'emit' in row && (row.emit as Said).type === 'node.failed');
   demand(
@@ -36,10 +36,10 @@ export function judgeMessages(before: SupervisorMemory, next: SupervisorMemory, 
   const closes = ends || (next.revoked && !before.revoked);
   const leaves = before.life === 'leaving' && next.life === 'outside';
   if (closes || leaves) {
-    const told = peers.filter(({ event: said }) =>
+    const sent = peers.filter(({ event: said }) =>
       ['peer.close', 'peer.revoke'].includes((said as Said).type),
     );
-    const ids = new Set(told.map(({ to: peer }) => peer.replace('peer.', '')));
+    const ids = new Set(sent.map(({ to: peer }) => peer.replace('peer.', '')));
     for (const id of Object.keys(next.links)) demand(ids.has(id), `every link closes: ${id} does not`);
   }
 }
@@ -67,13 +67,13 @@ function judgeRevocation(
 
 /** The tree has to hear of every link and every payload exactly once. */
 export function judgeTree(before: SupervisorMemory, next: SupervisorMemory, step: Step): void {
-  const told = (to(step.rows, 'tree') as readonly Said[])
+  const sent = (to(step.rows, 'tree') as readonly Said[])
     .filter(({ type }) => type !== 'link.replaced')
     .map(({ type, linkId }) => (typeof linkId === 'string' ? `${type} ${linkId}` : type));
   const due = dueToTree(before, next, step.event);
   demand(
-    told.toSorted().join() === due.toSorted().join(),
-    `the tree hears "${told.join()}", should hear "${due.join()}"`,
+    sent.toSorted().join() === due.toSorted().join(),
+    `the tree hears "${sent.join()}", should hear "${due.join()}"`,
   );
 }
 

@@ -96,18 +96,18 @@ function wantedStep({ trial, hasFailed, isPaused, isBaked, isAsked, due }: Trial
 
 function judgeOutputs(memory: TrialMemory, news: readonly string[], { rows, after }: Seen): TrialMemory {
   let { requested } = memory;
-  const told: string[] = [];
+  const sent: string[] = [];
   for (const output of to(rows, 'parent')) {
     if (output.type === 'request.withdraw') requested = null;
     else if (output.type === 'publish') {
       demand(requested === null, 'one step is requested at a time');
       requested = judgeRequest(memory, output as Publish);
     } else
-      told.push((output as unknown as { event: { type: string } }).event.type.replace('grove.trial-', ''));
+      sent.push((output as unknown as { event: { type: string } }).event.type.replace('grove.trial-', ''));
   }
   const wanted = wantedStep(memory);
   demand(requested === wanted, `requests ${requested}, should request ${wanted}`);
-  demand(told.join() === news.join(), `tells [${told}], should tell [${news}]`);
+  demand(sent.join() === news.join(), `tells [${sent}], should tell [${news}]`);
   const timers = wanted === null ? [] : ['after stepRetry'];
   demand(after.planned.map(labelOf).join() === timers.join(), `should wait for [${timers}]`);
   demand(

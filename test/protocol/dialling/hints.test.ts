@@ -6,7 +6,7 @@ import { parseAddress } from '../../../src/protocol/dialling/address.ts';
 import { type Book, emptyRow, type KnownAddress } from '../../../src/protocol/dialling/book.ts';
 import { choosePeers, entriesOf } from '../../../src/protocol/dialling/choose-peers.ts';
 import { hintsPerSenderMax } from '../../../src/protocol/dialling/dial-limits.ts';
-import { type HintCircumstances, judgeHints } from '../../../src/protocol/dialling/judge-hints.ts';
+import { type HintContext, judgeHints } from '../../../src/protocol/dialling/judge-hints.ts';
 import { addressesPerPeerMax, peersEntriesMax, peersLineBytesMax } from '../../../src/protocol/limits.ts';
 import type { PeerEntry } from '../../../src/protocol/types.ts';
 import { encodeMessage } from '../../../src/protocol/wire/messages.ts';
@@ -16,7 +16,7 @@ const member = 'aa'.repeat(32);
 const stranger = 'ee'.repeat(32);
 const at = '2026-05-07T12:34:56Z';
 
-const circumstances: HintCircumstances = {
+const hintContext: HintContext = {
   own,
   from: stranger,
   members: [own, member],
@@ -34,21 +34,21 @@ describe('judging hints', () => {
   it('accepts new addresses, and counts known ones towards the limit without refusing them', () => {
     const known: KnownAddress = { address: '192.0.2.9:1', source: 'hint', proven: false, from: null };
     const book = { [member]: { ...emptyRow, addresses: [known] } };
-    const told = [entry(member, '192.0.2.9:1', '192.0.2.9:2')];
-    const judged = judgeHints(told, { ...circumstances, book });
+    const announced = [entry(member, '192.0.2.9:1', '192.0.2.9:2')];
+    const judged = judgeHints(announced, { ...hintContext, book });
     expect(judged).toEqual({
       accepted: [{ fingerprint: member, addresses: ['192.0.2.9:2'] }],
       refused: 0,
       looked: 2,
     });
-    expect(judgeHints([entry(member, '192.0.2.9:1')], { ...circumstances, book }).accepted).toEqual([]);
+    expect(judgeHints([entry(member, '192.0.2.9:1')], { ...hintContext, book }).accepted).toEqual([]);
   });
 
   // g[verify hint.members]
   it('drops addresses of non-members and of the node itself', () => {
     const judged = judgeHints(
       [entry(stranger, '192.0.2.7:1'), entry(own, '192.0.2.8:1'), entry(member, '192.0.2.9:1')],
-      circumstances,
+      hintContext,
     );
     expect(judged.accepted).toEqual([{ fingerprint: member, addresses: ['192.0.2.9:1'] }]);
     expect(judged.refused).toBe(2);
@@ -56,8 +56,8 @@ describe('judging hints', () => {
 
   // g[verify hint.names]
   it('accepts host names from the member itself only, and the name before its addresses', () => {
-    const told = [{ ...entry(member, '192.0.2.9:1'), names: ['Clinic.example:7891'] }];
-    const acceptedFrom = (from: string) => judgeHints(told, { ...circumstances, from }).accepted;
+    const announced = [{ ...entry(member, '192.0.2.9:1'), names: ['Clinic.example:7891'] }];
+    const acceptedFrom = (from: string) => judgeHints(announced, { ...hintContext, from }).accepted;
     expect(acceptedFrom(member)).toEqual([
       { fingerprint: member, addresses: ['clinic.example:7891', '192.0.2.9:1'] },
     ]);
@@ -79,12 +79,12 @@ describe('judging hints', () => {
     ['[::ffff:127.0.0.1]:7891'],
     ['192.0.2.1:7891'],
   ])('refuses %s', (address) => {
-    expect(judgeHints([entry(member, address)], circumstances).accepted).toEqual([]);
+    expect(judgeHints([entry(member, address)], hintContext).accepted).toEqual([]);
   });
 
   // g[verify hint.addresses]
   it('takes loopback addresses when we listen on loopback ourselves', () => {
-    const local = { ...circumstances, listensOnLoopback: true };
+    const local = { ...hintContext, listensOnLoopback: true };
     const judged = judgeHints([entry(member, '127.0.0.1:7891', '[::1]:7892')], local);
     expect(judged.accepted).toEqual([{ fingerprint: member, addresses: ['127.0.0.1:7891', '[::1]:7892'] }]);
   });
@@ -94,10 +94,10 @@ describe('judging hints', () => {
     const flood = Array.from({ length: 500 }, (_, index) =>
       entry(member, ...Array.from({ length: 50 }, (__, port) => `10.0.${index & 255}.1:${port + 1}`)),
     );
-    const judged = judgeHints(flood, circumstances);
+    const judged = judgeHints(flood, hintContext);
     expect(judged.looked).toBe(peersEntriesMax * addressesPerPeerMax);
-    expect(judgeHints(flood, { ...circumstances, addressesLeft: 6 }).accepted[0]?.addresses).toHaveLength(6);
-    expect(judgeHints(flood, { ...circumstances, addressesLeft: 0 }).accepted).toEqual([]);
+    expect(judgeHints(flood, { ...hintContext, addressesLeft: 6 }).accepted[0]?.addresses).toHaveLength(6);
+    expect(judgeHints(flood, { ...hintContext, addressesLeft: 0 }).accepted).toEqual([]);
   });
 
   // g[verify hint.members] g[verify hint.addresses]
@@ -119,7 +119,7 @@ describe('judging hints', () => {
     );
     fc.assert(
       fc.property(entries, (list) => {
-        for (const { fingerprint, addresses: accepted } of judgeHints(list, circumstances).accepted) {
+        for (const { fingerprint, addresses: accepted } of judgeHints(list, hintContext).accepted) {
           expect(fingerprint).toBe(member);
           expect(new Set(accepted).size).toBe(accepted.length);
           for (const address of accepted) expect(parseAddress(address)?.kind).toBe('unicast');
@@ -170,11 +170,12 @@ describe('telling peers', () => {
     const said: KnownAddress = { address: '[2001:db8::7]:7891', source: 'hint', proven: false, from: member };
     const heard: KnownAddress = { ...said, address: '[2001:db8::8]:7891', from: stranger };
     const book = { [member]: { ...emptyRow, addresses: [said, heard], lastSeenAt: at } };
-    const told = (linked: Readonly<Record<string, number>>) => entriesOf({ ...view, book, linked }, [member]);
-    expect(told({ [member]: 1 })).toEqual([
+    const announced = (linked: Readonly<Record<string, number>>) =>
+      entriesOf({ ...view, book, linked }, [member]);
+    expect(announced({ [member]: 1 })).toEqual([
       { fingerprint: member, addresses: [said.address], last_seen: at },
     ]);
-    expect(told({})).toEqual([]);
+    expect(announced({})).toEqual([]);
   });
 
   it('tells loopback addresses only when it listens there, and never an unspecified one', () => {
@@ -198,10 +199,12 @@ describe('telling peers', () => {
     const linked = { [fingerprint(1_990)]: 1, [fingerprint(1_991)]: 2 };
     const [entries, random] = choosePeers({ ...view, book: Object.fromEntries(rows), linked });
     expect(entries).toHaveLength(peersEntriesMax);
-    expect(entries.slice(1, 3).map((told) => told.fingerprint)).toEqual(Object.keys(linked));
+    expect(entries.slice(1, 3).map((announced) => announced.fingerprint)).toEqual(Object.keys(linked));
     expect(entries.slice(1).every(({ addresses }) => addresses.length === addressesPerPeerMax)).toBe(true);
     const [others] = choosePeers({ ...view, book: Object.fromEntries(rows), linked, random });
-    expect(others.map((told) => told.fingerprint)).not.toEqual(entries.map((told) => told.fingerprint));
+    expect(others.map((announced) => announced.fingerprint)).not.toEqual(
+      entries.map((announced) => announced.fingerprint),
+    );
     expect(encodeMessage({ type: 'peers', entries }).length).toBeLessThanOrEqual(peersLineBytesMax);
   });
 

@@ -315,13 +315,13 @@ describe('a stored payload', () => {
   // g[verify gossip.announcement]
   it('is announced to one peer in every fourth round, the one that has waited longest first, while payloads follow each other in a settled tree', () => {
     let state = walk(linked('p5', 'a', 'b', 'c'), prunes('b', 'p5'), prunes('c', 'p5'));
-    const told: string[] = [];
+    const sent: string[] = [];
     for (let seq = 6; seq < 60; seq += 1) {
       const stored = walk(state, brings('a', `p${seq}`), stores(`p${seq}`));
-      if (seq >= 44) told.push(...lines(stored, announcementsAreDue));
+      if (seq >= 44) sent.push(...lines(stored, announcementsAreDue));
       state = walk(stored, announcementsAreDue);
     }
-    expect(told).toEqual([
+    expect(sent).toEqual([
       'c: hello p46 eager',
       'b: hello p50 eager',
       'c: hello p54 eager',

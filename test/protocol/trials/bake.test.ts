@@ -13,14 +13,14 @@ function after(earlier: Bake | null, since: number, failed: Record<string, numbe
     set: [],
     unset: [],
   };
-  const sightings = Object.entries(failed).map(([fingerprint, failedPrepares]) => ({
+  const observations = Object.entries(failed).map(([fingerprint, failedPrepares]) => ({
     fingerprint,
     isWell: false,
     isSilent: false,
     tries: 'app-web',
     process: failedPrepares === null ? null : { boot: '1', failedChecks: 0, failedPrepares },
   }));
-  return advanceBake(earlier, trial, sightings, 0);
+  return advanceBake(earlier, trial, observations, 0);
 }
 const blamed = ({ setbacks }: Bake) => setbacks.map(({ fingerprint }) => fingerprint);
 

@@ -27,7 +27,7 @@ export async function request<Name extends MethodName>(
       body: JSON.stringify({ method, params }),
       signal,
     });
-  const answer = await (timeoutMs === null ? post(null) : withPatience(timeoutMs, post));
+  const answer = await (timeoutMs === null ? post(null) : withTimeout(timeoutMs, post));
   if (!answer.ok) return answer;
   return 'error' in answer.value
     ? { ok: false, refusal: answer.value.error }
@@ -35,7 +35,7 @@ export async function request<Name extends MethodName>(
 }
 
 export function askAbout(timeoutMs = 30_000): Promise<Answer<About>> {
-  return withPatience(timeoutMs, (signal) => fetchJson<About>('/api/about', { signal }));
+  return withTimeout(timeoutMs, (signal) => fetchJson<About>('/api/about', { signal }));
 }
 
 export async function fetchText(path: string): Promise<Answer<string>> {
@@ -90,7 +90,7 @@ const stepMs = 250;
  * could not have read an answer meanwhile. A hidden tab waits longer too, because browsers slow its timers.
  * Runs `work` with a signal that aborts once the page has waited for `waitMs`.
  */
-async function withPatience<Result>(
+async function withTimeout<Result>(
   waitMs: number,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

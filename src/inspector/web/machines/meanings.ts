@@ -82,7 +82,7 @@ const steady = new Set([
 const troubled = new Set([
   'failed',
   'toLeader',
-  'toCompanions',
+  'toFormerMembers',
   'revoked',
   'removed',
   'suspected',

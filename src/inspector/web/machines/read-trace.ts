@@ -43,7 +43,7 @@ export function readTrace(text: string, title: string, charts: readonly Readable
       continue;
     }
     nodes.add(nodeOf(fields));
-    records.push(...(fields.actor === undefined ? deedOf(fields, trace) : stepOf(fields, trace)));
+    records.push(...(fields.actor === undefined ? instructionOf(fields, trace) : stepOf(fields, trace)));
   }
   timeline.add(records);
   return { timeline, nodes: [...nodes], lines, skipped };
@@ -66,7 +66,7 @@ interface Reading {
 }
 
 /** Converts an action of a node: a sent or received line, or another event. */
-function deedOf(fields: Fields, { known }: Reading): readonly TracedRecord[] {
+function instructionOf(fields: Fields, { known }: Reading): readonly TracedRecord[] {
   const at = timeOf(fields.at);
   const node = nodeOf(fields);
   const detail = textOf(fields.detail);

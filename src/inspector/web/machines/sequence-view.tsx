@@ -38,8 +38,8 @@ export function SequenceView() {
   const count = haltedAt.value === null ? model.rows.length : model.indexAt(haltedAt.value) + 1;
   const at = cursor.value === null ? count - 1 : Math.max(0, model.indexAt(cursor.value));
   // The rows move only as far as is needed to keep the selected one in sight.
-  const wish = cursor.value === null ? count - fit : Math.min(top.current, at);
-  top.current = Math.max(0, wish, at - fit + 1);
+  const wantedTop = cursor.value === null ? count - fit : Math.min(top.current, at);
+  top.current = Math.max(0, wantedTop, at - fit + 1);
   const visible = model.rows.slice(top.current, Math.min(count, top.current + fit));
   const picked = cursor.value === null ? null : (model.rows[at] ?? null);
   // A trace may have a thousand nodes, so only the lifelines of the visible rows are drawn. In a live view all

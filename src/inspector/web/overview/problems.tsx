@@ -10,10 +10,10 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
   const sorted = problems.toSorted((a, b) => Number(b.gravity === 'grave') - Number(a.gravity === 'grave'));
   return (
     <div class="problems" role="status" aria-label="Problems">
-      {sorted.map(({ code, message, gravity, title, actions }) => (
+      {sorted.map(({ code, message, gravity: severity, title, actions }) => (
         <div
           key={`${code} ${message}`}
-          class={`problem ${gravity === 'grave' ? 'grave' : ''}`}
+          class={`problem ${severity === 'grave' ? 'grave' : ''}`}
           data-problem={code}
         >
           <Icon name="warning" />

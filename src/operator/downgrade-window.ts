@@ -1,11 +1,11 @@
-/** Refuses every change while an upgrade may still put the node's earlier data back. See `src/daemon/way-back.ts`. */
+/** Refuses every change while an upgrade may still put the node's earlier data back. See `src/daemon/downgrade-window.ts`. */
 import type { Json } from '../protocol/types.ts';
 import { entries } from './contract/methods.ts';
 import type { Problem } from './control.ts';
 import { type Refused, refuse } from './errors.ts';
 
-// i[impl daemon.way-back]
-export function refuseOnWayBack(problem: Problem | null): Refused | null {
+// i[impl daemon.downgrade-window]
+export function refuseInDowngradeWindow(problem: Problem | null): Refused | null {
   return problem && refuse('operation_in_progress', problem.message, { problem_code: problem.code });
 }
 

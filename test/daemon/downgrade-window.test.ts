@@ -3,13 +3,13 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
-import { wayBackProblem } from '../../src/daemon/way-back.ts';
+import { downgradeWindowProblem } from '../../src/daemon/downgrade-window.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 
-// i[verify daemon.way-back]
+// i[verify daemon.downgrade-window]
 it('a node refuses changes when lstat of may-go-back fails with another error than ENOENT', () => {
   const dataDir = join(temporaryDirectory(), 'loop');
-  const problem = () => wayBackProblem({ dataDir, startedMs: 0 } as ControlSources);
+  const problem = () => downgradeWindowProblem({ dataDir, startedMs: 0 } as ControlSources);
   expect(problem()).toBeNull();
   symlinkSync(dataDir, dataDir);
   expect(problem()).toMatchObject({ code: 'may-go-back' });

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { World } from '../world/world.ts';
 
-export type HubDeed =
+export type HubInstruction =
   /** Both processes die, and each machine gets the address of the other. */
   | { readonly do: 'swap-addresses'; readonly node: number; readonly with: number }
   /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
@@ -18,19 +18,19 @@ export const hubSchemas = [
 
 const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
 
-export function carryOutOnHub(world: World, deed: HubDeed): void {
+export function carryOutOnHub(world: World, instruction: HubInstruction): void {
   const { leader, groveId } = world;
-  const node = world.nodes[deed.node];
+  const node = world.nodes[instruction.node];
   if (node === undefined) return;
-  if (deed.do === 'swap-addresses') {
-    const other = world.nodes[deed.with];
+  if (instruction.do === 'swap-addresses') {
+    const other = world.nodes[instruction.with];
     if (other === undefined) return;
     node.crash();
     other.crash();
     [node.address, other.address] = [other.address, node.address];
     return;
   }
-  const requestId = `${node.name}.${deed.do}.${world.random.uint32()}`;
+  const requestId = `${node.name}.${instruction.do}.${world.random.uint32()}`;
   const towards = ({ address, fingerprint }: typeof node) => ({
     requestId,
     actor,
@@ -44,10 +44,10 @@ export function carryOutOnHub(world: World, deed: HubDeed): void {
   };
   node.process?.system.ask(
     { type: 'join', ...towards(leader), pin, leaderDials: true },
-    node.answered(requestId, deed.do),
+    node.answered(requestId, instruction.do),
   );
   leader.process?.system.ask(
     { type: 'addresses.learn', ...towards(node) },
-    leader.answered(requestId, deed.do),
+    leader.answered(requestId, instruction.do),
   );
 }

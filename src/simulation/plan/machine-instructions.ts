@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 /** The key that a modelled machine trusts. */
 export const shopKey = 'office';
 
-export type MachineDeed =
+export type MachineInstruction =
   | { readonly do: 'machine'; readonly node: number }
   /** A process that is restarted within this time hangs until its next start. */
   | { readonly do: 'machine-jam'; readonly node: number; readonly ms: number };
@@ -18,12 +18,16 @@ export const machineSchemas = [
   z.strictObject({ ...ofNode, do: z.literal('machine-jam'), ms: z.number().min(0).max(3_600_000) }),
 ] as const;
 
-export function carryOutOnMachine({ time }: World, node: SimulatedNode, deed: MachineDeed): void {
-  if (deed.do === 'machine') {
+export function carryOutOnMachine(
+  { time }: World,
+  node: SimulatedNode,
+  instruction: MachineInstruction,
+): void {
+  if (instruction.do === 'machine') {
     node.modelMachine();
     node.signers.trust([shopKey]);
   } else if (node.machine !== null) {
-    const untilMs = time.now + deed.ms;
+    const untilMs = time.now + instruction.ms;
     node.machine.isJammed = () => time.now < untilMs;
   }
 }

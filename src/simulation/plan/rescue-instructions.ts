@@ -5,7 +5,7 @@ import { formatTimestamp, paramRows, payloadView, signPayload } from '../../prot
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 
-export type RescueDeed =
+export type RescueInstruction =
   /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
   | { readonly do: 'found-again'; readonly node: number }
   /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
@@ -27,37 +27,37 @@ export const rescueSchemas = [
 
 const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
 
-export function carryOutRescue(world: World, deed: RescueDeed): void {
-  const node = world.nodes[deed.node];
+export function carryOutRescue(world: World, instruction: RescueInstruction): void {
+  const node = world.nodes[instruction.node];
   const system = node?.process?.system;
   if (node === undefined || system === undefined) return;
-  const requestId = `${node.name}.${deed.do}.${world.random.uint32()}`;
-  switch (deed.do) {
+  const requestId = `${node.name}.${instruction.do}.${world.random.uint32()}`;
+  switch (instruction.do) {
     case 'found-again': {
-      const answer = node.answered(requestId, deed.do);
+      const answer = node.answered(requestId, instruction.do);
       foundGroveAgain(system, node.store, { requestId, actor, keepsLeader: false }, answer);
       return;
     }
     case 'join-instead': {
       const { leader } = world;
-      if (node === leader && deed.fails !== true) return;
-      const signer = deed.fails === true ? world.recovery : leader.signer;
+      if (node === leader && instruction.fails !== true) return;
+      const signer = instruction.fails === true ? world.recovery : leader.signer;
       const recoveryKey = leader.context?.standing?.succession?.recoveryKey ?? null;
       const pin = {
         leaderFingerprint: signer.fingerprint,
         leaderKey: signer.publicKey,
-        groveId: deed.fails === true ? null : world.groveId,
+        groveId: instruction.fails === true ? null : world.groveId,
         acceptRollback: false,
-        ...(recoveryKey === null || deed.fails === true ? {} : { recoveryKey }),
+        ...(recoveryKey === null || instruction.fails === true ? {} : { recoveryKey }),
       };
       const through = node === leader ? world.node((node.number + 1) % world.nodes.length) : leader;
       const targets = [{ address: through.address, fingerprint: through.fingerprint }];
-      const answer = node.answered(requestId, deed.do);
+      const answer = node.answered(requestId, instruction.do);
       joinInstead(system, { type: 'join', requestId, actor, targets, pin }, answer);
       return;
     }
     case 'name-accomplice': {
-      const accomplice = world.nodes[deed.accomplice];
+      const accomplice = world.nodes[instruction.accomplice];
       if (accomplice === undefined) return;
       const { fingerprint: fp, name: label } = accomplice;
       node.change({ kind: 'invite', member: { fp, label } }, () => {}, true);

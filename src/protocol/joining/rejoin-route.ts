@@ -1,7 +1,7 @@
 /** The part of a member's record that leads back into its grove. */
 
 /** How a node finds its grove without a payload: what an invite has, with current addresses. */
-export interface WayToGrove {
+export interface RejoinRoute {
   readonly groveId: string;
   readonly isRevoked: boolean;
   /** The founder, so that any later leader is accepted. After a recovery, the leader. */

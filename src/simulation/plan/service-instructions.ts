@@ -12,7 +12,7 @@ export const serviceApp = 'service';
 export const serviceFiles = ['/srv/service/one.conf', '/srv/service/two.conf'] as const;
 export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as const;
 
-export type ServiceDeed = {
+export type ServiceInstruction = {
   readonly node: number;
 } /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */ & (
   | { readonly do: 'service'; readonly link: boolean; readonly broken?: boolean; readonly watched?: boolean }
@@ -64,20 +64,20 @@ export function serviceOf(node: SimulatedNode): Service | undefined {
   return services.get(node);
 }
 
-export function carryOutOnService(world: World, node: SimulatedNode, deed: ServiceDeed): void {
+export function carryOutOnService(world: World, node: SimulatedNode, instruction: ServiceInstruction): void {
   const service = services.get(node) ?? addService(world, node);
-  switch (deed.do) {
+  switch (instruction.do) {
     case 'service':
-      service.isWatched = deed.watched === true;
-      node.askApp(serviceApp, { what: 'apply', definition: definitionOf(deed) });
+      service.isWatched = instruction.watched === true;
+      node.askApp(serviceApp, { what: 'apply', definition: definitionOf(instruction) });
       return;
     case 'service-fault':
-      service.faults.set(deed.part, world.time.now + deed.ms);
-      if (deed.part === 'health' && service.isWatched)
-        service.outage = { fromMs: world.time.now, untilMs: world.time.now + deed.ms };
+      service.faults.set(instruction.part, world.time.now + instruction.ms);
+      if (instruction.part === 'health' && service.isWatched)
+        service.outage = { fromMs: world.time.now, untilMs: world.time.now + instruction.ms };
       return;
     case 'service-file':
-      node.refusedFiles = deed.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
+      node.refusedFiles = instruction.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
       node.process?.system.reportRefusedFiles(node.refusedFiles);
       return;
     case 'service-edit':
@@ -89,7 +89,7 @@ export function carryOutOnService(world: World, node: SimulatedNode, deed: Servi
       if (row === null) return;
       node.store.apps.changeSafety(serviceApp, afterRestore(row));
       node.store.apps.owe(serviceApp, 'run');
-      if (!deed.newMachine) return;
+      if (!instruction.newMachine) return;
       node.files.journal.clear();
       for (const path of serviceFiles) node.files.write(path, 'factory');
       Object.assign(service, { runs: null, hasPackage: false });
@@ -122,7 +122,7 @@ function definitionOf({
   link,
   broken = false,
   watched,
-}: Extract<ServiceDeed, { do: 'service' }>): AppDefinition {
+}: Extract<ServiceInstruction, { do: 'service' }>): AppDefinition {
   const command = (program: string) => ({ command: [program], timeout_ms: 5_000, working_directory: null });
   const template = broken ? 'wrong {{release}}' : '{{release}}';
   return {

@@ -5,23 +5,23 @@ import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { deskOf } from '../world/simulated-tokens.ts';
 import type { World } from '../world/world.ts';
-import type { TokenDeed } from './action.ts';
+import type { TokenInstruction } from './action.ts';
 
-export function carryOutOnToken(world: World, deed: TokenDeed): void {
-  if (deed.do === 'token') {
-    create(world, deed);
+export function carryOutOnToken(world: World, instruction: TokenInstruction): void {
+  if (instruction.do === 'token') {
+    create(world, instruction);
     return;
   }
-  const token = tokensOf(world).get(deed.token);
+  const token = tokensOf(world).get(instruction.token);
   const desk = token === undefined ? null : deskOf(token.issuer, world.seed);
   if (token === undefined || desk === null) return;
   const { issuer, secret } = token;
-  if (deed.do === 'withdraw-token') {
+  if (instruction.do === 'withdraw-token') {
     desk.withdraw(hashOfSecret(secret));
     token.ended ??= { why: 'it was withdrawn', disk: issuer.store };
     return;
   }
-  const machine = world.nodes[deed.node];
+  const machine = world.nodes[instruction.node];
   // Only a node that is in no grove asks.
   if (machine === undefined || machine.process === null || machine.onDisk !== null) return;
   const { fingerprint, name: host } = machine;
@@ -37,7 +37,7 @@ export function carryOutOnToken(world: World, deed: TokenDeed): void {
 
 function create(
   world: World,
-  { token: name, uses = 1, seconds = 300 }: Extract<TokenDeed, { do: 'token' }>,
+  { token: name, uses = 1, seconds = 300 }: Extract<TokenInstruction, { do: 'token' }>,
 ): void {
   const issuer = world.leader;
   const created = deskOf(issuer, world.seed)?.create({

@@ -18,15 +18,15 @@ import type { Payload, Version } from '../../src/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
-const shelvedMax = 8;
+const cachedMax = 8;
 /** Of large payloads fewer are kept, but always the one in force, its predecessor and a candidate. */
-const shelvedMin = 3;
-const shelvedBytesMax = 8 * 1_048_576;
+const cachedMin = 3;
+const cachedBytesMax = 8 * 1_048_576;
 /** Members that reconnect after one outage have missed the same few versions. */
 const catchUpsMax = 16;
 const catchUpBytesMax = 8 * 1_048_576;
 
-export interface ShelvedPayload {
+export interface CachedPayload {
   readonly hash: string;
   readonly signed: HeldPayload;
   /** The typed view of `signed.payload`. */
@@ -48,46 +48,46 @@ export interface PatchLine {
   readonly line: Uint8Array;
 }
 
-export interface PayloadShelf {
+export interface PayloadCache {
   /** Caches a payload. A full cache evicts the least recently used payload. */
-  put(signed: HeldPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): ShelvedPayload;
+  put(signed: HeldPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): CachedPayload;
   /** Null when the payload is neither in memory nor the stored one with this number. */
-  get(version: { readonly seq: number; readonly hash: string }): ShelvedPayload | null;
+  get(version: { readonly seq: number; readonly hash: string }): CachedPayload | null;
   /** Looks a payload up in memory only, without marking it as used. */
-  peek(hash: string): ShelvedPayload | null;
+  peek(hash: string): CachedPayload | null;
   /**
    * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch
    * line that a peer sent.
    */
-  patch(payload: ShelvedPayload, previous: Version, received?: PatchLine): PatchLine | null;
+  patch(payload: CachedPayload, previous: Version, received?: PatchLine): PatchLine | null;
   /**
    * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
    * `isForOlder`: the peer reads no line that names a capacity.
    */
-  patchFrom(base: Version, payload: ShelvedPayload, isForOlder?: boolean): Uint8Array | null;
+  patchFrom(base: Version, payload: CachedPayload, isForOlder?: boolean): Uint8Array | null;
 }
 
 /** A leader uses its own key, even if an old store lacks it. */
-export function createPayloadShelf(
+export function createPayloadCache(
   store: GroveStore,
   own: Pick<Signer, 'fingerprint' | 'publicKey'>,
   work: PayloadWork,
-): PayloadShelf {
-  const shelf = new Map<string, ShelvedPayload>();
+): PayloadCache {
+  const entries = new Map<string, CachedPayload>();
   /** The last entry of the shelf. */
-  let latest: ShelvedPayload | null = null;
+  let latest: CachedPayload | null = null;
   /** The results of `patchFrom` for one payload, by their base and their reader. */
-  let catchUps = { payload: latest as ShelvedPayload | null, lines: new Map<string, Uint8Array | null>() };
+  let catchUps = { payload: latest as CachedPayload | null, lines: new Map<string, Uint8Array | null>() };
 
-  function keep(payload: ShelvedPayload): ShelvedPayload {
+  function keep(payload: CachedPayload): CachedPayload {
     if (payload === latest) return payload;
     latest = payload;
-    shelf.delete(payload.hash);
-    shelf.set(payload.hash, payload);
-    for (const hash of shelf.keys()) {
-      const bytes = bytesOf([...shelf.values()].map(({ canonical }) => canonical));
-      if (shelf.size <= (bytes > shelvedBytesMax ? shelvedMin : shelvedMax)) break;
-      shelf.delete(hash);
+    entries.delete(payload.hash);
+    entries.set(payload.hash, payload);
+    for (const hash of entries.keys()) {
+      const bytes = bytesOf([...entries.values()].map(({ canonical }) => canonical));
+      if (entries.size <= (bytes > cachedBytesMax ? cachedMin : cachedMax)) break;
+      entries.delete(hash);
     }
     return payload;
   }
@@ -95,8 +95,8 @@ export function createPayloadShelf(
   function put(
     signed: HeldPayload,
     { hash, canonical }: Pick<PayloadDigest, 'hash' | 'canonical'>,
-  ): ShelvedPayload {
-    const known = shelf.get(hash);
+  ): CachedPayload {
+    const known = entries.get(hash);
     // The leader signs a payload once, so another signature for the same payload is forged.
     const lacksKey = known?.signed.leader_key === null && signed.leader_key !== null;
     if (known?.signed.signature === signed.signature && !lacksKey) return keep(known);
@@ -104,7 +104,7 @@ export function createPayloadShelf(
     const ours = signed.payload.leader_fp === own.fingerprint ? own.publicKey : null;
     const leader_key = signed.leader_key ?? ours;
     return keep(
-      new Shelved(
+      new CacheEntry(
         hash,
         leader_key === signed.leader_key ? signed : { ...signed, leader_key },
         canonical,
@@ -113,16 +113,16 @@ export function createPayloadShelf(
     );
   }
 
-  function patch(payload: ShelvedPayload, previous: Version, received?: PatchLine): PatchLine | null {
-    const base = shelf.get(previous.hash);
-    if (base === undefined || !(payload instanceof Shelved)) return null;
+  function patch(payload: CachedPayload, previous: Version, received?: PatchLine): PatchLine | null {
+    const base = entries.get(previous.hash);
+    if (base === undefined || !(payload instanceof CacheEntry)) return null;
     const line = received?.base === base.hash ? received.line : encodePatch(patchBaseOf(base), payload);
     payload.patch = line.length < payload.lineBytes ? { base: base.hash, line } : null;
     return payload.patch;
   }
 
   // g[impl gossip.patch]
-  function patchFrom(version: Version, payload: ShelvedPayload, isForOlder = false): Uint8Array | null {
+  function patchFrom(version: Version, payload: CachedPayload, isForOlder = false): Uint8Array | null {
     const { patch } = payload;
     if (patch?.base === version.hash && !(isForOlder && peekCapacity(patch.line) !== undefined))
       return patch.line;
@@ -153,7 +153,7 @@ export function createPayloadShelf(
 
   function encodePatch(
     base: PatchBase,
-    { canonical, signed }: ShelvedPayload,
+    { canonical, signed }: CachedPayload,
     isForOlder = false,
   ): Uint8Array {
     const capacityBytes = readCapacity(signed.payload)?.bytes;
@@ -165,9 +165,9 @@ export function createPayloadShelf(
     put,
     patch,
     patchFrom,
-    peek: (hash) => shelf.get(hash) ?? null,
+    peek: (hash) => entries.get(hash) ?? null,
     get: ({ seq, hash }) => {
-      const known = shelf.get(hash);
+      const known = entries.get(hash);
       if (known !== undefined) return keep(known);
       const stored = store.payloadAt(seq);
       if (stored === null || stored.version.hash !== hash) return null;
@@ -180,14 +180,14 @@ function bytesOf(lines: readonly (Uint8Array | null)[]): number {
   return lines.reduce((sum, line) => sum + (line?.length ?? 0), 0);
 }
 
-export function patchBaseOf({ hash, canonical, signed }: ShelvedPayload): PatchBase {
+export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBase {
   return { hash, canonical, payload: signed.payload };
 }
 
 /**
  * The typed view and the line are made on first use: most payloads are forwarded as patches, and some are invalid.
  */
-class Shelved implements ShelvedPayload {
+class CacheEntry implements CachedPayload {
   readonly hash: string;
   readonly signed: HeldPayload;
   readonly canonical: Uint8Array;

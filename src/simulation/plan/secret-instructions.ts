@@ -4,7 +4,7 @@ import type { SeededRandom } from '../world/seeded-random.ts';
 import type { World } from '../world/world.ts';
 
 /** The leader gives a secret a new value. Without `for` and `forAll` the secret keeps its readers. */
-export interface SecretDeed {
+export interface SecretInstruction {
   readonly do: 'secret';
   readonly name: string;
   readonly for?: readonly number[];
@@ -13,22 +13,22 @@ export interface SecretDeed {
   readonly node?: number;
 }
 
-export function setSecret(world: World, deed: SecretDeed): void {
-  const named = deed.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;
-  const keepsReaders = named === null && deed.forAll !== true;
-  const node = deed.node === undefined ? world.leader : world.nodes[deed.node];
+export function setSecret(world: World, instruction: SecretInstruction): void {
+  const named = instruction.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;
+  const keepsReaders = named === null && instruction.forAll !== true;
+  const node = instruction.node === undefined ? world.leader : world.nodes[instruction.node];
   const members = node?.context?.standing?.members ?? [];
   // The operator interface refuses a reader that is no member.
   if (named?.some((fingerprint) => !members.includes(fingerprint)) === true) return;
   const value = newSecretValue(world, named ?? (keepsReaders ? 'same' : 'all'));
   node?.setSecret(
-    { kind: 'secret', name: deed.name, secretKind: 'password', for: named, keepsReaders },
+    { kind: 'secret', name: instruction.name, secretKind: 'password', for: named, keepsReaders },
     value,
   );
 }
 
 /** A new value for one of two secrets: for some nodes, for all, or for the same readers. */
-export function someSecret(random: SeededRandom, nodes: number): SecretDeed {
+export function someSecret(random: SeededRandom, nodes: number): SecretInstruction {
   const name = random.chance(0.5) ? 'db-token' : 'smtp-password';
   const some = [...new Set([random.below(nodes), random.below(nodes)])];
   return { do: 'secret', name, ...random.pick([{ for: some }, { forAll: true }, {}, {}]) };

@@ -14,7 +14,7 @@ export interface PlannedPlace {
   readonly on?: string | number;
 }
 
-export type LevelDeed =
+export type LevelInstruction =
   /** The leader puts nodes into a group or takes them out. */
   | {
       readonly do: 'group';
@@ -82,17 +82,17 @@ export const levelSchemas = [
   z.strictObject({ at, do: z.literal('trial'), step: z.enum(['promote', 'abort', 'resume']) }),
 ] as const;
 
-export function carryOutOnLevels(world: World, deed: LevelDeed): void {
-  if (deed.do === 'settings') changeSettings(world, deed);
-  else if (deed.do === 'trial') decideTrial(world, deed.step);
-  else if (deed.do === 'capacity') world.leader.change({ kind: 'capacity', bytes: deed.bytes });
+export function carryOutOnLevels(world: World, instruction: LevelInstruction): void {
+  if (instruction.do === 'settings') changeSettings(world, instruction);
+  else if (instruction.do === 'trial') decideTrial(world, instruction.step);
+  else if (instruction.do === 'capacity') world.leader.change({ kind: 'capacity', bytes: instruction.bytes });
   else {
-    const [add, remove] = [fingerprintsOf(world, deed.add), fingerprintsOf(world, deed.remove)];
-    world.leader.change({ kind: 'settings', groups: [{ name: deed.group, add, remove }] });
+    const [add, remove] = [fingerprintsOf(world, instruction.add), fingerprintsOf(world, instruction.remove)];
+    world.leader.change({ kind: 'settings', groups: [{ name: instruction.group, add, remove }] });
   }
 }
 
-function changeSettings(world: World, deed: Extract<LevelDeed, { do: 'settings' }>): void {
+function changeSettings(world: World, instruction: Extract<LevelInstruction, { do: 'settings' }>): void {
   const placed = <Planned extends PlannedPlace>(list: readonly Planned[] = []) =>
     list.flatMap(({ on, ...rest }): (Omit<Planned, 'on'> & Pick<Place, 'on'>)[] => {
       if (on === undefined) return [rest];
@@ -101,19 +101,19 @@ function changeSettings(world: World, deed: Extract<LevelDeed, { do: 'settings' 
         on: level,
       }));
     });
-  const set = placed(deed.set).map(
+  const set = placed(instruction.set).map(
     (param) => ({ ...param, kind: appOfParam(param.name) === null ? 'text' : 'app' }) as const,
   );
-  const secrets = placed(deed.secrets).map((secret) => ({ ...secret, kind: 'password' as const }));
+  const secrets = placed(instruction.secrets).map((secret) => ({ ...secret, kind: 'password' as const }));
   const values = secrets.map(({ on }) => newSecretValue(world, on === undefined ? 'same' : { on }));
-  const change = { kind: 'settings', set, secrets, unset: placed(deed.unset) } as const;
+  const change = { kind: 'settings', set, secrets, unset: placed(instruction.unset) } as const;
   const texts = [...set.map(({ value }) => value), ...values];
-  if (deed.try === undefined) {
+  if (instruction.try === undefined) {
     for (const text of texts) trialBookOf(world)?.tried.delete(text);
     world.leader.setSecret(change, values);
     return;
   }
-  const { nodes: numbers, waves: planned = [], ...how } = deed.try;
+  const { nodes: numbers, waves: planned = [], ...how } = instruction.try;
   const members = fingerprintsOf(world, numbers);
   const waves = planned.map(
     (wave): Wave =>

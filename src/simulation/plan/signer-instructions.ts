@@ -3,7 +3,11 @@ import * as z from 'zod';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { signedApp } from '../world/simulated-signers.ts';
 
-export type SignerDeed = { readonly do: 'signers'; readonly node: number; readonly keys: readonly string[] };
+export type SignerInstruction = {
+  readonly do: 'signers';
+  readonly node: number;
+  readonly keys: readonly string[];
+};
 
 export const signerSchema = z.strictObject({
   at: z.number().min(0),
@@ -12,7 +16,7 @@ export const signerSchema = z.strictObject({
   keys: z.array(z.string().max(32)).max(8),
 });
 
-export function setSigners(node: SimulatedNode, { keys }: SignerDeed): void {
+export function setSigners(node: SimulatedNode, { keys }: SignerInstruction): void {
   node.signers.trust(keys);
   node.judges.set(signedApp, ({ command: [program, title = ''] }) => {
     node.signers.ran.add(title);

@@ -4,38 +4,38 @@ import { posix } from 'node:path';
 import { type Import, importsOf } from './imports.ts';
 import { codeFiles, type Finding, type Tree } from './tree.ts';
 
-interface Room {
-  readonly rooms: readonly string[];
+interface Layer {
+  readonly layers: readonly string[];
   /** Package names; `@scope/*` for a whole scope, `node:*` for Node's own modules, `*` for any package without an owner. */
   readonly packages: readonly string[];
 }
 
-const rooms: { readonly [room: string]: Room } = {
-  'src/protocol': { rooms: [], packages: ['@noble/*', 'canonicalize'] },
+const layers: { readonly [layer: string]: Layer } = {
+  'src/protocol': { layers: [], packages: ['@noble/*', 'canonicalize'] },
   // Used by the page too, so nothing of Node and no package but where files in YAML are read.
-  'src/text/yaml': { rooms: ['src/protocol', 'src/text'], packages: ['yaml'] },
-  'src/text': { rooms: [], packages: [] },
-  'src/settings': { rooms: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml'] },
-  'src/files': { rooms: ['src/text'], packages: ['node:*'] },
-  'src/apps/rules': { rooms: ['src/protocol'], packages: [] },
-  'src/apps/changes': { rooms: ['src/protocol', 'src/apps/rules', 'src/ports'], packages: [] },
-  'src/ports': { rooms: ['src/protocol', 'src/apps/rules'], packages: [] },
-  machines: { rooms: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
+  'src/text/yaml': { layers: ['src/protocol', 'src/text'], packages: ['yaml'] },
+  'src/text': { layers: [], packages: [] },
+  'src/settings': { layers: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml'] },
+  'src/files': { layers: ['src/text'], packages: ['node:*'] },
+  'src/apps/rules': { layers: ['src/protocol'], packages: [] },
+  'src/apps/changes': { layers: ['src/protocol', 'src/apps/rules', 'src/ports'], packages: [] },
+  'src/ports': { layers: ['src/protocol', 'src/apps/rules'], packages: [] },
+  machines: { layers: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
   actors: {
-    rooms: ['machines', 'src/protocol', 'src/apps/rules', 'src/ports'],
+    layers: ['machines', 'src/protocol', 'src/apps/rules', 'src/ports'],
     packages: ['xstate', 'nanoid'],
   },
-  'src/keys': { rooms: ['src/protocol', 'src/ports'], packages: ['node:*', '@noble/ed25519'] },
+  'src/keys': { layers: ['src/protocol', 'src/ports'], packages: ['node:*', '@noble/ed25519'] },
   'src/transport': {
-    rooms: ['src/keys', 'src/files', 'src/protocol', 'src/ports'],
+    layers: ['src/keys', 'src/files', 'src/protocol', 'src/ports'],
     packages: ['*', 'node:*'],
   },
   'src/store': {
-    rooms: ['src/files', 'src/protocol', 'src/apps/rules', 'src/ports'],
+    layers: ['src/files', 'src/protocol', 'src/apps/rules', 'src/ports'],
     packages: ['*', 'node:*'],
   },
   'src/apps': {
-    rooms: [
+    layers: [
       'src/text/yaml',
       'src/text',
       'src/files',
@@ -48,11 +48,11 @@ const rooms: { readonly [room: string]: Room } = {
   },
   // Runs as root, so it knows nothing of the network.
   'src/helper': {
-    rooms: ['src/text/yaml', 'src/files', 'src/protocol', 'src/apps/rules', 'src/ports', 'src/apps'],
+    layers: ['src/text/yaml', 'src/files', 'src/protocol', 'src/apps/rules', 'src/ports', 'src/apps'],
     packages: ['zod', 'node:*'],
   },
   'src/operator': {
-    rooms: [
+    layers: [
       'src/settings',
       'src/text/yaml',
       'src/text',
@@ -67,12 +67,12 @@ const rooms: { readonly [room: string]: Room } = {
   },
   // The page runs in a browser, so it imports no module of Node and, of the server, only the shared contract.
   'src/inspector/web': {
-    rooms: ['src/inspector/charts', 'src/text', 'src/protocol', 'src/apps/rules'],
+    layers: ['src/inspector/charts', 'src/text', 'src/protocol', 'src/apps/rules'],
     packages: ['preact', '@preact/*', 'uplot', 'uqr', '@fontsource-variable/*'],
   },
-  'src/inspector/charts': { rooms: [], packages: ['xstate', 'elkjs'] },
+  'src/inspector/charts': { layers: [], packages: ['xstate', 'elkjs'] },
   'src/inspector': {
-    rooms: [
+    layers: [
       'machines',
       'src/text',
       'src/files',
@@ -84,7 +84,7 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/simulation': {
-    rooms: [
+    layers: [
       'machines',
       'actors',
       'src/protocol',
@@ -99,7 +99,7 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/backup': {
-    rooms: [
+    layers: [
       'src/files',
       'src/protocol',
       'src/apps/rules',
@@ -112,7 +112,7 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/cli': {
-    rooms: [
+    layers: [
       'src/settings',
       'src/text/yaml',
       'src/text',
@@ -130,7 +130,7 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/daemon': {
-    rooms: [
+    layers: [
       'src/text/yaml',
       'src/text',
       'src/files',
@@ -149,7 +149,7 @@ const rooms: { readonly [room: string]: Room } = {
     packages: ['*', 'node:*'],
   },
   'src/demo': {
-    rooms: [
+    layers: [
       'src/files',
       'machines',
       'actors',
@@ -166,11 +166,11 @@ const rooms: { readonly [room: string]: Room } = {
 };
 
 /**
- * What exists only for released programs. It may import any file, because it keeps old forms of the rooms' inner parts alive.
- * The rooms do not depend on it, except these, each in its own `released.ts`.
+ * What exists only for released programs. It may import any file, because it keeps old forms of the layers' inner parts alive.
+ * The layers do not depend on it, except these, each in its own `released.ts`.
  */
 const released = 'src/released/';
-const roomsWithReleased = [
+const layersWithReleased = [
   'actors',
   'src/ports',
   'src/transport',
@@ -181,13 +181,13 @@ const roomsWithReleased = [
   'src/daemon',
 ];
 
-/** Interfaces that a lower room implements for a higher one. Their types may be imported from anywhere. */
+/** Interfaces that a lower layer implements for a higher one. Their types may be imported from anywhere. */
 const contracts = new Set(['src/operator/control.ts', 'src/transport/types.ts']);
 
-/** Types and constants that both a server and its client import. The index.ts of their rooms would bring Node's modules to the page. */
+/** Types and constants that both a server and its client import. The index.ts of their layers would bring Node's modules to the page. */
 const agreements = new Set(['src/inspector/contract.ts', 'src/apps/definition-schema.ts']);
 
-/** Packages that one room hides from all others. */
+/** Packages that one layer hides from all others. */
 const owners: { readonly [name: string]: string } = {
   '@matrixai/quic': 'src/transport',
   'better-sqlite3': 'src/store',
@@ -195,10 +195,10 @@ const owners: { readonly [name: string]: string } = {
 
 export function checkImports(tree: Tree): readonly Finding[] {
   return codeFiles(tree).flatMap(([path, text]) => {
-    const name = roomOf(path);
+    const name = layerOf(path);
     if (name === null) {
       return /^(src|machines|actors)\//.test(path) && !path.startsWith(released)
-        ? [`${path}:1 is in no room that test/tidy/rooms.ts knows`]
+        ? [`${path}:1 is in no layer that test/tidy/layers.ts knows`]
         : [];
     }
     return importsOf(path, text).flatMap((found) => {
@@ -209,36 +209,36 @@ export function checkImports(tree: Tree): readonly Finding[] {
 }
 
 function judge(path: string, name: string, { specifier, isType }: Import): string | null {
-  const room = rooms[name];
-  if (room === undefined) {
+  const layer = layers[name];
+  if (layer === undefined) {
     return null;
   }
   if (!specifier.startsWith('.')) {
-    return judgePackage(name, room, specifier);
+    return judgePackage(name, layer, specifier);
   }
   const target = posix.normalize(posix.join(posix.dirname(path), specifier));
   if (target.startsWith(released)) {
     return judgeReleased(path, name, target);
   }
-  const targetRoom = roomOf(target);
-  if (targetRoom === name || agreements.has(target) || (isType && contracts.has(target))) {
+  const targetLayer = layerOf(target);
+  if (targetLayer === name || agreements.has(target) || (isType && contracts.has(target))) {
     return null;
   }
-  if (targetRoom === null || !room.rooms.includes(targetRoom)) {
-    return `imports ${target}: ${name} may import ${[...room.rooms, ...room.packages].join(', ') || 'nothing'}`;
+  if (targetLayer === null || !layer.layers.includes(targetLayer)) {
+    return `imports ${target}: ${name} may import ${[...layer.layers, ...layer.packages].join(', ') || 'nothing'}`;
   }
   return isType || posix.basename(target) === 'index.ts'
     ? null
-    : `imports ${target}: values of another room come through its index.ts`;
+    : `imports ${target}: values of another layer come through its index.ts`;
 }
 
 function judgeReleased(path: string, name: string, target: string): string | null {
-  if (!roomsWithReleased.includes(name)) return `imports ${target}: in ${name}, no file may`;
+  if (!layersWithReleased.includes(name)) return `imports ${target}: in ${name}, no file may`;
   const importer = `${name}/released.ts`;
   return path === importer ? null : `imports ${target}: in ${name}, only ${importer} may`;
 }
 
-function judgePackage(name: string, room: Room, specifier: string): string | null {
+function judgePackage(name: string, layer: Layer, specifier: string): string | null {
   if (builtinModules.includes(specifier)) {
     return `imports ${specifier}: write node:${specifier}`;
   }
@@ -250,11 +250,11 @@ function judgePackage(name: string, room: Room, specifier: string): string | nul
     return owner === name ? null : `imports ${packageName}: only ${owner} may`;
   }
   const allowed = isBuiltin ? ['node:*'] : [packageName, `${scope}/*`, '*'];
-  return room.packages.some((entry) => allowed.includes(entry))
+  return layer.packages.some((entry) => allowed.includes(entry))
     ? null
-    : `imports ${specifier}: ${name} may import ${[...room.rooms, ...room.packages].join(', ') || 'nothing'}`;
+    : `imports ${specifier}: ${name} may import ${[...layer.layers, ...layer.packages].join(', ') || 'nothing'}`;
 }
 
-function roomOf(path: string): string | null {
-  return Object.keys(rooms).find((room) => path.startsWith(`${room}/`)) ?? null;
+function layerOf(path: string): string | null {
+  return Object.keys(layers).find((layer) => path.startsWith(`${layer}/`)) ?? null;
 }

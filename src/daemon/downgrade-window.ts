@@ -21,9 +21,9 @@ const earlierRecipe = {
   waitsMs: 600_000,
 };
 
-// i[impl daemon.way-back]
+// i[impl daemon.downgrade-window]
 /** Null while nothing can take the node's data back. */
-export function wayBackProblem({ dataDir, startedMs }: ControlSources): Problem | null {
+export function downgradeWindowProblem({ dataDir, startedMs }: ControlSources): Problem | null {
   if (dataDir === undefined) return null;
   const path = join(dataDir, fileName);
   const problem = (untilMs: number | null) =>

@@ -2,10 +2,10 @@
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import type { HookRun } from '../../ports/index.ts';
 import { payloadPoints } from '../world/simulated-disk.ts';
-import type { HookManner } from '../world/simulated-hooks.ts';
+import type { HookBehaviour } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import type { AppDeed } from './action.ts';
+import type { AppInstruction } from './action.ts';
 
 /** After this a command is stopped. */
 const commandMsMax = 60_000;
@@ -15,12 +15,13 @@ const foreverMs = 366 * 24 * 3_600_000;
 /** A machine that died in a change is back after this time. */
 const downMs = 500;
 
-export function carryOutOnApp(node: SimulatedNode, deed: AppDeed, world: World): void {
-  if (deed.do === 'commands') node.manners.set(deed.app, mannerOf(deed));
-  else if (deed.do === 'crash-in-change') crashInChange(node, deed, world);
+export function carryOutOnApp(node: SimulatedNode, instruction: AppInstruction, world: World): void {
+  if (instruction.do === 'commands') node.manners.set(instruction.app, behaviourOf(instruction));
+  else if (instruction.do === 'crash-in-change') crashInChange(node, instruction, world);
   else {
-    if (deed.do === 'create-app' && deed.confirms === true) node.judges.set(deed.app, flakyOr(judgeByValue));
-    node.askApp(deed.app, askOf(deed));
+    if (instruction.do === 'create-app' && instruction.confirms === true)
+      node.judges.set(instruction.app, flakyOr(judgeByValue));
+    node.askApp(instruction.app, askOf(instruction));
   }
 }
 
@@ -34,7 +35,7 @@ export function isWrongValue(value: string): boolean {
 }
 
 /** A value that begins with `flaky` passes its probation, and then fails every third health check of its trial. */
-function flakyOr(judge: (run: HookRun) => HookManner): (run: HookRun) => HookManner {
+function flakyOr(judge: (run: HookRun) => HookBehaviour): (run: HookRun) => HookBehaviour {
   let checks = 0;
   return (run) => {
     if (!run.id.startsWith('health-') || run.environment.PARAM_GREETING?.startsWith('flaky') !== true)
@@ -44,7 +45,7 @@ function flakyOr(judge: (run: HookRun) => HookManner): (run: HookRun) => HookMan
   };
 }
 
-function judgeByValue({ environment: { OPERATION, PARAM_GREETING = '' } }: HookRun): HookManner {
+function judgeByValue({ environment: { OPERATION, PARAM_GREETING = '' } }: HookRun): HookBehaviour {
   const fails =
     OPERATION === 'check'
       ? PARAM_GREETING.startsWith('refused')
@@ -55,7 +56,7 @@ function judgeByValue({ environment: { OPERATION, PARAM_GREETING = '' } }: HookR
 /** Of a row of probes only the first counts as a step. */
 function crashInChange(
   node: SimulatedNode,
-  { after, power }: Extract<AppDeed, { do: 'crash-in-change' }>,
+  { after, power }: Extract<AppInstruction, { do: 'crash-in-change' }>,
   { time }: World,
 ): void {
   let passed = 0;
@@ -87,29 +88,29 @@ function guarded(definition: AppDefinition): AppDefinition {
   };
 }
 
-function askOf(deed: Exclude<AppDeed, { do: 'commands' | 'crash-in-change' }>): AppAsk {
-  switch (deed.do) {
+function askOf(instruction: Exclude<AppInstruction, { do: 'commands' | 'crash-in-change' }>): AppAsk {
+  switch (instruction.do) {
     case 'create-app': {
-      const definition = definitionOf(deed);
-      return { what: 'create', definition: deed.confirms === true ? guarded(definition) : definition };
+      const definition = definitionOf(instruction);
+      return { what: 'create', definition: instruction.confirms === true ? guarded(definition) : definition };
     }
     case 'install-app':
       return { what: 'install' };
     case 'remove-app':
       return { what: 'remove' };
     case 'map':
-      return { what: 'map', appParam: deed.param, groveParam: deed.to };
+      return { what: 'map', appParam: instruction.param, groveParam: instruction.to };
     case 'unmap':
-      return { what: 'unmap', appParam: deed.param };
+      return { what: 'unmap', appParam: instruction.param };
     case 'set-app':
-      return { what: 'set', name: deed.param, value: deed.value };
+      return { what: 'set', name: instruction.param, value: instruction.value };
     case 'unset-app':
-      return { what: 'unset', name: deed.param };
+      return { what: 'unset', name: instruction.param };
   }
 }
 
-function definitionOf(deed: Extract<AppDeed, { do: 'create-app' }>): AppDefinition {
-  const { app: name, params, secrets = [], installs = false } = deed;
+function definitionOf(instruction: Extract<AppInstruction, { do: 'create-app' }>): AppDefinition {
+  const { app: name, params, secrets = [], installs = false } = instruction;
   const command = { command: ['/bin/true'], timeout_ms: commandMsMax, working_directory: null };
   return {
     name,
@@ -126,14 +127,14 @@ function definitionOf(deed: Extract<AppDeed, { do: 'create-app' }>): AppDefiniti
     render: [],
     signal: null,
     restart: null,
-    ...(deed.window !== undefined && { window: deed.window }),
+    ...(instruction.window !== undefined && { window: instruction.window }),
   };
 }
 
 /** The next so many fail; each takes its time. */
-function mannerOf({ ms = 1, fails = 0, hangs = false }: Extract<AppDeed, { do: 'commands' }>) {
+function behaviourOf({ ms = 1, fails = 0, hangs = false }: Extract<AppInstruction, { do: 'commands' }>) {
   let left = fails;
-  return (): HookManner => {
+  return (): HookBehaviour => {
     const isToFail = left > 0;
     if (isToFail) left -= 1;
     return { ms: hangs ? foreverMs : ms, exitCode: isToFail ? 1 : 0 };
