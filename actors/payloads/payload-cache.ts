@@ -74,7 +74,7 @@ export function createPayloadCache(
   work: PayloadWork,
 ): PayloadCache {
   const entries = new Map<string, CachedPayload>();
-  /** The last entry of the shelf. */
+  /** The last entry of the cache. */
   let latest: CachedPayload | null = null;
   /** The results of `patchFrom` for one payload, by their base and their reader. */
   let catchUps = { payload: latest as CachedPayload | null, lines: new Map<string, Uint8Array | null>() };
@@ -142,7 +142,7 @@ export function createPayloadCache(
 
   /**
    * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only the history counts: not a
-   * set-aside payload, or one that was merely verified. The base is not shelved, where it would evict newer payloads.
+   * set-aside payload, or one that was merely verified. The base is not cached, where it would evict newer payloads.
    */
   function findBase({ seq, hash }: Version): PatchBase | null {
     const stored = store.payloadAt(seq);

@@ -69,14 +69,14 @@ render:
       package_state() { dpkg-query -Wf '${db:Status-Status} ${Version}' grove-node; }
       stop_node() { systemctl stop seedlingd.service seedling-helper.socket seedling-helper.service || ! systemctl -q is-active seedlingd; }
       apt_install() {
-        # The stop of the node may have interrupted another app's dpkg. If this does not mend it, apt-get says so.
+        # The stop of the node may have interrupted another app's dpkg. If this does not fix it, apt-get says so.
         timeout 10m dpkg --configure -a || true
         timeout 20m apt-get install -y --no-remove -o DPkg::Lock::Timeout=300 "$@" ./new.deb
       }
       # The log is in memory, so a full disk does not cut it, and it is gone after a power cut.
       log=/run/grove-upgrade.log
       note() { : >$log; echo "$1" >step; sync; }
-      # The node accepts no change while this file is there: the way back would lose it. Renaming follows no link of the node's user.
+      # The node accepts no change while this file is there: the rollback would lose it. Renaming follows no link of the node's user.
       hold=/var/lib/seedling/may-go-back
       hold_for() { date -u -d "+$1 seconds" +%FT%TZ >hold; chmod 644 hold; mv -fT hold $hold; sync; }
       # The leader gets 300 bytes: the first error of apt or dpkg with the lines around it, or else the last lines.
@@ -109,7 +109,7 @@ render:
         else echo "it had no steady link to a member within $link_within_seconds s"; fi
       }
 
-      # The new helper must work too, or no later upgrade could mend it: on_change makes the file `helper-works`.
+      # The new helper must work too, or no later upgrade could fix it: on_change makes the file `helper-works`.
       await_link() {
         good=0 before=
         deadline=$(($(cut -d. -f1 /proc/uptime) + link_within_seconds))
@@ -154,7 +154,7 @@ render:
         mkdir -p /var/lib/seedling /var/lib/seedling-helper
         find /var/lib/seedling/ /var/lib/seedling-helper/ -mindepth 1 -delete
         tar -xf data.tar -C /var/lib --keep-directory-symlink
-        hold_for 120 || echo 'the way back goes on without its hold'
+        hold_for 120 || echo 'the rollback goes on without its hold'
         test "$(package_state)" = "$(cat earlier-state)" || dpkg --install --force-depends earlier.deb
       }
 
@@ -197,7 +197,7 @@ on_change:
       if ! is_installed && ! cmp -s wanted ended/wanted; then
         cat >/etc/systemd/system/grove-upgrade.service <<END
       [Unit]
-      Description=Upgrade of Grove, or its way back
+      Description=Upgrade of Grove, or its rollback
       ConditionPathExists=$PWD/running
       StartLimitIntervalSec=0
       [Service]

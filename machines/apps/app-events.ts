@@ -1,6 +1,6 @@
 /**
  * The events around apps: from operators and the supervisor to the actuator, and from there to the machine of each app
- * and back. None of them holds the value of a param: values stay in the store, and on the shelf of requests.
+ * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
  */
 import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
 import type { Json, Refusal, Result } from '../../src/protocol/types.ts';

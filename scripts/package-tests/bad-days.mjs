@@ -124,7 +124,7 @@ async function tryDowngrade(leader, deb) {
   );
   assert.equal((await leader.ask('token list')).at(-1).state, 'withdrawn');
   assert.notEqual((await leader.ask('standby list')).recovery_key, null);
-  say('what the leader has accepted outlives a second way back, and an upgrade that works');
+  say('what the leader has accepted outlives a second rollback, and an upgrade that works');
 }
 
 /**

@@ -16,7 +16,7 @@ export class PageConnection {
   #isLost = false;
   #isClosed = false;
 
-  /** `refused` is called with a failure that waiting does not mend: a revoked key, another node at the address, or an older program. */
+  /** `refused` is called with a failure that waiting does not fix: a revoked key, another node at the address, or an older program. */
   constructor(context: CommandContext, refused: (error: Error) => void) {
     this.#context = context;
     this.#refused = refused;

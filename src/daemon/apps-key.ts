@@ -65,7 +65,7 @@ export class AppsKey {
       replaceFileDurably(path, key, 0o600);
       this.#log.warn({ path }, 'a key was damaged or gone, and is written again');
     } catch (error) {
-      this.#log.warn({ path, detail: errorText(error) }, 'a key could not be mended');
+      this.#log.warn({ path, detail: errorText(error) }, 'a key could not be repaired');
     }
   }
 }

@@ -93,7 +93,7 @@ export function restoreListening(
 ): boolean {
   if (record?.node.is !== 'member' || !record.machine.listensEverywhere) return false;
   const { healed, unwritable } = keeping.condition();
-  // A copy in memory does not count as healed, but has its way back.
+  // A copy in memory does not count as healed, but has its rejoin route.
   const heals = unwritable === null ? healed !== null : keeping.store.notes().wayBack != null;
   if (!heals) return false;
   const path = join(dataDir, listenEverywhereFileName);

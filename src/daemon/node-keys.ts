@@ -52,7 +52,7 @@ function repairKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void
 }
 
 /**
- * Makes the key of this machine's command line if need be, and mends its file at each check. Returns the fingerprint. Null when the
+ * Makes the key of this machine's command line if need be, and repairs its file at each check. Returns the fingerprint. Null when the
  * disk takes no file: the leader must hear of that disk all the same.
  */
 export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): string | null {
@@ -88,7 +88,7 @@ function repairKey(path: string, identity: Identity, log: NodeLog, then = () => 
   } catch (error) {
     log.warn(
       { path, detail: error instanceof Error ? error.message : String(error) },
-      'a key could not be mended',
+      'a key could not be repaired',
     );
   }
 }

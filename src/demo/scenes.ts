@@ -109,7 +109,7 @@ export class Scenes {
     this.#report.why(`A bad release: the app on ${this.#cast.second.name} fails its check, and is undone.`);
     await this.#command([...this.#nextRelease('-beta'), '--wait'], exitCodes.unfollowed);
     await this.#pause();
-    this.#report.why('The next release mends it.');
+    this.#report.why('The next release fixes it.');
     await this.#command([...this.#nextRelease(), '--wait']);
   }
 

@@ -27,7 +27,7 @@ it('calls an app healthy only when nothing else is true of it, by the two letter
     }
 });
 
-it('gives each column its gravest word, and names every trouble', () => {
+it('gives each column its most severe word, and names every trouble', () => {
   const status = appStatus({ running: 'on_change', failure: { code: 'app-failing', exit: 3 }, isHeld: true });
   expect(status).toMatchObject({ show: 'operating', count: 'failing', tried: 'failing', listed: 'held' });
   expect(status.troubles.map(({ trouble }) => trouble)).toEqual([

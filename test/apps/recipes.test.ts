@@ -99,7 +99,7 @@ describe('the recipes', () => {
     }
   });
 
-  it('install no updates on the way back to an earlier round, which comes outside the window', () => {
+  it('install no updates in a rollback to an earlier round, which comes outside the window', () => {
     const script = recipe('security-updates.yaml').definition.on_change?.command[2] ?? '';
     const programs = {
       round: `set -e\n${script.replace(/\/(var\/lib|run)\//g, './')}`,

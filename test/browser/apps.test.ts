@@ -68,7 +68,7 @@ describe('apps on the page', () => {
   });
 
   // w[verify view.change-app] w[verify view.output] i[verify apps.round-trip]
-  it('show why a command failed, and are mended by a change of their definition after a preview', async ({
+  it('show why a command failed, and are fixed by a change of their definition after a preview', async ({
     place,
     browser,
   }) => {

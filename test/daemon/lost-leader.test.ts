@@ -1,4 +1,4 @@
-/** What a takeover, a restore and the way back of an upgrade would lose, on real nodes. */
+/** What a takeover, a restore and the rollback of an upgrade would lose, on real nodes. */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -382,7 +382,7 @@ describe('a signed app', () => {
   });
 
   // g[verify signed.only-confirm]
-  it('runs the steps of the way back when a value has run during the probation of another confirm', async () => {
+  it('runs the steps of the rollback when a value has run during the probation of another confirm', async () => {
     const { assign, followed, run, row } = await start();
     await assign(signed('one'), { size: '1' });
     await followed();

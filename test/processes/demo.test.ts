@@ -270,7 +270,7 @@ describe.concurrent('the demo, run by a person', () => {
       timeout: 240_000,
     }, async ({ startDemo }) => {
       const reported = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
-      expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next release mends it/s);
+      expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next release fixes it/s);
       expect(reported).not.toContain('skips this step');
     });
 

@@ -1,9 +1,9 @@
-/** The room must load in a browser: it is bundled for one here, and run without Node's globals. */
+/** The layer must load in a browser: it is bundled for one here, and run without Node's globals. */
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { describe, expect, it } from 'vitest';
 
-describe('the room of the rules', () => {
+describe('the layer of the rules', () => {
   it('bundles for a browser and works there, without a module of Node', async () => {
     const bundle = await build({
       stdin: {

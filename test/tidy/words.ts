@@ -20,6 +20,7 @@ const banned: readonly (readonly [pattern: RegExp, instead: string])[] = [
 
 /** Each of these once had several meanings. */
 const retired: typeof banned = [
+  [word('mend(?:s|ed)?'), 'fix, or repair'],
   [word('settings?'), 'param, option or params file'],
   [word('(?:the|a|no) grove params?'), 'param'],
   [word('params? of (?:an app|apps)'), 'app param'],
@@ -49,6 +50,9 @@ const bannedInComments: typeof banned = [
   [word('untold|told of|told (?:values?|generations?)|counts? as told'), 'sent, announced or delivered'],
   [word('ow(?:es?|ed|ing)'), 'due, or pending'],
   [word('witness(?:es)?'), 'upstream'],
+  [word('mend(?:s|ed)?'), 'fix, or repair'],
+  [word('gravity'), 'severity'],
+  [word('shelf|shelved'), 'cache'],
   [word('voices?'), 'reports of the removal'],
   [word('companions?'), 'former members'],
   [word('(?<!of )course'), 'phase, progress or history'],

@@ -3,7 +3,7 @@
  *
  * A file's check runs before any file is replaced, so that a bad file is never in place. But nobody can tell from a command what it
  * reads: `nginx -t` ignores the candidate, and a candidate may include another file of the app. Such a check passes a broken file,
- * and then refuses the change that mends it. So a refusal gets a control run, with the file and the values in force. A check that
+ * and then refuses the change that fixes it. So a refusal gets a control run, with the file and the values in force. A check that
  * refuses those too has judged the disk, and is asked again with the new files in place. So is a check that was shown nothing new.
  *
  * What must always hold: no command of the app runs before each check has passed the new files, and a broken file on the disk never

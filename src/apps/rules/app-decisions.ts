@@ -91,7 +91,7 @@ export interface Decision
     PhaseChange,
     'phase' | 'events' | 'failure' | 'triedParams' | 'isRetryDue' | 'isRestartDue' | 'prepared' | 'endings'
   > {
-  /** What is stored of the occasion's plan. Null: the values go on waiting. */
+  /** What is stored of the trigger's plan. Null: the values go on waiting. */
   readonly plan: AppPlan | null;
   readonly run: AppRunKind | null;
   /** `spread` includes `rest`. */

@@ -264,7 +264,7 @@ export function isRepairing(phase: AppPhase): phase is Phase<'repairing'> | Prob
   return phase.is === 'repairing' || (phase.is === 'probation' && phase.isRepair);
 }
 
-/** The change that was undone, also while the last good files are mended; null when there is none. */
+/** The change that was undone, also while the last good files are repaired; null when there is none. */
 export function undoneIn(phase: AppPhase): Extract<AppPhase, { is: 'undone' }> | null {
   if ('resumes' in phase) return undoneIn(phase.resumes);
   return phase.is === 'undone' ? phase : null;

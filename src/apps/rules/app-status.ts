@@ -3,7 +3,7 @@
  *
  * Several things can be true of an app at once: it is held, a value does not fit, and its service is unhealthy. Each is a condition,
  * a row of `conditions`. Each vocabulary is a column: `apps show`, a mapping, the counts and the list of a report, `apps fleet`, a
- * trial, and the problem codes that the metrics count. A column's word for an app is the gravest among the rows that are true.
+ * trial, and the problem codes that the metrics count. A column's word for an app is the most severe among the rows that are true.
  *
  * What must always hold: no other code turns the facts about an app into one of these words. Callers only gather `AppSigns`.
  */
@@ -51,7 +51,7 @@ export interface AppSigns {
   readonly setback?: Details | undefined;
 }
 
-/** The words of each column, gravest first. The last one is that of an app without any condition. */
+/** The words of each column, most severe first. The last one is that of an app without any condition. */
 const vocabularies = {
   show: [
     'undoing',

@@ -50,7 +50,7 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
     output.line(`${members.map(({ label }) => safe(label)).join(', ')}${more}: ${safe(text)}`);
   }
   if (fleet.apps.some(({ states }) => Object.keys(states).some(isRetriable)))
-    output.note('next: mend the cause, then run `seedling-ctl retry --wait`');
+    output.note('next: fix the cause, then run `seedling-ctl retry --wait`');
   adviseTellLeader(
     output,
     fleet.apps.flatMap(({ members }) => members),

@@ -353,7 +353,7 @@ function adviceOnLeader(trouble: AppTrouble, member: Described, machine: Machine
   return byRetry ?? (member.isHere === true ? null : adviceWithoutRetry(trouble, member, machine));
 }
 
-/** For troubles that a `retry` does not mend. */
+/** For troubles that a `retry` does not fix. */
 function adviceWithoutRetry(
   { app, code }: AppTrouble,
   { listsApps, runsSignedApps }: Described,
@@ -376,12 +376,12 @@ function adviceWithRetry(trouble: AppTrouble, member: Described, machine: Machin
   const more = moreAbout(trouble, reportedApp, machine);
   switch (code) {
     case 'app-rolled-back':
-      return say`publish another value, or mend the cause and ${retry(app)}${more}`;
+      return say`publish another value, or fix the cause and ${retry(app)}${more}`;
     case 'app-failing':
     case 'app-held':
     case 'app-unhealthy':
     case 'install-failed':
-      return say`mend the cause and ${retry(app)}${more}`;
+      return say`fix the cause and ${retry(app)}${more}`;
     case 'definition-refused':
       return say`correct the definition and ${retry()}${more}`;
     case 'mapping-incompatible':

@@ -167,7 +167,7 @@ function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
 }
 
 // g[impl param.unfit-listed]
-/** Published by an earlier program, or before their kind meant anything. Only the leader can mend them. */
+/** Published by an earlier program, or before their kind meant anything. Only the leader can fix them. */
 function unfitParams({ system }: ControlSources): readonly Problem[] {
   const { standing } = system.supervisor.getSnapshot().context;
   const params = standing === null ? [] : (system.shelf.get(standing.version)?.payload.params ?? []);

@@ -101,7 +101,7 @@ export function paramsOf(bytes: Uint8Array): Json | null {
     : null;
 }
 
-/** `fingerprint`: proved by a handshake or by a signature. `shorten`: makes the invite fit the way back. */
+/** `fingerprint`: proved by a handshake or by a signature. `shorten`: makes the invite fit the return path. */
 export async function askDesk(
   desk: EnrolmentDesk,
   params: Json,

@@ -64,7 +64,7 @@ export function failureCauses(
 }
 
 // g[impl report.failure-order]
-/** First the apps that fail with one of `params`, then those with the latest cause. Otherwise the gravest stay first. */
+/** First the apps that fail with one of `params`, then those with the latest cause. Otherwise the most severe stay first. */
 export function orderedTroubles(
   troubles: readonly AppTrouble[],
   causes: ReadonlyMap<string, LikelyCause>,

@@ -314,7 +314,7 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
 }
 
 // g[impl param.fits]
-/** What every app would leave aside is refused here, where somebody can mend it. Members take any text, whatever its kind. */
+/** What every app would leave aside is refused here, where somebody can fix it. Members take any text, whatever its kind. */
 function unfit({ name, kind, value }: Param): Refused | null {
   const problem = isParamKind(kind) ? paramValueProblem(kind, value) : null;
   if (problem === null) return null;

@@ -64,7 +64,7 @@ export function roomOf(payload: Payload): Room {
   };
 }
 
-/** The room is low in a way that a higher capacity mends. The bounds on members and params do not grow with it. */
+/** The room is low in a way that a higher capacity fixes. The bounds on members and params do not grow with it. */
 export const isShortOfBytes = memoized((payload: Payload): boolean => {
   const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
   const keptBytes = Math.max((1 - warnedShare) * bytesMax, reserveBytes(payload) + noticeShare * bytesMax);

@@ -1,5 +1,5 @@
 /**
- * Every problem and every advice that a node can have: its gravity, its words and its next steps. The code that finds one
+ * Every problem and every advice that a node can have: its severity, its words and its next steps. The code that finds one
  * passes only facts, to `problemOf`. Codes are stable, and docs/operating/problems.md has a row for each problem.
  *
  * The order counts where a member reports several problems: the leader shows the first.
@@ -241,7 +241,7 @@ export const problemTable = {
     gravity: 'warning',
     title: 'An app could not be installed',
     words: ({ app, error }: AppFailure) =>
-      say`${app} could not be installed: ${error}. Mend it, then ${run(step('apps install', app))}`,
+      say`${app} could not be installed: ${error}. Fix it, then ${run(step('apps install', app))}`,
     memberIs: 'failing',
     ofMember: (member) => ({
       reason: 'an app could not be installed',
@@ -272,7 +272,7 @@ export const problemTable = {
     title: 'An app takes no change',
     words: ({ app, ...why }: AppFailure | { app: string; until: string | null }) =>
       'error' in why
-        ? say`${app} is not tried again by itself: ${why.error}. Mend it, then ${run(step('apps retry', app))}`
+        ? say`${app} is not tried again by itself: ${why.error}. Fix it, then ${run(step('apps retry', app))}`
         : say`${app} is held by an operator${after(' until', why.until)}: it takes no value and no file is repaired. ${step('apps resume', app)} ends that`,
     memberIs: 'failing',
     ofMember: (member) => ({
@@ -439,7 +439,7 @@ export const problemTable = {
   'app-refused': refusedApp(
     'An assigned app was refused',
     'its signed definition was refused',
-    () => say`mend the cause, or publish another definition`,
+    () => say`fix the cause, or publish another definition`,
   ),
   'signers-differ': {
     gravity: 'warning',

@@ -6,7 +6,7 @@
  *     safe ssh-ed25519 AAAA…
  *     daily ssh-ed25519 AAAA… a comment
  *
- * The problem: a wrong list can be mended only by a key that it contains, and a stolen leader can publish every list that was
+ * The problem: a wrong list can be fixed only by a key that it contains, and a stolen leader can publish every list that was
  * ever signed. So a machine takes a list only if the key that signed it stays trusted, the key from the safe stays trusted, and
  * no retired key can come back. The serial number orders the lists. It stands in a comment, so that OpenSSH reads the file too.
  */

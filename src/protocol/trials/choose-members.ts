@@ -136,7 +136,7 @@ function isReachable({ evidence: { heard, hasConflict }, verdict }: JudgedMember
 }
 
 /**
- * The reasons against trying these places on a member, gravest first. A bad value must not take down the leader, which aborts the
+ * The reasons against trying these places on a member, most severe first. A bad value must not take down the leader, which aborts the
  * trial, nor a standby, which could take its place. A member whose checks fail whatever it runs would fail a good value.
  */
 function drawbacksOf(

@@ -10,9 +10,9 @@ interface Mix {
   readonly deedsMin: number;
   readonly deedsMax: number;
   readonly publishes: number;
-  /** The deeds begin within this time. */
+  /** The instructions begin within this time. */
   readonly withinMs: number;
-  /** Between the steps of one deed. */
+  /** Between the steps of one instruction. */
   readonly pausesMs: readonly number[];
   /** Share of the groves that change their leader. The payloads of the others have no terms. */
   readonly changingLeaders: number;

@@ -430,7 +430,7 @@ it('a file that differed at the upgrade is reported and stays, until somebody ch
 });
 
 // g[verify report.apps]
-it('the leader hears at once of a file that was changed by hand and stays so, and of its mending', async () => {
+it('the leader hears at once of a file that was changed by hand and stays so, and of its repair', async () => {
   await begin({ on_drift: 'report' });
   const seenAfter = (text: string) => {
     editFile(text);
@@ -441,7 +441,7 @@ it('the leader hears at once of a file that was changed by hand and stays so, an
 });
 
 // g[verify report.advice]
-it('the leader advises another value for a file that was changed by hand, and that mends the file', async () => {
+it('the leader advises another value for a file that was changed by hand, and that repairs the file', async () => {
   await begin({ on_drift: 'report' });
   const seen = () => rollout(leader).members.find(({ is_self }) => !is_self);
   editFile('by hand');

@@ -534,13 +534,13 @@ describe('the phase of an app', () => {
     expect(state()).toEqual(['new', 'idle']);
   });
 
-  it('is settled again when an edited file is mended while a value is refused', async () => {
+  it('is settled again when an edited file is repaired while a value is refused', async () => {
     await publish('lint', 20_000);
     editFile();
     expect([phase(), state()]).toEqual(['settled', ['good', 'retrying']]);
   });
 
-  it('leaves a mending that lacks its prepare for a new definition', async () => {
+  it('leaves a repair that lacks its prepare for a new definition', async () => {
     await apply({ prepare: commandOf('fetch') });
     await publish('reload');
     failing.add('fetch');

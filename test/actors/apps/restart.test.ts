@@ -111,7 +111,7 @@ it.each([
   expect([runs, site.store.apps.dueRestarts()]).toEqual([expected, []]);
 });
 
-it('a restart mends an unhealthy app, and one that fails is reported and tried again', async () => {
+it('a restart fixes an unhealthy app, and one that fails is reported and tried again', async () => {
   await install({ confirm: { ...confirm, every_ms: 1_000 } });
   const { manner: behaviour } = site.hooks;
   site.hooks.manner = (run) =>
@@ -127,7 +127,7 @@ it('a restart mends an unhealthy app, and one that fails is reported and tried a
 });
 
 it.each([{}, { restart: true as const }])(
-  'a request %j that cannot mend an app backs off, and fails until the app works',
+  'a request %j that cannot fix an app backs off, and fails until the app works',
   async (kind) => {
     await install({ confirm: { ...confirm, every_ms: 10_000 } });
     const { manner: behaviour } = site.hooks;

@@ -171,7 +171,7 @@ describe('a change that is good', () => {
   });
 
   // g[verify trial.report]
-  it('mends an app that failed before, and is not aborted by another app that fails', async () => {
+  it('fixes an app that failed before, and is not aborted by another app that fails', async () => {
     await leader.set('release', 'breaks on_change');
     const { confirm: _confirm, ...unguarded } = shop();
     await install(unguarded, [one]);
@@ -365,7 +365,7 @@ describe('after a promotion', () => {
     expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-2', 'node-4']);
   });
 
-  it('a member does not, if the promoted value breaks one app while another is mended', async () => {
+  it('a member does not, if the promoted value breaks one app while another is fixed', async () => {
     const id = await tryRelease('1.6', false);
     grove.advance(10_000);
     other.hooks.manner = ({ environment }) => ({ exitCode: environment.PARAM_RELEASE === '1.6' ? 1 : 0 });

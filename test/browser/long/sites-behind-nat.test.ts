@@ -1,5 +1,5 @@
 /**
- * Operators find and mend the faults of three sites through `seedling-ctl page --host`. The sites and the laptop with the browser
+ * Operators find and fix the faults of three sites through `seedling-ctl page --host`. The sites and the laptop with the browser
  * are behind NATs of their own, no node has `--inspect`, and no command runs on a site. A shared directory stands for what the
  * sites depend on: a file server with their definitions, a mirror with releases, and their services.
  */

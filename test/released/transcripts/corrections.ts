@@ -1,6 +1,6 @@
 /**
  * The deliberate differences between a release's transcript and today's programs. CHANGELOG.md repeats each reason under "Corrections that
- * scripts may notice". Any other difference is a break, and is mended in the program.
+ * scripts may notice". Any other difference is a break, and is fixed in the program.
  */
 import type { Release } from '../program.ts';
 

@@ -1,4 +1,4 @@
-/** Versions on a line, newest first: author, message, changes, and the way back to each. */
+/** Versions on a line, newest first: author, message, changes, and a revert to each. */
 import '../styles/history.css';
 import { type History, status } from '../data/node.ts';
 import { query } from '../data/query.ts';

@@ -26,7 +26,7 @@ export function FileText({ label, hint, text, bytesMax = mebibyte, change }: Fil
     const read = await contentOf(file, bytesMax);
     setProblem(read.problem);
     if (read.text !== null) latest.current(read.text);
-    // The same file can be chosen again after it was mended.
+    // The same file can be chosen again after it was fixed.
     if (input.current !== null) input.current.value = '';
   }
   useFileDrop((file) => void take(file));
