@@ -8,8 +8,18 @@ import { youngFlag } from './src/simulation/program/heap.ts';
 
 const testsIn = (...folders: readonly string[]) => folders.map((folder) => `test/${folder}/**/*.test.ts`);
 
-/** They run in the worker, and need root, other programs or long waits. */
-const hostTests = testsIn('backup', 'daemon', 'helper', 'host', 'interop', 'threats', 'transport');
+/** They run in the worker, and need root, other programs, many whole nodes or long waits. */
+const hostTests = testsIn(
+  'backup',
+  'cli',
+  'daemon',
+  'helper',
+  'host',
+  'interop',
+  'settings',
+  'threats',
+  'transport',
+);
 /** They explore the machines and simulate groves, for minutes. */
 const computingTests = testsIn('models', 'simulation');
 /** It replaces a module, which needs Vite's module runner. */
