@@ -139,7 +139,8 @@ describe('inside a node', () => {
       await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
       await publish();
       await leader.ask('rollout', '--wait');
-      await expect.poll(() => page.locator('.event').last().textContent()).toContain('settled');
+      const lastEvents = async () => (await page.locator('.event').allTextContents()).slice(-6).join();
+      await expect.poll(lastEvents).toMatch(/settled.*routine\.waiting$/);
     },
     () => member,
   );
