@@ -29,7 +29,7 @@ export interface AppWrite {
   readonly row: AppRow;
   /** Null: the phase stays as it is, so the step needs no flush. */
   readonly next: PhaseChange | null;
-  /** In the same transaction: new values and the begin of an operation, or else the end of one. */
+  /** Stored in the phase's transaction: `change` has new values and begins an operation, and `end` finishes an operation. */
   readonly change?: Omit<AppChange, 'safety'>;
   readonly end?: Omit<Parameters<AppStore['finishOperation']>[0], 'safety'>;
   /** Why the app has to run next, although no value has changed. */

@@ -119,7 +119,7 @@ function actorsOnRecord(
     return isPutBack && store.notes().wayBack ? 'may-cut-off' : situationOf(store, name, change);
   }
 
-  /** Null: nothing is left to do. */
+  /** Returns null when the undo needs no further step. */
   function decide(): ChangeDone | null {
     const situation = situationNow();
     const { phase } = facts;

@@ -38,7 +38,7 @@ export interface TimedPhase {
   readonly phase: AppPhase['is'];
   /** The time that is left of the probation of a change, a repair or an undo. */
   readonly probationMs?: number;
-  /** Nothing runs by itself for this long; null: until an operator asks. */
+  /** How long the worker starts no operation by itself. Null: until an operator asks for a run. */
   readonly holdMs?: number | null;
   /** A failed undo, or an undone change, is due for another try. */
   readonly isRetried?: true;
@@ -51,7 +51,7 @@ export interface AppSeed {
   readonly app: string;
   /** The stored phase. Default: `settled`. */
   readonly phase?: AppPhase['is'];
-  /** The node's last process has left something unfinished. `operation`: the one that it ended in. */
+  /** The node's last process ended during work on this app. `operation` is the id of the interrupted operation. */
   readonly unfinished?: { readonly operation: number | null };
   readonly installed: boolean;
   /** Operations begun to apply the app's newest values. */
@@ -139,7 +139,7 @@ export type ActuatorToApp = AppRequest | AppWork;
 // App ⇄ its worker (ActuatorToApp too).
 export type WorkerToApp =
   | { readonly type: 'operation.began' }
-  /** The worker has nothing to do now. `failed`: it waits for a back-off. */
+  /** The worker runs no operation now. With `failed`, the worker waits for its back-off to end. */
   | { readonly type: 'worker.rested'; readonly timedPhase: TimedPhase | null; readonly failed: boolean };
 export type ProbationVerdict = 'good' | 'bad' | 'cancelled';
 /** The worker is to store the verdict on a probation, or on tried values. */
