@@ -169,6 +169,44 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
     );
 
     // i[verify app.check-in-place]
+    it('adds a file whose check reads a broken other one, and never places a refused new file', async () => {
+      const check = shell('cat b.conf >> seen; grep -qx "[0-9]" {{file}} && ! grep -q x a.conf');
+      define({ render: [file('a.conf')] });
+      await change('x');
+      define({ render: [file('a.conf'), file('b.conf', { check })] });
+      expect([(await change('y')).failure?.step, ...files(), read('seen')]).toEqual(['check', 'x', null, '']);
+      expect([(await change('1')).failure, ...files()]).toEqual([null, '1', '1']);
+    });
+
+    // i[verify app.check-in-place]
+    it('replaces a broken file on which the check hangs', async () => {
+      const check = { ...shell('! grep -qs x a.conf || exec tail -f /dev/null'), timeout_ms: 2_000 };
+      define({ render: [file('a.conf')] });
+      await change('x');
+      define({ render: [file('a.conf', { check })] });
+      expect([(await change('1')).failure, read('a.conf')]).toEqual([null, '1']);
+    });
+
+    // i[verify app.check-in-place]
+    it('replaces a broken script that keeps the check from starting', async () => {
+      const script = file('a.conf', { template: '#!/bin/{{size}}\n', mode: '0755' });
+      define({ render: [script, file('b.conf')] });
+      await change('missing');
+      define({ render: [script, file('b.conf', { check: [path('a.conf'), '{{file}}'] })] });
+      expect([(await change('sh')).failure, read('b.conf')]).toEqual([null, 'sh']);
+    });
+
+    // i[verify app.check-in-place]
+    it('replaces a broken file that the earlier values cannot give again', async () => {
+      define({ render: [file('a.conf', { check: shell('test -e {{file}} && ! grep -qs x a.conf') })] });
+      await change('1');
+      writeFileSync(path('a.conf'), 'x');
+      const changes = [{ name: 'size', old_value: 'two\nlines', new_value: '2' }];
+      const outcome = await ended((handler) => harness.changes.change({ ...request('2'), changes }, handler));
+      expect([outcome.failure, read('a.conf')]).toEqual([null, '2']);
+    });
+
+    // i[verify app.check-in-place]
     it('runs a check of a value before its file is written, also in a script of its own', async () => {
       writeFileSync(path('guard'), 'cat a.conf >> seen; test "$PARAM_SIZE" = 1');
       define({ render: [file('a.conf', { check: shell('. ./guard') })] });

@@ -77,7 +77,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const files = drafts.map(fileOf);
   run.hasNewFiles = goodFiles(open, values).some((good) => !files.some((file) => isSameFile(file, good)));
   const { removable } = yield* droppedFiles(run);
-  const differing = [...drafts.filter(({ isSame }) => !isSame), ...removable];
+  const differing = [...differingTargets(drafts), ...removable.map(({ target }) => target)];
   run.isCommandDone = request.isCommandDone === true && differing.length === 0;
   const progress = {
     reason,
@@ -94,16 +94,17 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
       stale ?? (yield* placeAll(run, drafts)) ?? (yield* run.tell(news, progress)) ?? (yield* nameLeft(run))
     );
   }
-  const pending = yield* checkCandidates(run, drafts, news, open);
-  if (!Array.isArray(pending)) return pending;
+  const rechecks = yield* checkCandidates(run, drafts, { news, open, targets: differing });
+  if ('step' in rechecks) return rechecks;
+  const { inPlace, afterOthers } = rechecks;
   const stop = run.stopped('check');
   if (stop !== null) return stop;
   const rechecked = drafts.filter(
-    (draft) => pending.includes(draft) || (differing.length > 0 && isCheckedBlindly(draft)),
+    (draft) => inPlace.includes(draft) || (differing.length > 0 && isCheckedBlindly(draft)),
   );
 
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
-  const isCheckedInPlace = definition.check !== undefined || rechecked.length > 0;
+  const isCheckedInPlace = definition.check !== undefined || rechecked.length + afterOthers.length > 0;
   // One file is replaced in one step, so without a later judgement there is nothing to write down.
   const isJournalled = isJudged || open !== null || differing.length > (isCheckedInPlace ? 0 : 1);
   const entry: JournalEntry = {
@@ -117,10 +118,16 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const unwritten = isJournalled ? writeJournal(run, entry) : null;
   if (unwritten !== null) return unwritten;
   function* check(): Ending {
-    return (yield* checkFiles(run, rechecked, news)) ?? (yield* checkApp(run, news));
+    return (
+      (yield* checkFiles(run, afterOthers, news)) ??
+      (yield* placeAll(run, afterOthers)) ??
+      (yield* checkFiles(run, rechecked, news)) ??
+      (yield* checkApp(run, news))
+    );
   }
+  const placedFirst = drafts.filter((draft) => !afterOthers.includes(draft));
   const failure =
-    (yield* placeAll(run, drafts)) ??
+    (yield* placeAll(run, placedFirst)) ??
     (yield* stopDropped(run, removable, isCheckedInPlace ? check : null)) ??
     (yield* removeAll(run, removable)) ??
     (yield* check()) ??
@@ -173,8 +180,10 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     operation: 'on_change',
   } as const;
   const news = newsOf(run, received, open);
-  const pending = yield* checkCandidates(run, drafts, news, open);
-  if (!Array.isArray(pending)) return pending;
+  const targets = [...differingTargets(drafts), ...saved.map(({ target }) => target)];
+  const rechecks = yield* checkCandidates(run, drafts, { news, open, targets });
+  if ('step' in rechecks) return rechecks;
+  const pending = [...rechecks.inPlace, ...rechecks.afterOthers];
   const replaced = earlierFiles(run, pending, [], null);
 
   const entry: JournalEntry = {
@@ -219,6 +228,10 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   });
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
+}
+
+function differingTargets(drafts: readonly Drafted[]): string[] {
+  return drafts.filter(({ isSame }) => !isSame).map(({ render }) => render.target);
 }
 
 function* skipSteps(run: TaskRun): Ending {

@@ -51,7 +51,7 @@ export function* droppedFiles(run: TaskRun, mayNote: () => boolean = () => true)
 export function* isTakenOver(run: TaskRun, target: string): Steps<boolean> {
   if (!isAmong(run, target, run.filesOfOthers)) return false;
   const found = yield* read(run, target);
-  return found.ok && found.result !== null && !holds(entryOf(run, target), found.result.content);
+  return found.ok && found.result !== null && !isAsListed(run, target, found.result.content);
 }
 
 export interface Origin {
@@ -78,6 +78,11 @@ export function* originOf(run: TaskRun, target: string): Steps<Origin> {
             .find(isHeld),
         );
   return { isCreated: own?.isCreated === true || writer?.isCreated === true, ...(writer && { seal }) };
+}
+
+/** Whether the ledger proves that the app wrote exactly this content. */
+export function isAsListed(run: TaskRun, target: string, content: FileContent): boolean {
+  return holds(entryOf(run, target), content);
 }
 
 export function noteWritten(run: TaskRun, target: string, { bytes }: FileContent, isCreated: boolean): void {

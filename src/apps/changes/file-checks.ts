@@ -1,44 +1,58 @@
 /**
  * When the checks of an app's files run, and when their refusal counts.
  *
- * A file's check runs before any file is replaced, so that a bad file is never in place. But nobody can tell from a command what it
+ * A file's check runs before any file is replaced, so that a bad file is never in place. But the node cannot tell which files a command
  * reads: `nginx -t` ignores the candidate, and a candidate may include another file of the app. Such a check passes a broken file,
- * and then refuses the change that fixes it. So a refusal gets a control run, with the file and the values in force. A check that
- * refuses those too has judged the disk, and is asked again with the new files in place. So is a check that was shown nothing new.
+ * and then refuses the change that fixes it.
+ *
+ * So a refusal gets a control run, with the file and the values in force. If the control run passes, the candidate is at fault, and the
+ * refusal counts. Otherwise the disk may be at fault, and the check runs again later in the change: `Recheck` says when.
  *
  * What must always hold: no command of the app runs before each check has passed the new files, and a broken file on the disk never
  * blocks its repair. A check is given only text that the app has rendered, because it may execute `{{file}}` as root.
  */
 import type { ActionOutcome, ChangeFailure, JournalEntry } from '../../ports/index.ts';
-import {
-  type AppCommand,
-  type AppValues,
-  candidateMark,
-  type HookNews,
-  isTemporary,
-} from '../rules/index.ts';
+import { type AppCommand, type AppValues, candidateMark, type HookNews } from '../rules/index.ts';
 import { type Drafted, draftAll, fileOf, isAsWritten, isSameFile, isWritten } from './drafts.ts';
-import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { isAsListed } from './dropped-files.ts';
+import { failureOf, type QuietCheck, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
 
+/**
+ * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate replaces.
+ * `afterOthers`: when the other files are in place. The refused file itself is written only after it has passed.
+ */
+type Recheck = 'inPlace' | 'afterOthers';
+
+export type Rechecks = { readonly [When in Recheck]: Drafted[] };
+
+/** The change that the candidates belong to. */
+interface CheckedChange {
+  readonly news: HookNews;
+  readonly open: JournalEntry | null;
+  /** The targets that the change writes or deletes. */
+  readonly targets: readonly string[];
+}
+
 // i[impl app.check] i[impl app.check-in-place]
-/** Gives a refusal that counts, or else the files whose checks have yet to pass in place. */
+/** Gives a refusal that counts, or else the files whose checks have yet to pass. */
 export function* checkCandidates(
   run: TaskRun,
   drafts: readonly Drafted[],
-  news: HookNews,
-  open: JournalEntry | null,
-): Steps<Drafted[] | ChangeFailure> {
-  const pending: Drafted[] = [];
+  change: CheckedChange,
+): Steps<Rechecks | ChangeFailure> {
+  const rechecks: Rechecks = { inPlace: [], afterOthers: [] };
   for (const draft of drafts) {
-    const refusal = yield* checkFiles(run, [draft], news);
+    const refusal = yield* checkFiles(run, [draft], change.news);
     if (refusal === null) continue;
-    if (!(yield* isDiskToBlame(run, draft, news, open))) return refusal;
-    run.remarks.push(`the check of ${draft.render.target} was repeated with the new files in place`);
-    pending.push(draft);
+    const when = yield* whenToRecheck(run, draft, change);
+    if (when === null) return refusal;
+    const placed = when === 'inPlace' ? 'new' : 'other';
+    run.remarks.push(`the check of ${draft.render.target} was repeated with the ${placed} files in place`);
+    rechecks[when].push(draft);
   }
-  return pending;
+  return rechecks;
 }
 
 /** Whether the file's check can learn of a change only from the disk. */
@@ -65,35 +79,41 @@ export function* checkApp(run: TaskRun, news: HookNews): Ending {
   return check === undefined ? null : yield* run.check('check', 'check', check, news);
 }
 
-/** Ask right after the refusal. */
-function* isDiskToBlame(
-  run: TaskRun,
-  draft: Drafted,
-  news: HookNews,
-  open: JournalEntry | null,
-): Steps<boolean> {
-  if (run.stopped('check') !== null || !isWritten(run.known(draft.render.target))) return false;
-  const isLastGood = open?.good?.files.some((file) => isSameFile(file, fileOf(draft))) === true;
-  if (isLastGood && !draft.isSame) return true;
-  if (!isVerdict(run.exitCode)) return false;
+/** Null: the refusal counts. */
+function* whenToRecheck(run: TaskRun, draft: Drafted, change: CheckedChange): Steps<Recheck | null> {
+  const { target } = draft.render;
+  const mayFixOwn = hasHadFile(run, draft);
+  const mayFixOthers = change.targets.some((other) => other !== target && run.known(other) !== null);
+  if (run.stopped('check') !== null || !(mayFixOwn || mayFixOthers)) return null;
+  const isLastGood = change.open?.good?.files.some((file) => isSameFile(file, fileOf(draft))) === true;
+  if (isLastGood && !draft.isSame) return 'inPlace';
+  const control = yield* controlRun(run, draft, change);
+  if (control === 'passed') return null;
+  if (control === 'failed' && mayFixOwn) return 'inPlace';
+  return mayFixOthers ? 'afterOthers' : null;
+}
+
+/** A deleted file counts if its absence can fail the check: the check reads only the disk, or another file of the app may include it. */
+function hasHadFile(run: TaskRun, draft: Drafted): boolean {
+  const hasFiles = run.definition.render.some(({ target }) => isWritten(run.known(target)));
+  return run.known(draft.render.target) !== null && (hasFiles || !namesCandidate(draft));
+}
+
+/** Runs the check with the earlier values and the earlier file. An empty file stands in for an unknown one. */
+function* controlRun(run: TaskRun, draft: Drafted, { news, open }: CheckedChange): Steps<QuietCheck> {
   const earlier = news.changes.map(({ name, old_value }) => [name, old_value]);
   const values: AppValues = { ...news.values, ...Object.fromEntries(earlier) };
-  const bytes = namesCandidate(draft) ? yield* bytesInForce(run, draft, values, open) : draft.content.bytes;
-  if (bytes === null) return false;
-  let exitCode: number | null = null;
-  yield* withCandidate(run, draft, bytes, function* (command) {
-    exitCode = yield* run.checkQuietly(command, { ...news, values, changes: [] });
+  const hasFile = namesCandidate(draft) && isWritten(run.known(draft.render.target));
+  const bytes = hasFile ? yield* bytesInForce(run, draft, values, open) : null;
+  let result: QuietCheck = 'unjudged';
+  yield* withCandidate(run, draft, bytes ?? new Uint8Array(), function* (command) {
+    result = yield* run.checkQuietly(command, { ...news, values, changes: [] });
     return null;
   });
-  return isVerdict(exitCode);
+  return result;
 }
 
-/** A check that could not start, ran out of time or asks for a later try has judged nothing. */
-function isVerdict(exitCode: number | null): boolean {
-  return exitCode !== null && exitCode !== 0 && !isTemporary({ step: 'check', exitCode });
-}
-
-/** What the app last wrote into the target; null when that is unknown. */
+/** The content that the app last wrote into the target; null when it is unknown. */
 function* bytesInForce(
   run: TaskRun,
   draft: Drafted,
@@ -105,7 +125,7 @@ function* bytesInForce(
   if (journalled?.content != null) return journalled.content.bytes;
   const isIntact = found !== null && isAsWritten(run, draft);
   // Another user can edit a file between its write and the taking of its seal.
-  if (isIntact && render.owner === undefined) return found.bytes;
+  if (isIntact && (render.owner === undefined || isAsListed(run, render.target, found))) return found.bytes;
   const drafts = yield* draftAll(run, [render], values, null);
   const [again] = Array.isArray(drafts) ? drafts : [];
   return again === undefined || (isIntact && !again.isSame) ? null : again.content.bytes;

@@ -30,6 +30,7 @@ import {
   hookEnvironment,
   hookInput,
   isStepDue,
+  isTemporary,
   isUnitFile,
   operationSteps,
   runningUnit,
@@ -50,6 +51,9 @@ export interface AppChangesParts {
   readonly ledger?: FileLedger;
   readonly warn: (message: string, details: { readonly [key: string]: unknown }) => void;
 }
+
+/** A check that hangs or crashes has `failed`. `unjudged`: the check could not start, or asks for a later try. */
+export type QuietCheck = 'passed' | 'failed' | 'unjudged';
 
 export type Steps<Result> = Generator<(resume: (value: unknown) => void) => void, Result, unknown>;
 
@@ -268,14 +272,16 @@ export class TaskRun {
     return failure;
   }
 
-  /** Gives the exit code of a check that is no part of the outcome. */
-  *checkQuietly(command: AppCommand, news: HookNews): Steps<number | null> {
+  /** Runs a check that is no part of the outcome. */
+  *checkQuietly(command: AppCommand, news: HookNews): Steps<QuietCheck> {
     const [output, exit] = [this.#output, this.#exit];
     this.#exit = { exitCode: null, signal: null };
-    yield* this.command('check', command, { ...news, operation: 'check' });
-    const { exitCode } = this;
+    const failure = yield* this.command('check', command, { ...news, operation: 'check' });
+    const { exitCode, signal } = this.#exit;
     [this.#output, this.#exit] = [output, exit];
-    return exitCode;
+    if (failure === null) return 'passed';
+    const hasRun = exitCode !== null || signal !== null;
+    return hasRun && !isTemporary({ step: 'check', exitCode }) ? 'failed' : 'unjudged';
   }
 
   /** `what` names the command in a message. */
