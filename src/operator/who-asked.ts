@@ -9,6 +9,6 @@ export function whoAsked(asked: RequestActor): AskedBy;
 export function whoAsked(asked: RequestActor | null): AskedBy | { actor: null; user: null };
 export function whoAsked(asked: RequestActor | null) {
   if (asked === null) return { actor: null, user: null };
-  const { user = null, isBelowAdmin: _mark, ...actor } = asked;
+  const { user = null, ...actor } = asked;
   return { actor, user };
 }

@@ -596,8 +596,6 @@ export interface RequestActor {
   readonly session?: string;
   /** Who ran a command on the node's own machine, as the command line says. */
   readonly user?: string;
-  /** The node's own mark on a change of groups that a key below `admin` made. */
-  readonly isBelowAdmin?: true;
 }
 
 /** How a decision ends: a value, or a reason. Protocol functions return it instead of throwing. */

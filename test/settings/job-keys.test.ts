@@ -129,21 +129,24 @@ it("a publish key gives no member a group's secret, also not through the history
 
   const file = 'groups: {web: {members: [one, two, three]}}';
   expect(await job.apply(file, '--force')).toMatchObject(ended(1, 'three could then read key on web'));
-  const unset = await leader.json('unset', 'key', '--on', 'web');
-  expect(await job.apply(file, ...trying)).toMatchObject({ exitCode: 0 });
-  expect(await job.run('undo', String(unset.seq), '--force')).toMatchObject(ended(1, 'needs the role admin'));
-  await setKey('third');
-  expect(await revert()).toMatchObject(ended(1, 'needs the role admin'));
+  await leader.run('unset', 'key', '--on', 'web');
+  expect(await job.apply(file, ...trying)).toMatchObject(ended(1, 'has the secret key on web'));
+  const harmless = 'groups: {web: {members: [office, one]}, other: {members: [three]}}';
+  expect(await job.apply(harmless, ...trying)).toMatchObject({ exitCode: 0 });
+  for (let count = 0; count < 60; count += 1) await leader.run('set', 'count', String(count));
+  const again = harmless.replace('one', 'one, three');
+  expect(await job.apply(again, '--force')).toMatchObject(ended(1, 'has the secret key on web'));
 });
 
 // i[verify settings.groups-need-admin]
-it("a publish key brings a group's secret back for a member that an admin has added", async () => {
-  const [leader, , two] = (await groveOf('one', 'two')) as Three;
+it("a publish key brings a group's secret back for a member that joined the group under another leader", async () => {
+  const [leader, one, two] = (await groveOf('one', 'two')) as Three;
   await leader.run('group', 'add', 'web', 'one');
-  await leader.run('set', 'key', 'first', '--kind', 'password', '--on', 'web');
-  const { seq } = await leader.json('unset', 'key', '--on', 'web');
-  await leader.run('group', 'add', 'web', 'two');
-  const job = await keyOn(leader, 'publish');
-  expect(await job.run('undo', String(seq), '--wait')).toMatchObject({ exitCode: 0 });
-  expect(openedBy(two).join()).toContain('first');
+  await leader.run('set', 'key', 'first', '--kind', 'password', '--on', 'web', '--wait');
+  const { seq } = await leader.json('unset', 'key', '--on', 'web', '--wait');
+  await leader.run('group', 'add', 'web', 'two', '--wait');
+  await leader.run('hand-over', 'one');
+  const job = await keyOn(one, 'publish');
+  expect(await job.run('undo', String(seq))).toMatchObject({ exitCode: 0 });
+  await expect.poll(() => openedBy(two).join()).toContain('first');
 });

@@ -1,37 +1,34 @@
 /**
- * What a key below `admin` may do about groups. It can set any value on any member, so a group gives it one new thing only: the
- * group's secrets, for a member of its choice.
+ * The changes of groups that a key below `admin` may make. Such a key can set any value on any member, so a group gives the key only
+ * one new power: to hand the group's secrets to a member of its choice.
  *
- * What must always hold: such a key gives no member a stored secret of a group. There are two ways to that, and no `accept` opens
- * either. It could put the member into the group. Or it could unset the secret, put the member in, and bring the secret back from the history.
- * A member that an admin or a token has put into the group is not of the key's choice, so the history notes who changed a group.
+ * What must always hold: such a key gives no member a stored secret of a group, and no `accept` lifts this rule. Secrets in the history
+ * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
  */
 import {
-  byPlace,
-  describePlace,
   describeReaders,
   editedGroups,
   gainedReaders,
   isSealed,
-  placeKey,
+  leaderAndStandbys,
   withLevels,
 } from '../../protocol/index.ts';
-import type { Change, Payload, Place, SettingsEdit } from '../../protocol/types.ts';
+import type { GroupEdit, Payload, Place, Refusal, Result } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { HistoryEntry } from '../control.ts';
 import type { Refused } from '../errors.ts';
 import { refuseBelow } from '../roles.ts';
 import type { PlannedEdit } from './planned-edit.ts';
 
-/** One page of the history. An older entry into a group counts as unknown. */
-const versionsMax = 200;
+const versionsPerPage = 50;
+const advice = 'Only an admin gives a secret a new reader, with `group add`';
 
 // i[impl settings.groups-need-admin]
-export function refuseGroupEdits(
-  { role = 'admin' }: Caller,
+export async function refuseGroupEdits(
+  { control, role = 'admin' }: Caller,
   held: Payload,
   { edit, isState }: PlannedEdit,
-): Refused | null {
+): Promise<Refused | null> {
   const { groups = [], dropGroups = [] } = edit;
   const names = [...groups.map(({ name }) => name), ...dropGroups];
   if (role === 'admin' || names.length === 0) return null;
@@ -47,57 +44,54 @@ export function refuseGroupEdits(
     );
   const after = withLevels(held, { ...held, groups: editedGroups(held.groups, groups) });
   const readers = describeReaders(after, gainedReaders(held, after), 'could then read');
-  if (readers.length === 0) return null;
-  const advice = `${readers.join('. ')}. Only an admin gives a secret a new reader, with \`group add\``;
-  return refuseBelow('admin', role, action, advice);
+  if (readers.length > 0) return refuseBelow('admin', role, action, [...readers, advice].join('. '));
+  const earlier = await findStoredSecret(control, groupsWithNewReaders(held, groups));
+  if (!earlier.ok) return earlier;
+  if (earlier.value === null) return null;
+  const { name, on, seq } = earlier.value;
+  const cause = `version ${seq} has the secret ${name} on ${on}, and an undo or a revert would give it to the new members`;
+  return refuseBelow('admin', role, action, `${cause}. ${advice}`);
 }
 
-/** The caller as the history keeps it for this change. */
-export function markedCaller(call: Caller, change: Change): Caller {
-  const { role = 'admin', actor } = call;
-  const changesGroups = change.kind === 'settings' && (change.groups ?? []).length > 0;
-  return role !== 'admin' && changesGroups ? { ...call, actor: { ...actor, isBelowAdmin: true } } : call;
+/** The leader and the standbys read every secret anyway. */
+function groupsWithNewReaders(held: Payload, edits: readonly GroupEdit[]): ReadonlySet<string> {
+  const grown = edits.filter(({ name, add }) => {
+    const members = held.groups?.find((group) => group.name === name)?.members ?? [];
+    const readers = new Set([...members, ...leaderAndStandbys(held)]);
+    return add.some((fp) => !readers.has(fp));
+  });
+  return new Set(grown.map(({ name }) => name));
 }
 
-// i[impl settings.groups-need-admin]
-/** For an edit that brings back secrets of the version `earlier`. */
-export async function refuseRestoredSecrets(
-  { control, role = 'admin' }: Caller,
-  { earlier, held }: { readonly earlier: Payload; readonly held: Payload },
-  { secrets = [] }: SettingsEdit,
-): Promise<Refused | null> {
-  if (role === 'admin') return null;
-  const membersOf = ({ groups }: Payload, { on }: Place) =>
-    groups?.find(({ name }) => name === on)?.members ?? [];
-  const newMembers = (place: Place) => {
-    const had = new Set(membersOf(earlier, place));
-    return membersOf(held, place).filter((fp) => !had.has(fp));
-  };
-  const restored = byPlace((earlier.values ?? []).filter(isSealed));
-  // While the group has a secret, only an admin lets a member in.
-  const wasAlwaysSet = (place: Place, { values = [], seq }: Payload): boolean => {
-    const value = byPlace(values).get(placeKey(place));
-    if (value === undefined || !isSealed(value)) return false;
-    if (value.seq === restored.get(placeKey(place))?.seq) return true;
-    const before = control.version(value.seq - 1);
-    return before.ok && before.value.seq < seq && wasAlwaysSet(place, before.value);
-  };
-  const doubtful = secrets.filter((place) => newMembers(place).length > 0 && !wasAlwaysSet(place, held));
-  if (doubtful.length === 0) return null;
-  const history = await control.history({ limit: versionsMax, beforeSeq: held.seq + 1 });
-  const entries = history.ok ? history.value : [];
-  const exposed = doubtful.find((place) => newMembers(place).some((fp) => !wasAdmitted(entries, place, fp)));
-  if (exposed === undefined) return null;
-  const action = `bringing back ${describePlace(held, exposed)} for members that no admin is known to have put into the group`;
-  return refuseBelow('admin', role, action, 'set the secret again, or ask an admin');
+/** Searches the whole history, with the daily and the set-aside versions, for a secret of one of these groups. */
+async function findStoredSecret(
+  control: Caller['control'],
+  groups: ReadonlySet<string>,
+  beforeSeq = Number.MAX_SAFE_INTEGER,
+): Promise<Result<(Place & { readonly seq: number }) | null, Refusal>> {
+  if (groups.size === 0) return { ok: true, value: null };
+  const page = await control.history({ limit: versionsPerPage, beforeSeq });
+  if (!page.ok) return page;
+  for (const entry of page.value) {
+    const secrets = secretsNewIn(control, entry);
+    if (!secrets.ok) return secrets;
+    const found = secrets.value.find(({ on }) => on !== undefined && groups.has(on));
+    if (found !== undefined) return { ok: true, value: { ...found, seq: entry.seq } };
+  }
+  const oldest = page.value.findLast(({ set_aside_by }) => set_aside_by === undefined);
+  return oldest === undefined ? { ok: true, value: null } : findStoredSecret(control, groups, oldest.seq);
 }
 
-/** Whether an admin or a token last put the member into the group. Only the node that published a version knows who asked for it. */
-function wasAdmitted(newestFirst: readonly HistoryEntry[], { on }: Place, member: string): boolean {
-  const entry = newestFirst.find(
-    ({ changes, is_first_stored }) =>
-      is_first_stored ||
-      changes.some((one) => one.change === 'group-joined' && one.group === on && one.fingerprint === member),
+/** The oldest stored version lists no changes, so all its secrets count as new. */
+function secretsNewIn(control: Caller['control'], entry: HistoryEntry): Result<readonly Place[], Refusal> {
+  if (entry.is_first_stored) {
+    const version = control.version(entry.hash ?? entry.seq);
+    return version.ok ? { ok: true, value: (version.value.values ?? []).filter(isSealed) } : version;
+  }
+  const value = entry.changes.flatMap((one) =>
+    one.change === 'param-set' && one.new_value === null && one.group !== undefined
+      ? [{ name: one.name, on: one.group }]
+      : [],
   );
-  return entry?.actor != null && !entry.is_first_stored && !entry.actor.isBelowAdmin;
+  return { ok: true, value };
 }

@@ -37,7 +37,7 @@ import { describeReaderChanges, readerNotes } from '../secret-readers.ts';
 import { publishedListNotes } from '../signer-notes.ts';
 import { emptyRequired, regroupedNotes, unfollowedNames } from './change-effects.ts';
 import { findingsOf } from './findings.ts';
-import { markedCaller, refuseGroupEdits } from './group-rights.ts';
+import { refuseGroupEdits } from './group-rights.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
 import {
   mayAssignApps,
@@ -73,7 +73,7 @@ export async function publishSettings(
   const { edit, secretValues, aborts, isState = false, objections: met = [] } = planned;
   const refusal =
     refuseGuesses(call, edit) ??
-    refuseGroupEdits(call, held, planned) ??
+    (await refuseGroupEdits(call, held, planned)) ??
     refuseLaterBase(call, held, edit, options) ??
     (edit.set?.some(({ kind }) => kind === 'app') ? await refuseBadApps(held, edit) : null);
   if (refusal !== null) return refusal;
@@ -180,14 +180,7 @@ export async function publishChange(
       return { ok: true, value: { seq: held.value.seq, ...summary } };
     }
   }
-  const outcome = await change(
-    markedCaller(call, wanted),
-    wanted,
-    options,
-    [...answered, 'unchanged'],
-    secretValues,
-    objections,
-  );
+  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
   if (!outcome.ok) return outcome;
   const { unchanged, ...fields } = outcome.value;
   const seq = Number(fields.seq);

@@ -24,7 +24,6 @@ import type { Caller } from '../change.ts';
 import type { RevertRequest } from '../contract/params.ts';
 import type { NodeControl } from '../control.ts';
 import { refuse } from '../errors.ts';
-import { refuseRestoredSecrets } from './group-rights.ts';
 import { editGroups } from './groups.ts';
 import { publishSettings } from './publish.ts';
 import { refuseTried, trialNotes } from './trial.ts';
@@ -84,8 +83,6 @@ export async function revertSettings(
     (difference) => !isOfSecret(difference) && !kept.has(difference.place.name),
   );
   const values = editValues(versions, [...plain, ...restored]);
-  const exposing = await refuseRestoredSecrets(call, versions, values);
-  if (exposing !== null) return exposing;
   const edit = { ...values, ...restoreGroups(versions, values, withGroups) };
   const secretValues = restored.flatMap((secret) => opened.get(secret) ?? []);
 

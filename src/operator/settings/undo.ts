@@ -22,7 +22,6 @@ import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { CompleteControl, HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
-import { refuseRestoredSecrets } from './group-rights.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
 import { publishChange, publishSettings } from './publish.ts';
@@ -194,8 +193,6 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     secretValues.push(text);
   }
   const values = editValues(whole, taken);
-  const exposing = await refuseRestoredSecrets(call, whole, values);
-  if (exposing !== null) return exposing;
   const edit = { ...values, ...undoGroups(versions, since.successors, values.unset) };
   const isEmpty = Object.values(edit).every((list) => list.length === 0);
   const later = `${left.join(', ')} changed again after version ${after.seq}`;
