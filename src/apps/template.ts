@@ -35,7 +35,7 @@ export interface Filled extends Omit<Rendered, 'named'> {
 }
 
 /** Tags visited and characters read. Nested lists multiply them, also where nothing is written. */
-const workMax = 4 * renderedBytesMax;
+const workMax = 2 * renderedBytesMax;
 /** As Ansible, Hiera and .env files write them. */
 export const trueFlag = /^(?:true|yes|on|1)\n?$/i;
 export const falseFlag = /^(?:false|no|off|0)\n?$/i;

@@ -4,12 +4,13 @@
  */
 import type { Duplex } from 'node:stream';
 import * as z from 'zod';
+import { appValuesBytesMax } from '../apps/rules/index.ts';
 import type { RunningTask } from '../ports/index.ts';
 import { jsonValuesMax, parseStrictJson } from '../protocol/index.ts';
 import { type Answer, type Hear, type Perform, refuseCall } from './calls.ts';
 
-/** Of one line, and of all calls under way on one stream. The old and new values of the largest app have 16 MiB. */
-export const callBytesMax = 32 * 1_048_576;
+/** Of one line, and of all calls under way on one stream. A change has each value three times: as present, old and new. */
+export const callBytesMax = 4 * appValuesBytesMax;
 /** After a crash every app of a node may have a call. */
 const callsMax = 2_048;
 

@@ -13,7 +13,14 @@ import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { bytesToHex, damagedRow, hexToBytes, type PayloadCells, parsePayload } from './encoding.ts';
-import { boundedLimit, historyBytesMaxOf, historyVersionsMax, limitSql, setAsideMax } from './limits.ts';
+import {
+  boundedLimit,
+  historyBytesMaxOf,
+  historyVersionsMax,
+  limitSql,
+  setAsideBytesMaxOf,
+  setAsideMax,
+} from './limits.ts';
 
 interface VersionColumns {
   readonly seq: number;
@@ -25,7 +32,6 @@ interface VersionColumns {
 /** History keeps the first version of each of this many days, beyond its other bounds. */
 const historyDays = 30;
 const dayMs = 24 * 60 * 60_000;
-const setAsideBytesMax = 8 * 1024 * 1024;
 
 export interface HistoryTable
   extends Pick<
@@ -254,7 +260,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
        (SELECT sequence FROM
          (SELECT sequence, count(*) OVER newer AS versions, sum(length(payload)) OVER newer AS bytes
           FROM grove_set_aside WINDOW newer AS (ORDER BY sequence DESC))
-        WHERE versions > ${setAsideMax} OR bytes > ${setAsideBytesMax})
+        WHERE versions > ${setAsideMax} OR bytes > ?)
      AND sequence NOT IN
        (SELECT min(sequence) FROM grove_set_aside GROUP BY substr(received_at, 1, 10)
         ORDER BY substr(received_at, 1, 10) DESC LIMIT ${historyDays + 1})`,
@@ -280,10 +286,13 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
       null,
     /** `rows` are the newest first. */
     keep: (rows: readonly (VersionColumns & { readonly leaderKey: string | null })[], untilSeq: number) => {
+      let largestBytes = 0;
       for (const row of [...rows].reverse()) {
+        const { hash, canonical } = cells.get(row.payload);
+        largestBytes = Math.max(largestBytes, canonical.length);
         insert.run({
           seq: row.seq,
-          hash: cells.get(row.payload).hash,
+          hash,
           payload: row.payload,
           signature: row.signature,
           leaderKey: row.leaderKey === null ? null : hexToBytes(row.leaderKey, 32),
@@ -291,7 +300,7 @@ function setAsideTable(connection: Connection, reading: HistoryReading) {
           untilSeq,
         });
       }
-      if (rows.length > 0) prune.run();
+      if (rows.length > 0) prune.run(setAsideBytesMaxOf(largestBytes));
     },
     clear: () => {
       clear.run();

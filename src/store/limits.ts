@@ -2,7 +2,7 @@
  * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits shared
  * with the protocol are in its `limits.ts`.
  */
-import { capacityBytesMax, payloadBytesLeaderMax } from '../protocol/index.ts';
+import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
 /** History: the newest versions, and no more than these payload bytes of them. */
 export const historyVersionsMax = 200;
@@ -19,6 +19,12 @@ export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
 /** Payloads kept although a new leader's history leaves them out. */
 export const setAsideMax = 200;
+
+// g[impl capacity.bounds]
+/** Room for 32 set-aside versions of this size, as far as a backup can take them beside the history. */
+export function setAsideBytesMaxOf(payloadBytes: number): number {
+  return Math.min(32 * Math.max(payloadBytes, payloadBytesMax), historyBytesMax);
+}
 
 export const formerMembersMax = 4_096;
 export const floorsMax = 1_024;

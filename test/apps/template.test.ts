@@ -155,7 +155,12 @@ describe('a template', () => {
 
   it('cannot make a file larger than the bound', () => {
     const value = 'x'.repeat(65_536);
-    expect(refusal('{{port}}'.repeat(1_000), { port: value })).toContain('more than 4194304 bytes');
+    expect(refusal('{{port}}'.repeat(1_000), { port: value })).toContain('more than 8650752 bytes');
+  });
+
+  // g[verify capacity.bounds]
+  it('can make one file of values that fill the highest capacity', () => {
+    expect(rendered('{{port}}'.repeat(128), { port: 'x'.repeat(65_536) }).length).toBe(8 * 1_048_576);
   });
 
   it('never reads a value as a template', () => {

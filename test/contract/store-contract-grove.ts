@@ -1,4 +1,5 @@
 /** The part of the store's contract that concerns the grove: payloads, their projections, leaving. */
+import { randomBytes } from 'node:crypto';
 import { expect, it } from 'vitest';
 import type { GroveStore } from '../../src/ports/store.ts';
 import {
@@ -121,6 +122,18 @@ export function payloads(store: () => GroveStore): void {
       [5, leaderKey, 5],
     ]);
     expect(() => store().commitPayload(payloadCommit(9))).toThrow();
+  });
+
+  // g[verify capacity.bounds]
+  it('keeps more than 8 MiB of set-aside payloads in a large grove', () => {
+    const params = [...'abcdefghijklmnopqrst'].map((name) =>
+      text(`big-${name}`, randomBytes(49_152).toString('base64')),
+    );
+    for (let seq = 1; seq <= 11; seq += 1) store().commitPayload(payloadCommit(seq, { params }));
+    const taken = payloadCommit(2);
+    const version = { ...taken.version, line: `/1.1.${fingerprint(2)}/1` };
+    store().commitPayload({ ...taken, leaderFingerprint: fingerprint(2), version, sharedUpTo: 1 });
+    expect(store().setAsideHeads()).toHaveLength(10);
   });
 
   // g[verify store.fork-replaces]

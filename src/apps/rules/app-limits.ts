@@ -1,5 +1,11 @@
 /** Every bound of apps in one place, with the relations between them. Bytes are UTF-8 bytes. */
-import { assert, nameCharactersMax, paramValueBytesMax, payloadBytesMax } from '../../protocol/index.ts';
+import {
+  assert,
+  capacityBytesMax,
+  nameCharactersMax,
+  paramValueBytesMax,
+  payloadBytesMax,
+} from '../../protocol/index.ts';
 
 // A node.
 export const appsMax = 1_024;
@@ -11,6 +17,9 @@ export const definitionBytesMax = 262_144;
 /** A file that holds one, with white space, comments and what `apps show` adds. */
 export const definitionFileBytesMax = 1_048_576;
 export const appParamsMax = 128;
+// g[impl capacity.bounds]
+/** All values of one app together. Root's helper and `check` do not know the grove's capacity, so the highest one counts. */
+export const appValuesBytesMax = Math.min(appParamsMax * paramValueBytesMax, capacityBytesMax);
 export const descriptionCharactersMax = 1_024;
 export const commandWordsMax = 64;
 export const commandBytesMax = 16_384;
@@ -59,7 +68,8 @@ export const templateBytesMax = 65_536;
 /** Maximum size of a template file. */
 export const templateFileBytesMax = 262_144;
 export const templateDepthMax = 16;
-export const renderedBytesMax = 4_194_304;
+/** One file can hold all values of its app. */
+export const renderedBytesMax = appValuesBytesMax + templateFileBytesMax;
 export const pidFileBytesMax = 4_096;
 
 const variableNameBytesMax = 'PARAM_='.length + nameCharactersMax + 1;
