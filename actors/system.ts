@@ -400,12 +400,12 @@ function lostVersion(store: GroveStore, cache: PayloadCache, held: Version): Ver
 /** The supervisor's input at the start: the stored grove, the options, and a random seed. */
 function supervisorInput(
   options: GroveSystemOptions,
-  { ports, shelf, work, reporter }: Pick<NodeResources, 'ports' | 'shelf' | 'work' | 'reporter'>,
+  { ports, shelf: cache, work, reporter }: Pick<NodeResources, 'ports' | 'shelf' | 'work' | 'reporter'>,
 ): SupervisorInput {
   const { store, random, signer, clock, transport } = ports;
   const at = formatTimestamp(clock.now());
   return {
-    ...storedGrove({ ports, shelf, work, reporter }),
+    ...storedGrove({ ports, shelf: cache, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
     wasInterrupted: store.wasInterrupted,

@@ -417,6 +417,7 @@ export const movedExports = {
 
 /** Exports that have another name, as `todaysName as releasedName`. Each module that exports today's name also gets the released one. */
 export const renamedExports = [
+  'addressesGiven as addressesTold',
   'appliedWriter as toldWriter',
   'askFormerMembers as askCompanions',
   'createPayloadCache as createPayloadShelf',
@@ -433,6 +434,7 @@ export const renamedExports = [
   'someInstructions as someDeeds',
   'trialTimeoutMs as trialPatienceMs',
   'trustFormerMembers as trustCompanions',
+  'type AddressesGiven as AddressesTold',
   'type AppInstruction as AppDeed',
   'type CachedPayload as ShelvedPayload',
   'type CheckTrigger as CheckOccasion',

@@ -41,7 +41,7 @@ export function timedPhaseOf(
  */
 export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow): HeldApp {
   const { store, secrets } = ports;
-  const { definition, installed, generation, toldGeneration, attempts, owed } = row;
+  const { definition, installed, generation, attempts } = row;
   const app = definition.name;
   const values: { [name: string]: HeldValue } = {};
   for (const { name, value, toldValue: appliedValue, generation: changedAt } of store.apps.values(app)) {
@@ -66,9 +66,9 @@ export function readApp({ ports }: WithPorts<'store' | 'secrets'>, row: AppRow):
     definition,
     installed,
     generation,
-    toldGeneration,
+    toldGeneration: row.toldGeneration,
     attempts,
-    owed,
+    owed: row.owed,
     isPutBack,
     isUnwritten,
     values,

@@ -9,12 +9,12 @@ import { peersAskedMax } from './link-probes.ts';
 import { Slots } from './slots.ts';
 
 /** Connections that this node makes for its peers at once. Each link has at most one request here. */
-const favoursAtOnceMax = 16;
+const dialBacksAtOnceMax = 16;
 
 // g[impl message.probe]
 export function probesActor({ probes, links }: Needs<'probes' | 'links', never>) {
   return callbackActor<ProbeHeard, Record<never, never>>(({ receive, self, system, inbox }) => {
-    const favours = new Slots(favoursAtOnceMax);
+    const dialBackSlots = new Slots(dialBacksAtOnceMax);
     /** By link id: the requests that wait for the result of the running probe. */
     const unanswered = new Map<string, number[]>();
     /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
@@ -25,7 +25,7 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
         unanswered.delete(link.id);
         release();
       };
-      const release = favours.take(() => probes.dial(link, answer, inbox));
+      const release = dialBackSlots.take(() => probes.dial(link, answer, inbox));
     };
     receive(({ linkId, message: { id, reached } }) => {
       if (reached !== undefined) return probes.answered(linkId, id, reached);

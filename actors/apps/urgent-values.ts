@@ -57,14 +57,14 @@ export function takesDefinitionBack(
   { ports }: HistoryNeeds,
   { name, signed, spread_ms = 0 }: AppDefinition,
 ): boolean {
-  const later: { readonly hasIt: boolean; readonly atMs: number }[] = [];
+  const later: { readonly hasDefinition: boolean; readonly atMs: number }[] = [];
   // One version at a time, and only the recent ones: each may have megabytes.
   for (const row of storedVersions(ports.store)) {
     const payload = payloadView(row.signed.payload);
-    const hasIt = untriedText(ports, payload, paramOfApp(name)) === signed?.value;
-    if (hasIt && later.at(-1)?.hasIt === false) return true;
+    const hasDefinition = untriedText(ports, payload, paramOfApp(name)) === signed?.value;
+    if (hasDefinition && later.at(-1)?.hasDefinition === false) return true;
     const atMs = parseTimestamp(payload.created_at) ?? 0;
-    later.push({ hasIt, atMs });
+    later.push({ hasDefinition, atMs });
     if ((later[0]?.atMs ?? atMs) - atMs > 2 * spread_ms || later.length === versionsLookedMax) break;
   }
   return false;

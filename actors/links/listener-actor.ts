@@ -17,7 +17,7 @@ export function listenerActor({
   ports,
   links,
   log,
-  shelf,
+  shelf: cache,
 }: Needs<'links' | 'log' | 'shelf', 'transport' | 'store' | 'clock' | 'host'>) {
   return callbackActor<TrustSet | LinkReject, Record<never, never>>(
     ({ receive, sendBack, self, system, inbox }) => {
@@ -45,7 +45,7 @@ export function listenerActor({
         });
       };
       const stopListening = transport.listen(inbox.callback('link.arrived', accept));
-      const stopOffering = offerIntroductions({ ports, shelf, log }, inbox);
+      const stopOffering = offerIntroductions({ ports, shelf: cache, log }, inbox);
       const tellChange = (what: WorldChanged['what']) => {
         tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
         // A forward step of the clock looks like sleep, so both count as a moved clock.

@@ -22,11 +22,11 @@ const lookMs = 2_000;
 
 export function watchTrialActor({
   ports: { clock, store, verifier },
-  shelf,
+  shelf: cache,
   reporter,
 }: Needs<'shelf' | 'reporter', 'clock' | 'store' | 'verifier'>) {
   return callbackActor<ReportsChanged, Record<never, never>>(({ receive, sendBack, self, system, inbox }) => {
-    const node = { supervisor: system.get(supervisorName), shelf, reporter };
+    const node = { supervisor: system.get(supervisorName), shelf: cache, reporter };
     let lastSent = '';
     let bake: Bake | null = null;
     const timer = inbox.timer(clock, 'judgement.due');

@@ -61,7 +61,7 @@ export type HintsHeard = {
   readonly entries: readonly PeerEntry[];
 };
 /** New addresses from an operator or an invite, also of nodes that only a newer version lists. */
-export type AddressesTold = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
+export type AddressesGiven = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
 /** The addresses this node can be dialled at changed. */
 export type AddressesChanged = {
   readonly type: 'addresses.changed';
@@ -82,7 +82,7 @@ export type SupervisorToDialLoop =
   | LinkUp
   | LinkDown
   | HintsHeard
-  | AddressesTold
+  | AddressesGiven
   | AddressesChanged
   | Wake
   | RevocationSuspected

@@ -18,7 +18,7 @@ import { probeEnded, probeNext } from './dial-probing.ts';
 import {
   acceptanceOver,
   addressesChanged,
-  addressesTold,
+  addressesGiven,
   attemptEnded,
   dialWanted,
   hasSought,
@@ -151,7 +151,7 @@ export const dialMachine = base
       probeNext: take((context) => probeNext(context)),
       endProbe: on('address.probed', probeEnded),
       changeMembers: on('membership.changed', membershipChanged),
-      takeAddresses: on('addresses.told', addressesTold),
+      takeAddresses: on('addresses.told', addressesGiven),
       changeAddresses: on('addresses.changed', addressesChanged),
       endAllRests: on('wake', wake),
       noteSeek: on('members.seek', (_context, { replacing }) => ({ changes: { replacing }, effects: [] })),

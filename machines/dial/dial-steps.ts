@@ -85,7 +85,7 @@ import {
 import { dialDelays, dialTimings } from './dial-delays.ts';
 import type {
   AddressesChanged,
-  AddressesTold,
+  AddressesGiven,
   IntroductionEnded,
   LinkDown,
   LinkUp,
@@ -332,7 +332,7 @@ function redial(context: DialContext, { fingerprint, error }: LinkDown, row: Boo
  * Saves the rows at once, because they may be the node's only way to its grove. Restarts a running dial, which would take its full time-out
  * if the old addresses are dead.
  */
-export function addressesTold(context: DialContext, { rows }: Pick<AddressesTold, 'rows'>): DialStep {
+export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiven, 'rows'>): DialStep {
   const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
   if (given.length === 0) return nothing;
   const names = given.map(({ fingerprint }) => fingerprint);
@@ -377,7 +377,7 @@ export function introductionEnded(context: DialContext, event: IntroductionEnded
   return inOrder(
     context,
     (known) => noteAnswer(known, event),
-    (known) => addressesTold(known, { rows: rowsOfIntroduced(known, (peer) => peer === event.fingerprint) }),
+    (known) => addressesGiven(known, { rows: rowsOfIntroduced(known, (peer) => peer === event.fingerprint) }),
   );
 }
 
@@ -389,7 +389,7 @@ export function membershipChanged(context: DialContext, event: MembershipChanged
   return inOrder(
     context,
     () => join(followMembers(context, event, Object.keys(removed)), keepRemoved(listed, removed)),
-    (known) => addressesTold(known, { rows: rowsOfIntroduced(known, isNew) }),
+    (known) => addressesGiven(known, { rows: rowsOfIntroduced(known, isNew) }),
   );
 }
 

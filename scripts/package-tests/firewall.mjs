@@ -1,4 +1,4 @@
-/** One value cuts ten members off from their grove, and each finds its way back with the recipe for nftables. */
+/** One value cuts ten members off from their grove, and each rolls back with the recipe for nftables. */
 import assert from 'node:assert/strict';
 import { say, until } from './machines.mjs';
 import { copyRecipe, foundGrove } from './recipes.mjs';

@@ -77,7 +77,7 @@ async function tryWrittenUnit(pair) {
 /** @param {Pair} pair */
 async function tryFailingHelper({ leader, member }) {
   const fault = '/run/systemd/system/seedling-helper.service.d/fault.conf';
-  await member.run(`mkdir -p $(dirname ${fault}); printf '[Service]\\nExecStartPre=/bin/test -e /run/mended\\n' >${fault}
+  await member.run(`mkdir -p $(dirname ${fault}); printf '[Service]\\nExecStartPre=/bin/test -e /run/fixed\\n' >${fault}
     systemctl daemon-reload; systemctl stop seedling-helper.service`);
   await leader.run('seedling-ctl set worker-mode three');
   // Several times, because systemd also limits how often it upholds a unit.
@@ -85,7 +85,7 @@ async function tryFailingHelper({ leader, member }) {
     "journalctl -q -u seedling-helper.socket | grep -c 'trigger-limit-hit'",
     /^([3-9]|\d\d+)$/m,
   );
-  await member.run('touch /run/mended');
+  await member.run('touch /run/fixed');
   await member.shows(variables, /^MODE=three$/m);
   say("the helper's socket comes back by itself after systemd has closed it, and the waiting change runs");
 }

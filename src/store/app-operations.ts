@@ -150,7 +150,7 @@ function finishing(connection: Writer): CompleteAppStore['finishOperation'] {
        phase_json = iif(@why IS NULL, ${resumedSql}, ${stoppedSql})
      WHERE name = @app`,
   );
-  const tell = appliedWriter(connection);
+  const markApplied = appliedWriter(connection);
   const writeSafety = safetyWriter(connection);
 
   return (end) => {
@@ -160,7 +160,7 @@ function finishing(connection: Writer): CompleteAppStore['finishOperation'] {
       if (finished === undefined) return;
       if (safety !== undefined) writeSafety(app, safety);
       // Values cannot change during an operation, so the app's current values are those that the command received.
-      else if (state === 'succeeded') tell(app, finished.generation);
+      else if (state === 'succeeded') markApplied(app, finished.generation);
       else fail.run({ app, detail: detail ?? 'failed', why: held, step, exitCode: how.exitCode });
     });
   };

@@ -131,10 +131,10 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   const whyStopped = connection.prepare<{ readonly why: string | null }>(
     "SELECT phase_json ->> 'why' AS why FROM apps WHERE name = ?",
   );
-  const tell = wantedWriter(connection);
+  const markWantedApplied = wantedWriter(connection);
   const putBack = putBackWriter(connection);
   const accept = connection.prepare(acceptSql);
-  const tellGood = appliedWriter(connection);
+  const markApplied = appliedWriter(connection);
 
   function write(app: string, change: PhaseChange): void {
     const { failure, prepared, attempts, runsWith, isLastGood } = change;
@@ -148,16 +148,16 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     if (attempts !== undefined) setAttempts.run(attempts, app);
     if (failure !== undefined)
       fail.run(failure?.message ?? null, failure?.step ?? null, failure?.exitCode ?? null, app);
-    if (runsWith === 'wanted') tell(app, null);
+    if (runsWith === 'wanted') markWantedApplied(app, null);
     if (runsWith === 'last-good') putBack(app);
     if (isLastGood) accept.run(app);
   }
 
   return (app, change) => {
     if ('phase' in change) return write(app, change);
-    const { safety, held = whyStopped.get(app)?.why ?? null, told, ...failure } = change;
+    const { safety, held = whyStopped.get(app)?.why ?? null, told: appliedGeneration, ...failure } = change;
     write(app, { ...failure, phase: phaseOfSafety(safety, held), hold: safety.hold });
-    if (told !== undefined) tellGood(app, told);
+    if (appliedGeneration !== undefined) markApplied(app, appliedGeneration);
   };
 }
 
@@ -181,10 +181,10 @@ export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', 
 
 /** Part of a transaction: the app has the values of this generation, and they are good. */
 export function appliedWriter(connection: Writer): (app: string, generation: number) => void {
-  const tell = wantedWriter(connection);
+  const markWantedApplied = wantedWriter(connection);
   const accept = connection.prepare(acceptSql);
   return (app, generation) => {
-    tell(app, generation);
+    markWantedApplied(app, generation);
     accept.run(app);
   };
 }
@@ -195,12 +195,12 @@ function wantedWriter(connection: Writer): (app: string, generation: number | nu
     `UPDATE apps SET installed = 1, attempts = 0, last_error = NULL, owed = NULL, phase_json = ${resumedSql},
        inherited = NULL, told_generation = coalesce(@generation, generation), ${runsTakenSql} WHERE name = @app`,
   );
-  const tellValues = connection.prepare(
+  const markValuesApplied = connection.prepare(
     'UPDATE app_params SET told_value = value WHERE app_name = @app AND generation <= coalesce(@generation, generation)',
   );
   return (app, generation) => {
     succeed.run({ app, generation });
-    tellValues.run({ app, generation });
+    markValuesApplied.run({ app, generation });
   };
 }
 
@@ -214,7 +214,7 @@ function putBackWriter(connection: Writer): (app: string) => void {
     `UPDATE apps SET told_generation = @generation, owed = coalesce(owed, iif(revision > @revision, 'definition', NULL)),
        runs_seq = iif(has_good_values, good_seq, NULL) WHERE name = @app`,
   );
-  const tellValue = connection.prepare(
+  const setAppliedValue = connection.prepare(
     'UPDATE app_params SET told_value = ? WHERE app_name = ? AND name = ?',
   );
   return (app) => {
@@ -223,6 +223,10 @@ function putBackWriter(connection: Writer): (app: string) => void {
     const copy = row.copy === null ? null : parseJson<LastGoodCopy>(row.copy, connection.path);
     rewind.run({ app, generation: copy?.generation ?? 1, revision: copy?.revision ?? null });
     for (const { name, secret } of parseJson<AppDefinition['params']>(row.params, connection.path))
-      tellValue.run(copy?.sealed.includes(name) === secret ? (copy.values[name] ?? null) : null, app, name);
+      setAppliedValue.run(
+        copy?.sealed.includes(name) === secret ? (copy.values[name] ?? null) : null,
+        app,
+        name,
+      );
   };
 }

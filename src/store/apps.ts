@@ -236,14 +236,14 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
      ON CONFLICT (app_name, name) DO UPDATE SET value = excluded.value, generation = excluded.generation`,
   );
   const raise = connection.prepare(
-    `UPDATE apps SET generation = @generation, attempts = attempts + @begun, owed = coalesce(@owed, owed),
+    `UPDATE apps SET generation = @generation, attempts = attempts + @begun, owed = coalesce(@pendingRun, owed),
        phase_json = iif(@begun, ${resumedSql}, phase_json) WHERE name = @app`,
   );
-  const tell = connection.prepare(
+  const markApplied = connection.prepare(
     `UPDATE apps SET told_generation = generation, attempts = 0, last_error = NULL, owed = NULL,
        phase_json = ${resumedSql}, ${runsTakenSql} WHERE name = ?`,
   );
-  const tellValues = connection.prepare('UPDATE app_params SET told_value = value WHERE app_name = ?');
+  const markValuesApplied = connection.prepare('UPDATE app_params SET told_value = value WHERE app_name = ?');
   const keepSecrets = replacedSecretsWriter(connection);
   const redefine = redefinitionWriter(connection);
   const writeProgress = progressWriter(connection);
@@ -252,17 +252,17 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 
   return (change) =>
     connection.write(() => {
-      const { app, generation, values, told: isApplied, operation, at, owed = null } = change;
+      const { app, generation, values, told: isApplied, operation, at, owed: pendingRun = null } = change;
       keepSecrets(app, change.replacedSecrets ?? []);
       redefine(change);
       writeProgress({ ...change, ...change.redefined });
       for (const { name, value } of values) setValue.run({ app, name, value, generation });
-      const known = raise.run({ app, generation, begun: operation === null ? 0 : 1, owed });
+      const known = raise.run({ app, generation, begun: operation === null ? 0 : 1, pendingRun });
       assert(known === 1, `the app ${app} is there when it changes`);
       if (change.safety !== undefined) writeSafety(app, change.safety);
       if (isApplied) {
-        tell.run(app);
-        tellValues.run(app);
+        markApplied.run(app);
+        markValuesApplied.run(app);
       }
       return operation === null ? null : begin(app, operation, at);
     });

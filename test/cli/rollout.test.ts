@@ -262,7 +262,7 @@ it('an app that undid or still tries other params neither ends nor holds up the 
   await node.own.set('banner', 'new');
   expect([await stateAfter(10_000), await stateAfter(30_000)]).toEqual(['waiting', 'confirmed']);
   expect(await node.control.changes?.failedOn(westport.fingerprint)).toBe(failed);
-  await node.own.set('greeting', 'mended');
+  await node.own.set('greeting', 'fixed');
   expect([await stateAfter(3_000), await stateAfter(120_000)]).toEqual(['waiting', 'confirmed']);
 });
 

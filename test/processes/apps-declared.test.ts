@@ -356,7 +356,7 @@ it.runIf(spawnSync('unshare', ['--mount', 'true']).status === 0)(
 it('leaving the grove and joining again keeps what an app follows; a failed command has its output at hand', async () => {
   const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
   await leader.daemon.ask('grove', 'param', 'set', 'greeting', 'first');
-  const flag = join(place.path, 'mended');
+  const flag = join(place.path, 'fixed');
   const definition = join(place.path, 'sign.yaml');
   const script = `echo "cannot hang the sign: $NEW_VALUE"; test -e ${flag}`;
   writeFileSync(

@@ -94,7 +94,7 @@ export interface Admission {
 
 type AdmissionResult = Result<Admission, Refusal>;
 
-type TokenVerdict = { readonly token: StoredToken } | { readonly reason: Refusal };
+type TokenResult = { readonly token: StoredToken } | { readonly reason: Refusal };
 
 export interface Machine {
   /** Proved by the handshake. */
@@ -295,7 +295,7 @@ export class EnrolmentDesk {
   }
 
   /** `label`: a member has the machine's key already. Keeps the id of a machine that may come. */
-  #judge(hash: string, machine: Machine): TokenVerdict | { readonly label: string } {
+  #judge(hash: string, machine: Machine): TokenResult | { readonly label: string } {
     const { fingerprint, machineId } = machine;
     const leading = this.#leading();
     if (!leading.ok) return leading;
@@ -308,7 +308,7 @@ export class EnrolmentDesk {
   }
 
   /** The token with which a machine that is no member may come. Notes a refusal. */
-  #judgeToken(hash: string, groveId: string, { fingerprint, host, from, isOlder }: Machine): TokenVerdict {
+  #judgeToken(hash: string, groveId: string, { fingerprint, host, from, isOlder }: Machine): TokenResult {
     const { now, wasRevoked } = this.#options;
     const known = this.#ends.tokens().find((one) => one.hash === hash);
     const token = known?.groveId === groveId ? known : undefined;

@@ -25,8 +25,8 @@ type Facts = { [Code in keyof Table]: Parameters<Table[Code]['words']> };
 export function problemOf<Code extends keyof Table>(code: Code, ...facts: Facts[Code]): Described<Code> {
   const wordsByCode: { [Each in keyof Table]: { words: (...facts: Facts[Each]) => Wording } } = problemTable;
   const { text, actions } = wordsByCode[code].words(...facts);
-  const { gravity, title } = problemTable[code];
-  return { code, message: text, gravity, title, actions };
+  const { gravity: severity, title } = problemTable[code];
+  return { code, message: text, gravity: severity, title, actions };
 }
 
 const entries: { readonly [code: string]: ProblemEntry } = problemTable;

@@ -511,9 +511,9 @@ export class SimulatedNode {
           return signature;
         },
         verify: (signature, message, key) => {
-          const verdict = signer.verify(signature, message, key);
+          const isValid = signer.verify(signature, message, key);
           reach('verifying');
-          return verdict;
+          return isValid;
         },
       },
       store: diskOf(this.store, {

@@ -71,7 +71,7 @@ function startTree() {
   send(brings('a', 'p5'), stores('p5'), says('b', 'p5', { push: 'hello' }));
   clock.advance(settlingMs);
   sent.splice(0);
-  return { clock, told: sent, send, trickle };
+  return { clock, sent, send, trickle };
 }
 
 /** A hello as its claim and wish, a payload as its hash, a close as its code. */
@@ -84,20 +84,20 @@ const wantsPayloads = 'hello p5 version';
 
 describe('the tree of a running node', () => {
   it('sends hellos, payloads and closes to their link', () => {
-    const { told: sent, send } = startTree();
+    const { sent, send } = startTree();
     send(says('b', 'p5'), brings('a', 'p6'), { type: 'link.surplus', fingerprint: 'b' });
     expect(sent).toEqual(['0 b: p6', `0 b: close ${closeCodes.ok}`]);
   });
 
   it('skips a link whose peer actor has stopped', () => {
-    const { told: sent, send } = startTree();
+    const { sent, send } = startTree();
     send(opens('c'), greets('c', 'p4'));
     expect(sent).toEqual([]);
   });
 
   // g[verify gossip.announcement]
   it('announces what is stored a moment later', () => {
-    const { clock, told: sent, send } = startTree();
+    const { clock, sent, send } = startTree();
     send(brings('a', 'p6'), stores('p6'));
     clock.advance(treeTimes.announceMin - 1);
     expect(sent).toEqual([]);
@@ -107,7 +107,7 @@ describe('the tree of a running node', () => {
 
   // g[verify gossip.ask-one] g[verify gossip.pull]
   it('grafts one announcer after the other for a missing payload, and leaves no timer behind', () => {
-    const { clock, told: sent, send } = startTree();
+    const { clock, sent, send } = startTree();
     send(says('b', 'p6'));
     clock.advance(treeTimes.search);
     // Another announcement does not prolong the patience with the one that was asked.
@@ -126,7 +126,7 @@ describe('the tree of a running node', () => {
     ['turns to the next announcer below the least rate', arrivalBytesPerSecondMin - 1, 2_000],
     ['turns to the next announcer when more arrives than a payload has', arrivalBytesMax / 4, 5_000],
   ])('%s', (_title, bytesPerSecond, turnsAfterMs) => {
-    const { clock, told: sent, send, trickle } = startTree();
+    const { clock, sent, send, trickle } = startTree();
     send(says('a', 'p6'), says('b', 'p6'));
     trickle('a', bytesPerSecond, 60);
     clock.advance(60_000);
@@ -135,7 +135,7 @@ describe('the tree of a running node', () => {
 
   // g[verify gossip.pull] g[verify gossip.one-copy]
   it('grafts no announcer while the eager link is in the middle of a line, and does when that line stalls', () => {
-    const { clock, told: sent, send, trickle } = startTree();
+    const { clock, sent, send, trickle } = startTree();
     send(says('b', 'p6'));
     trickle('a', 8_000, 20);
     expect(sent).toEqual([]);
@@ -145,7 +145,7 @@ describe('the tree of a running node', () => {
 
   // g[verify gossip.ask-one]
   it('grafts no link when the payload arrives before the search begins', () => {
-    const { clock, told: sent, send } = startTree();
+    const { clock, sent, send } = startTree();
     send(says('b', 'p6'));
     clock.advance(treeTimes.search - 1);
     send(brings('a', 'p6'));
@@ -164,7 +164,7 @@ describe('a payload that was refused', () => {
 
   // g[verify gossip.refused]
   it('is asked for again an hour after the last time it was refused', () => {
-    const { clock, told: sent, send } = startTree();
+    const { clock, sent, send } = startTree();
     send(refused(hour));
     clock.advance(hour / 2);
     send(refused(hour));
@@ -178,7 +178,7 @@ describe('a payload that was refused', () => {
 
   // g[verify gossip.refused]
   it('stays set aside when the hour is over for which it was refused in a grove left since', () => {
-    const { clock, told: sent, send } = startTree();
+    const { clock, sent, send } = startTree();
     send(refused(hour), { type: 'grove.left' }, refused(null));
     clock.advance(hour);
     send(says('b', 'p6'));

@@ -102,7 +102,7 @@ class Grove {
       this.#end(index, peer, false);
       this.#end(peer, index, false);
     }
-    loop.told.length = 0;
+    loop.sent.length = 0;
   }
 
   /** Linked peers receive the changed addresses only; a newly linked peer receives all addresses. */

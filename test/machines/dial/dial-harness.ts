@@ -182,7 +182,7 @@ export function startLoop(
   return {
     clock,
     network,
-    told: sent,
+    sent,
     context,
     state: () => loop().getSnapshot().value.members,
     children: () => Object.keys(loop().getSnapshot().children),

@@ -20,7 +20,7 @@ export interface Waiting {
   /** The operator accepts this payload with any number. */
   readonly wanted: boolean;
   /** The disk was full, and operators already received the event about this payload. */
-  readonly told: boolean;
+  readonly isReceiptReported: boolean;
 }
 
 const refusedMs = 3_600_000;
@@ -107,7 +107,7 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
   const stage = current?.stage ?? (memory.reads ? 'reading' : 'idle');
   switch (event.type) {
     case 'candidate': {
-      const waiting = { name: nameOf(event.message), parked: false, wanted: false, told: false };
+      const waiting = { name: nameOf(event.message), parked: false, wanted: false, isReceiptReported: false };
       return knows(expected, { queue: [...memory.queue, waiting] });
     }
     case 'standing.changed':
@@ -138,7 +138,7 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
       // The payload's receipt is reported at its first failure or when it is stored.
       const isReported = to(rows, 'parent').some(({ type }) => type === 'payload.received');
       demand(
-        !isReported || !(current.told || current.parked),
+        !isReported || !(current.isReceiptReported || current.parked),
         'operators hear once that a link brought a payload',
       );
       const says = [
@@ -146,10 +146,10 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
         ...(memory.degraded ? [] : ['degraded']),
         ...(current.wanted ? ['settled refused'] : []),
       ];
-      const sent = current.told || isReported;
+      const sent = current.isReceiptReported || isReported;
       const failed = knows(expected, {
         degraded: true,
-        current: { ...current, told: sent, stage: 'degraded' },
+        current: { ...current, isReceiptReported: sent, stage: 'degraded' },
       });
       return reportFork({ ...failed, says: [...expected.says, ...says] });
     }
@@ -169,10 +169,12 @@ function read(expected: Expectation, found: readonly string[]): Expectation {
   const { held, queue, wish } = expected.memory;
   const names = held === null ? [] : found;
   const isWanted = (name: string) => offerOf(name).seq === wish;
-  const wanted = names.filter(isWanted).map((name) => ({ name, parked: true, wanted: true, told: false }));
+  const wanted = names
+    .filter(isWanted)
+    .map((name) => ({ name, parked: true, wanted: true, isReceiptReported: false }));
   const others = names
     .filter((name) => !isWanted(name))
-    .map((name) => ({ name, parked: true, wanted: false, told: false }));
+    .map((name) => ({ name, parked: true, wanted: false, isReceiptReported: false }));
   const says = wish !== null && wanted.length === 0 ? ['settled refused'] : [];
   const known = knows(expected, { reads: false, wish: null, queue: [...wanted, ...queue, ...others] });
   return { ...known, says: [...expected.says, ...says] };
@@ -271,7 +273,7 @@ function stored(expected: Expectation, version: Version): Expectation {
   const settles = current.fork && version.seq === held?.seq && version.hash < held.hash;
   demand(rises || settles, 'the number in force rises, or a fork is settled with the smaller hash');
   const recovered = recover(expected);
-  const isNews = !current.parked && !current.told;
+  const isNews = !current.parked && !current.isReceiptReported;
   const reported = reportFork({
     ...recovered,
     says: [...recovered.says, `applied ${payloadOf(current)}${isNews ? ', brought by a link' : ''}`],
@@ -326,8 +328,8 @@ function retry(expected: Expectation): Expectation {
 function requeue(expected: Expectation): Expectation {
   const { current, queue } = expected.memory;
   if (current === null) return expected;
-  const { name, parked, wanted, told } = current;
-  return knows(expected, { current: null, queue: [...queue, { name, parked, wanted, told }] });
+  const { name, parked, wanted, isReceiptReported } = current;
+  return knows(expected, { current: null, queue: [...queue, { name, parked, wanted, isReceiptReported }] });
 }
 
 function recover(expected: Expectation): Expectation {

@@ -73,7 +73,7 @@ const limits = {
   roundsOfSearch: 10,
   roundsToCutOff: 30,
 };
-const allowed = { saved: 5, advance: 3, owed: 16, rounds: 240 };
+const allowed = { saved: 5, advance: 3, debt: 16, rounds: 240 };
 const linksOfMember = { enough: 6, most: 8 };
 const linksOfLeader = { enough: 24, most: 26 };
 const rests = { baseMs: 1_000, mostMs: 300_000, aloneMs: 30_000, silentMs: 86_400_000 };
@@ -454,7 +454,7 @@ function fails(expected: Expectation, peer: string): Expectation {
   if (known.links > 0)
     return goOn({ ...expected, memory: withPeer(memory, peer, { ...idle, trading: false }) });
   const failures = known.failures + 1;
-  const allowance = Math.max(memory.allowance - 1, -allowed.owed);
+  const allowance = Math.max(memory.allowance - 1, -allowed.debt);
   const rested = withPeer({ ...memory, allowance }, peer, { phase: 'resting', failures, trading: false });
   return goOn({ ...expected, memory: rested, rests: { ...expected.rests, [peer]: failures } });
 }

@@ -54,14 +54,14 @@ function site(appsCount: number, paramsCount: number, failingCount: number) {
 }
 
 const sites = fc.tuple(fc.nat(40), fc.nat(30), fc.nat(10)).map((counts) => site(...counts));
-const rooms = fc.integer({ min: 500, max: 1_430 });
+const sizeLimits = fc.integer({ min: 500, max: 1_430 });
 const reportOf = (own: OwnDetails, bytesMax: number) => ({ ...detailFields(own, bytesMax), seq: 9 });
 const withoutChunks = <Sent>(sent: Sent): Sent => JSON.parse(JSON.stringify(sent));
 
 // g[verify report.attachments]
 it('a report keeps its size, and with its attachments says everything', () => {
   fc.assert(
-    fc.property(sites, rooms, fc.boolean(), (own, bytesMax, isBrief) => {
+    fc.property(sites, sizeLimits, fc.boolean(), (own, bytesMax, isBrief) => {
       const fields = detailFields({ ...own, isBrief }, bytesMax);
       expect(JSON.stringify(fields).length).toBeLessThanOrEqual(bytesMax);
       const report = { ...fields, seq: 9 };
@@ -78,7 +78,7 @@ it('a report keeps its size, and with its attachments says everything', () => {
 // g[verify report.room]
 it('without its attachments a report calls no cut list whole', () => {
   fc.assert(
-    fc.property(sites, rooms, fc.boolean(), (own, bytesMax, isBrief) => {
+    fc.property(sites, sizeLimits, fc.boolean(), (own, bytesMax, isBrief) => {
       const report = withoutChunks(reportOf({ ...own, isBrief }, bytesMax));
       const { apps = [], cutCount = 0 } = listedAppsOf(report) ?? {};
       expect(apps.length + cutCount).toBe(own.listed.apps.length);
