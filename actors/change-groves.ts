@@ -1,5 +1,5 @@
 /**
- * One grove in place of another: joining a new one from a grove, and founding one anew when nobody can lead the old one.
+ * Replaces a node's grove: by joining another grove, or by founding a new grove when no node can lead the old one.
  * The old grove stays in the store until the first payload of the new one replaces it in one transaction.
  */
 import type { Found, JoinRequest } from '../machines/events.ts';
@@ -47,7 +47,7 @@ export function joinInstead(system: GroveSystem, request: JoinRequest, answer: A
 export interface FoundAgain {
   readonly requestId: string;
   readonly actor: RequestActor;
-  /** The version to go on from, by number or hash. Default: the last one that listed this node. */
+  /** The base version, by number or hash. Default: the last version that listed this node. */
   readonly from?: number | string | undefined;
   /** The lost leaders are members of the new grove. */
   readonly keepsLeader: boolean;

@@ -49,10 +49,7 @@ export function answeringAction<Params, Answer extends EventObject>(make: Make<(
   ): void => sendFrom(self, self, stepOf(system)(params));
 }
 
-/**
- * Like `answeringAction`, but the answer comes after the messages that the transition has sent before, and after what their
- * receivers send back at once.
- */
+/** Like `answeringAction`, but the answer is queued behind the transition's earlier messages and the synchronous replies to them. */
 export function lastAnsweringAction<
   Context extends MachineContext,
   Event extends EventObject,

@@ -3,7 +3,7 @@ import type { AnyActorRef, EventObject } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
 import type { Clock } from '../src/ports/index.ts';
 
-/** A timer that can be set again and again. `Inbox.timer` makes it. */
+/** A reusable timer, created by `Inbox.timer`. */
 export class Timer {
   readonly #clock: Clock;
   readonly #send: (handle: () => void) => void;

@@ -71,7 +71,7 @@ export function stopWithOrphans(actor: AnyActorRef): void {
  */
 let sending: { readonly sender: AnyActorRef; readonly event: EventObject } | null = null;
 
-/** Sends an event now. A receiver that has stopped or is being replaced gets nothing. */
+/** Sends an event synchronously. Drops the event if the receiver has stopped or is being replaced. */
 export function sendFrom<Event extends EventObject>(
   sender: AnyActorRef,
   receiver: AnyActorRef | undefined,

@@ -69,7 +69,7 @@ export interface TrialEnding {
 export interface StandingSuccession extends TermsPins {
   /** Fingerprints of the standbys in order of their rank. */
   readonly standby: readonly string[];
-  /** The member to which the grove is being handed over; null otherwise. */
+  /** The successor during a hand-over; null otherwise. */
   readonly next: string | null;
 }
 

@@ -9,7 +9,7 @@ export const chromiumPrograms = [
 ];
 
 /**
- * `probe` is a shell command that succeeds where the need is met. Without one, `name` is looked up on the PATH.
+ * `probe` is a shell command that succeeds if the program is installed. Without a probe, `name` is looked up on the PATH.
  *
  * @typedef {{ name: string, packages: string, probe?: string }} Need
  * @type {readonly Need[]}

@@ -25,7 +25,7 @@ import type { LiveApps } from './live-apps.ts';
 interface Findings {
   /** The most important first. */
   readonly troubles: readonly AppTrouble[];
-  /** An app that is well may be absent. */
+  /** May omit apps without trouble. */
   readonly statuses: ReadonlyMap<string, AppStatus>;
   readonly assigned: readonly Assignment[];
 }
@@ -119,8 +119,8 @@ function otherDigest(apps: CompleteAppStore, assignment: Assignment | undefined)
 
 // g[impl report.reason]
 /**
- * Why an app of this node is in trouble, for the leader: always in Grove's own words, and with `tell_leader` also in a command's.
- * Null when the trouble itself says all that Grove knows.
+ * The reason for an app's trouble, for the leader: Grove's own message, and with `tell_leader` also the command's output. Null when
+ * the reason would add no detail to the trouble.
  */
 function reasonOf(
   apps: CompleteAppStore,

@@ -38,7 +38,7 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   const awaited = new Set(
     assigned.flatMap((one) => (isAwaited(one) || isMoveDue(one, live.tried) ? [one.app] : [])),
   );
-  // What does not suit the present definition may suit the one that is about to replace it.
+  // Skip apps whose definition is about to be replaced: a value that misfits now may fit the new definition.
   const ofPresent = (mappings: readonly MappingRow[]) =>
     paramsByApp(mappings.filter(({ app }) => !awaited.has(app)));
 
@@ -68,7 +68,7 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
     });
   for (const [app, window] of live.windows ?? []) {
     const row = window.wait === null ? null : apps.app(app);
-    // A wait for a retry or a restart must not end before its run has.
+    // An app with a requested run is not reported as waiting for its window: `--wait` of a retry or restart would end before the run.
     const isAsked =
       row !== null && (row.isRetryDue || row.isRestartDue || (row.owed === 'run' && row.lastError === null));
     if (row !== null) mark(app, lastingFailure(row));
@@ -84,7 +84,7 @@ function lastingFailure(row: AppRow): AppSigns {
   if (row.lastError === null || putBackIn(row.phase) !== null) return {};
   const isSound =
     isFirstRollback(row.phase) || (row.phase.is === 'settled' && hasGoodStateInPlace(row, row.phase));
-  // A change that the grove took back has not failed.
+  // A rollback that the grove requested is not a failure of the app.
   if (isSound) return row.failedStep === 'undo' ? { failure: undefined } : {};
   const { failure } = storedSigns(row, undefined);
   return {
@@ -167,7 +167,7 @@ export function failedApps(
 }
 
 // g[impl report.undone]
-/** Only for a change that is tried again after a back-off. Each try is two operations, a change and its undo. */
+/** The number of tries of a change that is retried after a back-off. Each try is two operations, a change and its undo. */
 function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
   if (row === null) return {};
   const { phase, hasGoodValues } = row;
@@ -188,7 +188,7 @@ function undeliveredParams(apps: CompleteAppStore, app: string): Pick<AppTrouble
   return named.length === 0 ? {} : { params: named };
 }
 
-/** The params for a trouble. A signed definition that has not worked yet comes first. */
+/** The params that a trouble names. The param of a signed definition comes first, until that definition has run successfully. */
 function withDefinition(apps: CompleteAppStore, app: string, params: readonly string[]): readonly string[] {
   const row = apps.assignments.of(app)?.is === 'taken' ? apps.app(app) : null;
   const isUndelivered =

@@ -45,7 +45,7 @@ export const withoutApps: AppsSummary = {
   takesSeconds: 0,
 };
 
-/** For a program that passes only a store, as in 0.2.0. Its summary has no list of apps, and so says nothing about health. */
+/** For a program that passes only a store, as in 0.2.0. Its summary has no list of apps, and so no health. */
 const storeOnly: LiveApps = {
   seq: 0,
   refusedFiles: [],
@@ -94,7 +94,7 @@ export function reportedApps(
   return {
     apps: { followed, waiting: waiting.length, failing: failing.length },
     problems: unique([...setAside, ...named.flatMap(({ problem }) => problem ?? [])]),
-    // Every failure needs its cause. Of apps that only wait, the first few say enough.
+    // Report the trouble of every failing app. Waiting apps are listed only among the first `troublesMax`.
     troubles: troubles
       .filter(({ app }, index) => index < troublesMax || failing.includes(app))
       .slice(0, attachedTroublesMax),
@@ -109,7 +109,7 @@ export function reportedApps(
   };
 }
 
-/** Every way in which an app fails. Of another app: a file that differs, and why it waits, unless it only takes new values. */
+/** The troubles to report. For a failing app: all failures. Otherwise: drifted files, and the reason for a wait other than `changing`. */
 function namedTroubles({ count, troubles }: AppStatus): readonly StatusTrouble[] {
   if (count === 'failing') return troubles.filter((one) => one.count === 'failing');
   const wait = troubles.find((one) => one.count === 'waiting');

@@ -202,8 +202,8 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
 }
 
 /**
- * Without a stamp, the comparison reads the content instead of trusting size and times. `earlierSecrets`: those of the
- * definition in force, which a new one may drop while the file still has them.
+ * Without a stamp, the comparison reads the content instead of trusting size and times. `earlierSecrets`: the secrets of the
+ * definition in force, which a new definition may drop while the file still contains them.
  */
 async function compare(
   ports: NodePorts,

@@ -84,7 +84,7 @@ export class AppWindows {
       if (known !== undefined) store.keepNotes({ windowWaits: others });
       return;
     }
-    // A clock that is behind must not make the wait old, and one that was ahead must not keep it young.
+    // Clamp the start of the wait: a clock that is behind would make it overdue too early, and one that was ahead too late.
     const nowMs = Math.max(clock.now(), this.#publishedMs());
     const sinceMs = Math.min(known?.sinceMs ?? nowMs, nowMs);
     if (known?.param !== param || known.sinceMs !== sinceMs)

@@ -14,7 +14,7 @@ export function assignmentOf(apps: CompleteAppStore, { definition }: AppRow): As
   return definition.signed === undefined ? null : apps.assignments.of(definition.name);
 }
 
-/** The app has yet to take another definition, or to end. */
+/** Whether a new definition or the app's withdrawal is pending. */
 export function isAwaited(assignment: Assignment | null | undefined): boolean {
   return assignment?.is === 'offered' || assignment?.is === 'accepted' || assignment?.is === 'withdrawn';
 }

@@ -64,7 +64,7 @@ import { behindGate, type ChangeWindow, noteWindow, spreadMsMax, windowOf } from
 
 type NoEvent = { type: string };
 type Removed = Extract<RemoveDone, { type: 'app.removed' }>;
-/** A step that has yet to be stored. `stored` gets the id of its operation. */
+/** A write that is proposed to the app's actor. `stored` is called after the commit, with the id of the operation. */
 type Proposal = { readonly write: AppWrite; readonly stored: (id: number | null) => ChangeDone };
 
 type ChangeNeeds = Needs<
@@ -167,7 +167,7 @@ interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   readonly wanted: HeldApp;
   readonly request: KeptAsk | undefined;
   readonly decision: Decision;
-  /** Those of the brake, and then those of the decision. */
+  /** The events of `applyBrake` (hold, resume, cancel), followed by the events of the decision. */
   readonly events: readonly PhaseEvent[];
   /** Empty when the decision takes no values. */
   readonly plan: AppPlan;

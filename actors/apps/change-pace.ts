@@ -1,6 +1,6 @@
 /**
- * When the apps of a node may change: after their rest and their share of the spread, and some of them one at a time.
- * Nothing here is stored, so after a start every wait and every probation has its whole time again.
+ * Paces the changes of a node's apps: by `rest`, by `spread`, and for some apps one at a time. The state is in memory only, so a
+ * restart of the node restarts every wait and probation.
  */
 import type { TimedPhase } from '../../machines/apps/app-events.ts';
 import {
@@ -132,7 +132,10 @@ export class ChangePace {
     turn?.release();
   }
 
-  /** Call it only while no command runs. Starts or ends the app's probation clock and turn to match. `target` is the definition that is being put in force. */
+  /**
+   * Starts or ends the app's probation clock and its turn to change, to match its phase. Call it only while no command runs.
+   * `target` is the definition being applied.
+   */
   timedPhaseOf(
     app: Pick<AppFacts, 'definition' | 'phase' | 'hold' | 'attempts'>,
     target = app.definition,
@@ -141,7 +144,7 @@ export class ChangePace {
     const { definition, phase, hold, attempts } = app;
     const notes = this.of(definition.name);
     const isFirstUndo = isFirstRollback(phase);
-    // An undo keeps the turn until its steps have run once: what follows may go on failing, and must not keep other apps from changing.
+    // An undo releases the turn after its steps have run once: its retries may fail for ever, and must not block other apps.
     const isRetried = phase.is === 'probation' && phase.isRepair && attempts > 1;
     if (phase.is === 'probation' && hold === null && !isRetried) this.takeTurn(definition, () => {});
     else if (!isFirstUndo || phase.steps !== undefined) this.endTurn(definition.name);
@@ -181,7 +184,7 @@ function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number
 }
 
 // g[impl change.probation]
-/** Notes how a probe has ended. Returns the pause before the next one; null when the probes have passed for long enough. */
+/** Records a probe's result. Returns the pause before the next probe, or null once the probes have passed for `confirm.for_ms`. */
 export function noteProbe(
   probation: ProbationNotes,
   confirm: AppConfirm | null,
@@ -207,7 +210,7 @@ function extraProbationMs(withinMs: number, attempts: number): number {
 /** The wall clock may be set meanwhile, so a long hold is looked at again after this time. */
 const holdLookMs = 60 * 60_000;
 
-/** Null for a hold without an end; 0 when it is over. */
+/** The remaining time of a hold, capped at `holdLookMs`. Null for an indefinite hold, and 0 for an expired one. */
 export function holdLeftMs({ until }: AppHold, nowMs: number): number | null {
   return until === null ? null : Math.min(holdLookMs, Math.max(0, (parseTimestamp(until) ?? 0) - nowMs));
 }

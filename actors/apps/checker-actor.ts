@@ -51,7 +51,7 @@ export type HealthNeeds = Needs<
   readonly reporter: Pick<Reporter, 'ownTrial' | 'heldSeq'>;
 };
 
-/** After a start all checks of a node are due together, so only this many begin at once. */
+/** Limit on concurrent health checks: after a start, the checks of all apps are due together. */
 const checksAtOnceMax = 8;
 
 export function checkerActor(needs: HealthNeeds) {
@@ -86,7 +86,7 @@ export class Checker {
   readonly #needs: HealthNeeds;
   readonly #shared: Shared;
   readonly #own: Own;
-  /** The definition and values that the running probe is about. */
+  /** Identifies the definition and values that the running probe checks. */
   #stamp = '';
   #running: Run | null = null;
   /** When the last check ended, by the monotonic clock; null when the next one is due at once. */
@@ -183,7 +183,7 @@ export class Checker {
     return Math.max(0, Math.ceil(leftMs));
   }
 
-  /** The state that the next check is about. Null when there is none. */
+  /** Reads the definition and values for the next check, and records their stamp. Null when the app has no state to check. */
   #subject() {
     const row = this.#needs.ports.store.apps.app(this.#own.app);
     const state = row && checkedState(this.#needs, row);
@@ -349,7 +349,10 @@ export class Checker {
   }
 }
 
-/** The leader of a trial hears of each failed check, of the first passed one after it, and of the answer to its question. */
+/**
+ * Whether to report to a trial's leader: a new verdict, the first pass under a version, or, unless the app is unhealthy, a failed
+ * check and the check after it.
+ */
 function isTrialNews(before: HealthRecord, after: HealthRecord): boolean {
   if (after.verdict !== before.verdict || after.passedSeq !== before.passedSeq) return true;
   return after.verdict !== 'unhealthy' && [before, after].some(({ checks }) => checks.at(-1) === false);

@@ -74,7 +74,7 @@ export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links
         );
       }
 
-      /** For a step that ends at this node. */
+      /** Handles a message whose destination is this node. */
       function take(message: DiagnosisMessage): void {
         const reply = (step: DiagnosisMessage['step'], body: string) =>
           send(signDiagnosis(message, step, body, signer));
@@ -111,7 +111,7 @@ export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links
         });
       }
 
-      /** The node before or after this one, in the direction of the step. */
+      /** The previous or next hop on the message's route. */
       function neighbourOf(message: DiagnosisMessage, offset: -1 | 1): string | undefined {
         const path = pathOfStep(message);
         return path[path.indexOf(signer.fingerprint) + offset];

@@ -1,8 +1,8 @@
 /**
  * Which app a file belongs to.
  *
- * The signed apps of a member take a version one by one, each in its own time. Judged by the definitions that they have now, a
- * file could never move from one app to another in one version. So a signed app owns the files of the definition that it is to run.
+ * The signed apps of a member apply a version independently. If ownership followed their current definitions, a
+ * file could never move from one app to another in one version. So a signed app owns the files of its assigned definition.
  */
 import { type AppDefinition, isRollingBack, resumed, undoneIn } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppTask, Assignment, CompleteAppStore } from '../../src/ports/index.ts';

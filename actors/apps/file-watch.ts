@@ -107,7 +107,7 @@ export class FileWatch {
     this.#unwatch = () => {};
   }
 
-  /** A new app: starts watching its files. They are written with its first values or at the next comparison. */
+  /** Starts watching the files of a new app. They are rendered with the app's first values, or at the next comparison. */
   added(): void {
     this.#shared = null;
     this.#arm();

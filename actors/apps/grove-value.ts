@@ -50,7 +50,7 @@ export function unreadableSecrets(ports: Pick<NodePorts, 'signer'>, payload: Pay
   const opened = openedBy(ports.signer);
   const isReadable = (secret: SealedValue) => {
     const key = wrappedFor(payload, secret, ports.signer.fingerprint);
-    // Opening the secrets of 2,000 sites takes seconds. A leader that came without them has no key there.
+    // Decrypting the secrets of 2,000 sites takes seconds, so a member's own secret counts as readable if it has a wrapped key for this node.
     if (key === null || isFingerprint(secret.on ?? '')) return key !== null;
     if (opened.get(secret) !== key && secretText(ports, payload, secret) !== null) opened.set(secret, key);
     return opened.get(secret) === key;
@@ -102,7 +102,7 @@ export function awaitedSecrets(
   const { apps } = parts.ports.store;
   return [...mappings, ...(plan.map === null ? [] : [plan.map])].flatMap(({ appParam, groveParam }) => {
     if (!definition.params.some(({ name, secret }) => secret && name === appParam)) return [];
-    // Only a value that the app could not take is opened once more.
+    // Decrypt a secret again only if its mapping is marked as a misfit.
     const taken = [...plan.progress, ...apps.mappingsOf(definition.name)].find(
       (one) => one.appParam === appParam,
     );

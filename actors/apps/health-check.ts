@@ -31,7 +31,7 @@ export function checkedConfirm(row: AppFacts): AppConfirm | null {
   return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;
 }
 
-/** The definition, values and secrets that are in force. Null for an app that has yet to run, and for one whose first change is undone. */
+/** The applied definition, values and secrets. Null before the app's first run, and after the undo of its first change. */
 export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): CheckedState | null {
   const { definition, hasGoodValues } = row;
   const phase = resumed(row.phase);
@@ -57,7 +57,7 @@ export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): Che
   };
 }
 
-/** Why a probation has failed in which no probe did. */
+/** The failure of a probation that timed out without a failed probe. */
 export function lateFailure(row: AppFacts): AppFailure {
   const within = durationText(checkedConfirm(row)?.within_ms ?? 0);
   return {

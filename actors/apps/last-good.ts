@@ -81,7 +81,7 @@ export function isLastGood(
   row: AppRow,
   { definition, values, owed: pendingRun }: HeldApp,
 ): boolean {
-  // Without a copy, as in a database of 0.2.0, the definition before the new one is unknown.
+  // A database of 0.2.0 has no last good copy, so the previous definition is unknown.
   if (pendingRun === 'template' || (pendingRun === 'definition' && row.lastGood === null)) return false;
   const good = lastGoodOf(needs, row);
   return (

@@ -24,7 +24,7 @@ type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
 /** The state of the reports, which knows the linked peers and the leader. Absent while its actor is replaced. */
 type Neighbours = Pick<RelayState, 'standing' | 'links'> | undefined;
-/** How a request for a connection to this node ended. `unreached`: a peer tried and failed, and none succeeded. */
+/** The result of asking peers to dial this node. `unreached`: at least one peer tried, and all failed. */
 type DialBack = 'reached' | 'unreached' | 'unanswered';
 
 const placesMax = 12;
@@ -51,8 +51,8 @@ export class LinkProbes {
   }
 
   /**
-   * Finds which new connections can be made before a change. `inherited` is the target of an earlier, unconfirmed change, and
-   * must still pass.
+   * Finds the connections that work before a change, as the baseline for its probes. `inherited` is the target of an earlier,
+   * unconfirmed change, and must still pass.
    */
   findTarget(
     asker: AnyActorRef,
@@ -114,8 +114,8 @@ export class LinkProbes {
   }
 
   /**
-   * Whether a change can be tried again whose probe also failed after its undo. For inbound connections any answer will do: the only
-   * member that could dial this node may be gone for good, and the next try then does without them.
+   * Whether to retry a change whose link probe also failed after the undo. Inbound, any answer from a peer suffices: the only
+   * member that could dial this node may be gone permanently, and the retry then needs no inbound connection.
    */
   canProbeAgain(
     asker: AnyActorRef,
@@ -136,7 +136,7 @@ export class LinkProbes {
     this.#asked.get(id)?.(linkId, isReached);
   }
 
-  /** One new connection, for a peer that asked for it. */
+  /** Dials back a peer that requested an inbound probe. */
   dial(place: Place, done: (isReached: boolean) => void, inbox: Inbox = unsupervisedInbox()): void {
     this.#reach(inbox, [place], (reached) => done(reached !== null));
   }
@@ -173,7 +173,7 @@ export class LinkProbes {
     return (near?.links ?? []).flatMap(({ linkId }) => this.#links.get(linkId) ?? []);
   }
 
-  /** Probes the first place, and all others when that one fails or is slow. Answers with the quickest that was reached. */
+  /** Probes the first address, and the rest if that probe fails or is slow. Answers with the first address reached. */
   #reach(inbox: Inbox, places: readonly Place[], done: (place: Place | null) => void): Cancel {
     const { transport, clock } = this.#ports;
     const timer = inbox.timer(clock, 'dials.due');

@@ -27,7 +27,7 @@ export interface LiveApps {
   readonly restartsBegun?: GroveNotes['restartsBegun'];
   /** By the wall clock. */
   readonly nowMs: number;
-  /** The params that this member took after the version `seq` and before a time of the wall clock, and that it has kept since. */
+  /** The params that changed on this member after version `seq` and before the wall-clock time `untilMs`, and are unchanged since. */
   takenBetween(seq: number, untilMs: number): readonly string[];
   seal(app: string, reason: AppReason): string | null;
 }

@@ -63,9 +63,9 @@ export function offerDefinitionsActor({
     };
 
     const isVerified = ({ app, value }: AssignedText) => verified.get(app)?.signed?.value === value;
-    /** The apps that this pass over the assignments has yet to look at. */
+    /** The apps that remain in the current pass over the assignments. */
     let unseen: string[] = [];
-    /** A round ends only after a pass that finds nothing, so it also covers the payloads that arrive during it. */
+    /** The next assignment to verify. A round ends only after a full pass finds none due, so it covers payloads that arrive meanwhile. */
     const nextDue = (tried: readonly string[]): AssignedText | undefined => {
       const isDue = (one: OpenAssignment) =>
         !isVerified(one) && (one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app));

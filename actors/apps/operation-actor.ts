@@ -51,7 +51,7 @@ type RunNeeds = Needs<
 /** Operations that run at once on this node; more wait for their turn. */
 export const operationsAtOnceMax = 32;
 
-/** How long the node's own stop may follow the end of a command that a shutdown has ended. */
+/** A shutdown may terminate a command before it stops the node. So the result of a terminated command waits this long for the node's stop. */
 const ownStopWithinMs = 5_000;
 /** The exit code of a shell whose child SIGTERM has ended. */
 const terminatedExitCode = 143;
@@ -337,7 +337,7 @@ function beginOperation(
   };
 }
 
-/** Nothing of the operation is left to do after its command. */
+/** Whether the command is the last step of the operation. */
 function endsWithCommand(
   needs: RunNeeds,
   row: AppRow,

@@ -8,7 +8,7 @@ import type { Needs } from '../node-resources.ts';
 import { peersAskedMax } from './link-probes.ts';
 import { Slots } from './slots.ts';
 
-/** Connections that this node makes for its peers at once. Each link has at most one request here. */
+/** Limit on concurrent dial-backs for peers. Each link has at most one pending. */
 const dialBacksAtOnceMax = 16;
 
 // g[impl message.probe]
@@ -17,7 +17,7 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
     const dialBackSlots = new Slots(dialBacksAtOnceMax);
     /** By link id: the requests that wait for the result of the running probe. */
     const unanswered = new Map<string, number[]>();
-    /** A peer is only ever dialled at the address of its own link, so it cannot have this node dial others. */
+    /** Dials only the remote address of the requesting link, so that a peer cannot direct this node at third parties. */
     const dialBack = (link: Link) => {
       const answer = (reached: boolean): void => {
         for (const id of unanswered.get(link.id) ?? [])

@@ -1,4 +1,4 @@
-/** Tells the app how an operation ended, and what follows from it: done, retried, on probation, or to be undone. */
+/** Reports an operation's result to the app's actor, with the consequence: done, retry, probation or undo. */
 
 import type { RecordDone, RunInput } from '../../machines/apps/worker-context.ts';
 import type { WorldChanged } from '../../machines/events.ts';

@@ -37,7 +37,7 @@ type Handled = {
   readonly seed?: AppSeed;
   /** The app whose files should be written now, without waiting for a value. */
   readonly look?: string;
-  /** The app may have been waiting for the param that it no longer follows. */
+  /** Wake the app: it may be waiting for a value of the param that it has stopped following. */
   readonly wakes?: boolean;
 };
 

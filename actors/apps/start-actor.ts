@@ -26,7 +26,7 @@ export function recordStartActor({
       log.warn('the start of an app could not be stored', { app, detail });
       sendBack({ type: 'record.failed', detail } satisfies RecordDone);
     };
-    /** `then` gets the app after the step. */
+    /** Stores the phase change, if any, and calls `then` with the updated row. */
     const take = (row: AppRow, next: PhaseChange | null, then: (row: AppRow) => void) =>
       next === null
         ? then(row)

@@ -21,10 +21,10 @@ export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: Begun
 
 // g[impl change.spread]
 /**
- * Whether the newest waiting version only takes back values that the app has, as `undo` and `revert` do.
+ * Whether the newest waiting version only rolls the app's values back, as `undo` and `revert` do.
  *
- * A payload does not say that it is an undo, so the member compares values. A flag that an operator turns on and later off looks
- * like an undo, but must not restart a whole fleet at once. So a change counts as taken back only within twice the app's
+ * A payload has no mark for an undo, so the member compares values. A flag that an operator turns on and later off looks
+ * like an undo, but must not restart a whole fleet at once. So a change counts as a rollback only within twice the app's
  * `spread`.
  */
 export function takesChangeBack(
@@ -58,7 +58,7 @@ export function takesDefinitionBack(
   { name, signed, spread_ms = 0 }: AppDefinition,
 ): boolean {
   const later: { readonly hasDefinition: boolean; readonly atMs: number }[] = [];
-  // One version at a time, and only the recent ones: each may have megabytes.
+  // Read the history lazily and stop early: each version may have megabytes.
   for (const row of storedVersions(ports.store)) {
     const payload = payloadView(row.signed.payload);
     const hasDefinition = untriedText(ports, payload, paramOfApp(name)) === signed?.value;

@@ -31,7 +31,8 @@ export function windowOf(
   const state = parts.windows.stateOf(param);
   // A hold may end at any hour, so a held app takes no values either.
   if (state.is === 'open' && row.hold === null) return { param, state, gate: null };
-  // An app may have run with its defaults before its machine joined the grove. A healed node has no history either, but is not new.
+  // The first values from the grove skip the window, even if the app ran with its defaults before the join. A healed node also
+  // lacks a history, but its values are not the first, so it waits.
   if (
     parts.ports.store.notes().healing == null &&
     !trigger.bringsDefinition &&

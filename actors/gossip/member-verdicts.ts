@@ -34,7 +34,7 @@ export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | nul
   const snapshot = node.supervisor.getSnapshot();
   const verdicts = judgeMembers(node, clock, bookOf(snapshot));
   if (verdicts === null) return null;
-  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
+  // A stopping node closes its links, so its members seem to have been off before the publish. That must not complete a rollout.
   return snapshot.matches('stopping') || snapshot.status === 'done'
     ? { ...verdicts, isThrough: false }
     : verdicts;

@@ -167,7 +167,10 @@ function relayEventOf(
   return event.type === 'relay.due' ? { type: event.type, holdings: noticesOf(system).tree?.links } : event;
 }
 
-/** The known reports that gain params when this node begins to lead. A site that is off sends no new one. */
+/**
+ * After a change of leader, derives the params of the known reports again, because an offline site sends no new report. Returns the
+ * changed reports.
+ */
 function derivedForNewLeader(
   event: RelayEvent,
   relay: RelayState,

@@ -91,8 +91,8 @@ export function verifyReports({
 }
 
 /**
- * Members hand all reports that they know to a new leader. A report from before its term is no sign of life, and only the
- * author's clock says how old it is.
+ * Backdates a report from before the leader's term by its author's clock. Members forward all known reports to a new leader, so the
+ * arrival of such a report is no sign of life.
  */
 function dateIfOld(
   { seq, at }: Report,

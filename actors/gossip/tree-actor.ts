@@ -91,7 +91,7 @@ function carryOut(output: Output, state: TreeState, { self, system, timers }: Re
     // g[impl gossip.refused]
     case 'time-refusal': {
       const { hash, forMs } = output.refused;
-      // A payload that is parked may have the timer of an earlier refusal, from a grove that was left since.
+      // A parked payload may still have a refusal timer from the node's previous grove.
       if (forMs === null) timers.clear(`refusal.${hash}`);
       else timers.set<ToTree>(`refusal.${hash}`, { type: 'refusal.forgotten', hash }, forMs);
     }

@@ -7,7 +7,7 @@ import type { EnrolmentMessage } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { LinkTable } from './link-table.ts';
 
-/** Stands for the desk among the actors, so that its messages have a sender and a receiver like all others. */
+/** Represents the enrolment desk in the actor system, so that its messages have a sender and a receiver. */
 export function enrolmentsActor({
   enrolments,
   links,

@@ -1,4 +1,4 @@
-/** Both ends of an introduction, in which a member shows its version to a node that does not know its key. */
+/** Client and server of an introduction, in which a member sends its version to a node that does not know the member's key. */
 import type { AnyActorRef } from 'xstate';
 import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
 import { applierName, sendFrom } from '../../machines/index.ts';

@@ -124,7 +124,7 @@ export function wireActor(needs: WireNeeds) {
         const { base, baseSeq = 0 } = wanted;
         const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
         const line = patch ?? payload.line;
-        // After an outage all members catch up at once, so a long patch of an older payload waits like a whole one.
+        // After an outage all members catch up together, so a long patch from an older base needs a send slot like a whole payload.
         const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
         const size = { bytes: line.length, isWhole: patch === null || isLongCatchUp };
         if (mayWait && !slots.ask(link.id, size, inbox.callback('slot.freed', sendHeld))) {
@@ -142,7 +142,7 @@ export function wireActor(needs: WireNeeds) {
       };
       // g[impl gossip.one-queued]
       const sendOrHold = (wanted: SendVersion) => {
-        // The peer never gets a payload that is replaced here, so the next one is a patch of the same base.
+        // The peer never receives a held payload that is superseded, so the newer payload keeps the held one's patch base.
         if (held !== null && wanted.base === held.hash)
           held = { ...held, seq: wanted.seq, hash: wanted.hash };
         else if (held !== null || link.waitingBytes > 0) held = wanted;
@@ -205,7 +205,7 @@ export function wireActor(needs: WireNeeds) {
       });
 
       const write = (event: PeerToWire) => {
-        // The tree and the reports hear of a close only when the link has ended.
+        // Drop writes to a closing link: the tree and reports actors keep sending until the link has ended.
         if (isClosing) return;
         // g[impl removal.sent-nothing-else]
         // Send no addresses to a removed peer. Its hello may have let a waiting leader publish the removal after this message was queued.

@@ -18,8 +18,8 @@ export interface CarriedGrove {
 }
 
 /**
- * Changes nothing. Call it while the node is in the old grove: the keys of members are forgotten with it. A refusal means that
- * the new grove could not be founded.
+ * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove, which deletes the
+ * members' keys. A refusal means that the new grove cannot be founded.
  */
 export function carryGrove(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,

@@ -23,7 +23,7 @@ type Guarded = Pick<PublishRequest, 'change' | 'isToldRemoved'>;
 
 export interface GuardedDraft {
   readonly objections: Objections;
-  /** To be stored with the draft if it is published: they begin or end a roll call. */
+  /** Notes that begin or end a roll call. They are stored only if the draft is published. */
   readonly notes: GroveNotes;
 }
 
@@ -67,7 +67,7 @@ function refuseRaise({ reportOf }: GuardNeeds, before: Payload, drafted: Payload
   if (capacityOf(drafted) <= capacityOf(before)) return null;
   const others = before.members.filter(({ fp }) => fp !== before.leader_fp);
   const older = others.filter(({ fp }) => lacksCapacity(reportOf(fp)?.report));
-  // Since the first raise, no older program has been let in.
+  // Members without a report block only the first raise: a grove with a raised capacity admits no older release.
   const unheard = before.capacity === undefined ? others.filter(({ fp }) => reportOf(fp) === undefined) : [];
   if (older.length + unheard.length === 0) return null;
   const named = (what: string, members: readonly Member[]) =>

@@ -47,7 +47,7 @@ export function storageCodes(
   return [
     ...(disk === null ? [] : [`disk-${disk}`]),
     ...(access === 'denied' ? ['store-denied'] : []),
-    // Also beside `store-denied`, which a leader of 0.4.0 does not know.
+    // Sent with `store-denied` too, because a leader of 0.4.0 does not recognise that code.
     ...(access === undefined ? [] : ['store-unreadable']),
     ...(damage === null ? [] : ['store-damaged']),
     ...(unrecorded === undefined ? [] : ['record-unwritable']),

@@ -23,7 +23,7 @@ export function lastListing(store: GroveStore, fingerprint: string): LastListing
   return null;
 }
 
-/** The version that a recovery or a new grove goes on from: the one that `from` names, or else the last listing. */
+/** The base version of a recovery or a new grove: `from`, or by default the last version that listed this node. */
 export function trustedVersion(
   store: GroveStore,
   fingerprint: string,

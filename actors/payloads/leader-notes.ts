@@ -52,7 +52,7 @@ export function keyPlaceInHistory(store: CompleteStore, held: Payload): Recovery
   return hasUsedRecoveryKey(held) ? 'out' : placeOfNewKey(...keyInHistory(store, held));
 }
 
-/** The last payload without the recovery key and the first one with it. Earlier releases noted nothing when the key was made. */
+/** The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so the history is searched. */
 function keyInHistory(store: CompleteStore, held: Payload): readonly [Payload | null, Payload] {
   let oldest = held;
   for (const { signed } of storedVersions(store)) {

@@ -7,7 +7,7 @@ import type { NodePorts } from '../grove-ports.ts';
 
 export interface OwnRetries {
   readonly retries: readonly Retry[];
-  /** The apps that have to be tried again. */
+  /** The apps to retry. */
   readonly apps: readonly string[];
   readonly restartedApps: readonly string[];
   readonly notes: GroveNotes;
@@ -16,7 +16,7 @@ export interface OwnRetries {
 const rememberedMax = 4 * retriesMax;
 
 // g[impl retry.once]
-/** Null without a new request for this node. Requests from before a node joined are not for it. */
+/** The new retry and restart requests that address this node, or null. Requests from before the node joined are ignored. */
 export function ownRetries(
   { store, signer: { fingerprint } }: Pick<NodePorts, 'store' | 'signer'>,
   previous: Payload | null,
@@ -58,7 +58,10 @@ export function ownRetries(
 }
 
 // g[impl restart.once]
-/** A needless retry runs nothing, but a needless restart interrupts a service. So it has to be ruled out also where the note of taken requests is lost. */
+/**
+ * Whether a restart request is new to this node, even if `retriesTaken` was lost. A repeated retry is harmless, but a repeated
+ * restart interrupts a service.
+ */
 function isNewRestart(
   request: Retry,
   { wayBack: rejoinRoute, restoredAt }: GroveNotes,

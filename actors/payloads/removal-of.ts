@@ -6,8 +6,8 @@ import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl removal.sent-nothing-else]
 /**
- * `seq`: the first payload of this node that did not list the member. If this node missed the version before it, the
- * removal may be older, and the payload may have later values: then there is nothing to send.
+ * The version that removed a member, to send as proof. `seq` is the first stored payload without the member. Null if this node
+ * missed the preceding version: the removal may then be older, and the payload could leak later values.
  */
 export function removalOf(
   { store }: Pick<NodePorts, 'store'>,

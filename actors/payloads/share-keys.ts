@@ -37,7 +37,7 @@ export function shareKeys(parts: SharingParts): { close(): void } {
   }
 
   function look(): void {
-    // Set first, so that a look that throws is repeated.
+    // Arm the retry timer first, in case the code below throws.
     timer.set(retryMs, look);
     const lacking = lackingKeys();
     const isAnyHeard = parts.store.reports().some(({ report }) => lacking.has(fingerprintOfKey(report.key)));

@@ -147,10 +147,13 @@ function actorsOnRecord(
     };
   }
 
-  /** Stores what the run takes away from an app that comes back. Returns the function that starts the run. */
+  /**
+   * Resets the app's stored phase, and for a `prepare` its prepared mark, which the run invalidates. Returns the function that
+   * starts the run.
+   */
   function beforeRun(run: AppRunKind): (handler: ChangeHandler) => RunningTask {
     const row = store.apps.app(name);
-    // A probation that went on would take the last good files for those of the change.
+    // End the probation: it would check the restored files, and confirm the undone change.
     if (row !== null)
       storeApp(store.apps, {
         row,
@@ -263,7 +266,7 @@ function actorsOnRecord(
   };
 }
 
-/** The app as the rules see it: its last good definition is its only one. */
+/** Builds `AppFacts` from the node's record, with the last good definition as the current definition. */
 function factsOf(
   { apps }: CompleteStore,
   app: RecordedApp,
@@ -289,7 +292,7 @@ function failureOf({ failure, exitCode }: ChangeOutcome) {
   return failure && { ...failure, exitCode };
 }
 
-/** Null unless the record has them all. The undo then takes the files of the journal. */
+/** The app's last good values. Null if the record lacks any of them; the undo then restores the files from the journal. */
 function goodValues(
   { ports }: UndoNeeds,
   app: RecordedApp,

@@ -135,7 +135,7 @@ function founderOf(store: GroveStore, current: Payload): string | null {
   return null;
 }
 
-/** The payloads that this process published one after the other, up to the one with this hash. */
+/** An unbroken sequence of payloads that this process published, from `fromSeq` to `hash`. */
 export interface OwnRun {
   readonly fromSeq: number;
   readonly hash: string;

@@ -29,7 +29,7 @@ type ReplacedNeeds = Needs<'shelf' | 'links' | 'work' | 'log', 'store' | 'clock'
 
 /** A claim waits this long, so that its lines do not compete with the payload that caused it. */
 const firstWaitMs = 2_000;
-/** The sender of the newer payload gets this long to say that it held the replaced one. */
+/** Time-out for the sender of the newer payload to confirm that it held the replaced payload. */
 const askWaitMs = 5_000;
 /** A node passes a claim on at most once in this time, which ends a flood. */
 const roundMs = 10_000;
@@ -39,12 +39,12 @@ const retryMsMax = 10 * 60_000;
 /** Longer than `retryMsMax`: a claim of another member stays while that member repeats it. */
 const relayedMs = 15 * 60_000;
 const claimsMax = 256;
-/** New claims taken from one peer while they are open, or within a round. */
+/** Limit on the claims from one peer. A settled claim counts for the length of one round. */
 const claimsPerPeerMax = 32;
 /** Peers that the leader asks for one payload within a round. */
 const wantsPerRoundMax = 3;
 
-/** A claim of this node, or one that it passes on. Times are monotonic. */
+/** This node's own claim, or a relayed claim. Times are monotonic. */
 interface Claim extends ReplacedClaim {
   /** When this node next sends the claim; null for a claim of another member. */
   dueMs: number | null;
@@ -166,7 +166,7 @@ class ClaimRelay {
     }
   }
 
-  /** A new link may be the way to the leader, and a leader that was restored has forgotten its verdicts. */
+  /** Resends claims on a new link: it may be the route to the leader, and a restored leader has forgotten its verdicts. */
   #welcome(standing: Standing, fingerprint: string): void {
     if (standing.role === 'leader') return;
     for (const claim of this.#claims.values()) {
@@ -234,7 +234,7 @@ class ClaimRelay {
       else if (claim.wanters.length === 1) this.#send(standing, claim.tellers.slice(0, 1), verdict);
       return;
     }
-    // The row stays until it is settled, so that the next leader hears of the payload too.
+    // Keep the row until the claim is settled, so that a later leader also receives the claim.
     if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
     claim.verdict = verdict;
     this.#send(standing, claim.tellers, verdict);
@@ -318,7 +318,7 @@ class ClaimRelay {
     for (const fingerprint of new Set(fingerprints)) {
       const link = this.#peers(standing).find((peer) => peer.fingerprint === fingerprint);
       if (link === undefined) continue;
-      // A link with a backlog could overflow. The next round wants the payload again.
+      // Skip a link with a backlog, which could overflow. The next round requests the payload again.
       if (message.type === 'set-aside' && this.#needs.links.get(link.linkId)?.waitingBytes !== 0) continue;
       sendFrom(this.#self, wireOfLink(this.#self.system, link.linkId), message);
     }

@@ -2,7 +2,7 @@
  * On a member of a trial: the apps that were healthy when the trial reached it. A tried port can suit the database and break the shop
  * beside it, so these apps have to stay healthy. The list is stored, because no verdict outlives a restart of the node.
  *
- * Just after a boot the shop has no verdict yet. Leaving it out would let the trial break it unseen, and counting it would blame the
+ * Just after a boot the shop has no verdict yet. Ignoring the shop would let the trial break it unnoticed, and counting it would blame the
  * trial for a service that never came up. So the tried values wait for that verdict, which the app's own times bound.
  */
 import type { GroveNotes } from '../../src/ports/index.ts';

@@ -58,7 +58,7 @@ export class HealthWatch {
   #known: OwnTrial | null = null;
   /** The failed checks that each app had when that trial arrived. */
   #failedBefore: ReadonlyMap<string, number> = new Map();
-  /** The retried failures in that trial. It fails at `setbacksMax`, so more of one app are not kept. */
+  /** The retried failures in the known trial. At most `setbacksMax` are kept per app, because that number fails the trial. */
   #retried: RetriedFailure[] = [];
 
   constructor(parts: HealthParts) {

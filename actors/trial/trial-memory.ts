@@ -1,7 +1,7 @@
 /**
  * On the leader: keeps its notes on trials up to date, and finds the values in a change that have failed on trial.
  *
- * A leader notes the failures that it judges itself. What happened under other leaders is only in its history, so it reads that once in
+ * A leader notes the failures that it judges itself. Failures under other leaders are only in the history, which it scans once in
  * each of its terms, and stores the result with its next publish.
  */
 

@@ -45,7 +45,7 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
     .filter((app) => !mappings.has(app))
     .map((app) => triedStatusOf(app, bystanderSigns(needs, trial, app)));
   // g[impl window.trial]
-  // New hours run nothing. They are proved when they can be read.
+  // A tried maintenance window runs no command: it passes the trial if its value parses.
   const hours = [...windows].flatMap(([app, window]) =>
     trial.names.has(window.param) && (tried.length === 0 || window.state.is === 'unreadable')
       ? [triedStatusOf(app, windowSigns({ ...window, wait: null }))]
@@ -155,7 +155,7 @@ function healthSigns({ health }: TriedNeeds, { asked }: OwnTrial, app: string): 
   return { health: record.passedSeq >= (asked ?? 0) ? record.verdict : 'unchecked' };
 }
 
-/** An app that nobody checks any more, because it was removed or is held, says nothing about the trial. */
+/** The health of an app outside the trial. A removed or held app is not checked, and so does not count against the trial. */
 function bystanderSigns(needs: TriedNeeds, trial: OwnTrial, app: string): AppSigns {
   if (needs.health.records.healthOf(app) === 'unwatched') return {};
   // The leader takes the count of a failed check for setbacks, which only tried apps may cause.

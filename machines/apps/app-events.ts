@@ -173,7 +173,7 @@ export type ToHealth =
 
 // Health actor → app.
 export type HealthToApp =
-  /** All probes have passed for long enough. */
+  /** The probes have passed without interruption for `confirm.for_ms`. */
   | { readonly type: 'probes.passed' }
   /** The verdict or the number of failures among the last ten checks has changed. */
   | { readonly type: 'health.changed'; readonly health: string; readonly recentFailures: number }
@@ -195,11 +195,11 @@ export type ToChecker =
   | Extract<ToHealth, { type: 'probation.expired' }>;
 
 export interface CheckPlan {
-  /** Until the next routine check; null for an app that gets none. */
+  /** Delay before the next routine check; null for an app without routine checks. */
   readonly waitMs: number | null;
   /** How long a healthy verdict lasts without checks; null for an app that nobody watches. */
   readonly lapseMs: number | null;
-  /** The app is watched, and not known to be healthy. */
+  /** The app is watched, and its verdict is `unchecked` or `unhealthy`. */
   readonly isInDoubt: boolean;
 }
 
@@ -211,7 +211,7 @@ export type CheckerToHealth =
   | { readonly type: 'check.passed'; readonly isHealthy: boolean }
   /** `isConclusive`: the app is unhealthy, with its wanted state in force. */
   | { readonly type: 'check.failed'; readonly isConclusive: boolean }
-  /** Nothing is in force that could be checked. */
+  /** The app has no applied state to check. */
   | { readonly type: 'check.skipped' }
   /** The store has failed. */
   | { readonly type: 'check.blocked' }

@@ -139,7 +139,7 @@ export const healthMachine = base
         initial: 'idle',
         states: {
           idle: {},
-          // Also for a check that is due: an operation that begins in this turn then need not wait for it.
+          // Even a due check waits for a timer, so that it does not delay an operation that starts in the same turn of the event loop.
           waiting: { after: { pause: 'checking' } },
           // g[impl report.check-bounded]
           checking: {

@@ -93,7 +93,7 @@ const base = setup({
   delays: { within: ({ context }) => context.withinMs, healthRestart: appDelays.healthRestart },
 });
 
-/** The ways out of the two phases that put the last good state in force. Their probation is part of them. */
+/** The transitions out of `undoing` and `mending`, which restore the last good state. Both phases include their own probation. */
 const undoEnds = {
   'undo.succeeded': [{ guard: 'isBad', target: 'undone' }, { target: 'settled' }],
   'change.superseded': 'settled',

@@ -29,7 +29,7 @@ export interface AppContext {
   readonly installAgain: boolean;
   /** The last operation failed and will be retried. */
   readonly failed: boolean;
-  /** The operator's request that is being carried out, or that waits for the end of the `prepare` that it has stopped. */
+  /** The operator's current request. It may still be waiting for a `prepare` that it cancelled to exit. */
   readonly request: AppRequest | null;
   readonly operation: AppOperation | null;
   /** Null during an operation, and until the worker's first step. */

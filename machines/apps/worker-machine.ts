@@ -175,7 +175,7 @@ export const workerMachine = base
               { guard: 'awaitsWindow', target: 'awaitingWindow' },
             ],
           },
-          // For a back-off, for `rest` and `spread`, or for the end of a hold.
+          // Waits out a back-off, `rest`, `spread` or a hold.
           waiting: { after: { pause: '#worker.deciding' } },
           // g[impl window.waits]
           awaitingWindow: { after: { windowLook: '#worker.deciding' } },

@@ -35,12 +35,12 @@ export function isProbing(timedPhase: TimedPhase | null): boolean {
   return timedPhase?.probationMs !== undefined;
 }
 
-/** The phase in which the app goes on by itself; null while it waits for its probes or is held. */
+/** The app's phase, or null while probes or a hold block the worker. */
 export function activePhase(timedPhase: TimedPhase | null): TimedPhase['phase'] | null {
   return isProbing(timedPhase) || timedPhase?.holdMs !== undefined ? null : (timedPhase?.phase ?? 'settled');
 }
 
-/** The last good state has yet to be put in force. */
+/** Whether the worker must restore the last good state. */
 export function isUndoDue(timedPhase: TimedPhase | null): boolean {
   const phase = activePhase(timedPhase);
   return phase === 'undoing' || phase === 'mending';

@@ -57,7 +57,7 @@ export interface DialContext {
   readonly unlisted: Book;
   /** Old addresses at which a node that is cut off asks for the current payload, newest first. */
   readonly waysIn: readonly WayIn[];
-  /** Sweeps over the ways in since the node got lost, and the pause before the next one. */
+  /** The number of sweeps over `waysIn` since the node was cut off, and the pause before the next sweep. */
   readonly sweeps: number;
   readonly sweepMs: number;
   /** Separate from `random`, so that sweeps do not change which members the node dials. */
@@ -83,7 +83,6 @@ export interface DialContext {
   readonly isInDoubt: boolean;
   /** A member has dialled this node without the help of a NAT mapping. */
   readonly wasDialled: boolean;
-  /** A probe of a peer is under way. */
   readonly isProbing: boolean;
   /** The link count that this node last sent to its peers. */
   readonly linksTold: number;
@@ -182,7 +181,7 @@ export function isOther(context: DialContext, fingerprint: string): boolean {
   return fingerprint !== context.fingerprint && isListed(context.members, fingerprint);
 }
 
-/** Takes steps one after another, each on the context that the steps before it left. */
+/** Composes steps: each step sees the context changes of the earlier steps. */
 export function inOrder(
   context: DialContext,
   ...steps: readonly ((context: DialContext) => DialStep)[]

@@ -3,7 +3,7 @@
  *
  * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an unanswered dial
  * costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling its hub is lost until somebody
- * travels there. So a node has to dial seldom while it is linked, and must never give up while it is not.
+ * travels there. So a node has to dial seldom while it is linked, and must never stop dialling while it has no link.
  *
  * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`, then `dialling`,
  * then `settling` from the handshake until the peer's first message; after a failure it is `resting`, for a back-off that doubles.
@@ -15,7 +15,7 @@
  * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is never dialled again.
  * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
  * - A node that has no link, or does not hear its leader, retries the members that it reached last within 30 s, whatever its allowance.
- * - An address that worked, or that an operator gave, is saved at once, and no answer from it deletes it. When another key
+ * - An address that worked, or that an operator gave, is saved at once, and is never deleted after a dial. When another key
  *   answers there, or its member is removed, it becomes a way in: an address at which a node that is cut off asks for the
  *   current payload (`dial-ways-in.ts`).
  *
@@ -329,8 +329,8 @@ function redial(context: DialContext, { fingerprint, error }: LinkDown, row: Boo
 
 // g[impl dial.told]
 /**
- * Saves the rows at once, because they may be the node's only way to its grove. Restarts a running dial, which would take its full time-out
- * if the old addresses are dead.
+ * Saves addresses from an operator, invite or introduction immediately: they may be the node's only route to its grove. Restarts a
+ * running dial, which would take its full time-out if the old addresses are dead.
  */
 export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiven, 'rows'>): DialStep {
   const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
@@ -393,7 +393,7 @@ export function membershipChanged(context: DialContext, event: MembershipChanged
   );
 }
 
-/** Gives new members their rows, and ends the dials and timers of those that are `gone`. */
+/** Adds address book rows for new members, and cancels the dials and timers of the members in `gone`. */
 function followMembers(context: DialContext, event: MembershipChanged, gone: readonly string[]): DialStep {
   const { members, leads = false, rows = [] } = event;
   const isPeer = (fingerprint: string) =>

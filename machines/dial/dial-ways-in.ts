@@ -95,7 +95,7 @@ export function noteReturn(
 }
 
 // g[impl dial.members]
-/** Keeps the addresses of members that were removed. `context` has the new members; without any, the node has left or stops. */
+/** Keeps the addresses of members that were removed. `context` has the new members; an empty list means that the node has left or is stopping. */
 export function keepRemoved(context: DialContext, removed: Book): DialStep {
   if (context.members.length === 0) {
     const underWay = context.waysIn.filter(({ isBeingAsked }) => isBeingAsked);
@@ -117,7 +117,7 @@ export function keepRemoved(context: DialContext, removed: Book): DialStep {
 }
 
 // g[impl dial.told]
-/** An operator gave addresses of nodes that this node's version does not list. They are saved, and asked at once. */
+/** Saves the addresses that an operator gave for nodes that this node's version does not list, and requests an introduction from each. */
 export function askUnlisted(
   context: DialContext,
   { rows }: { readonly rows: readonly SavedRow[] },
@@ -144,7 +144,7 @@ export function askUnlisted(
   );
 }
 
-/** For each of these members the ways in at which it answered, as rows for the address book. */
+/** Address book rows for the wanted members, with the addresses at which they answered an introduction. */
 export function rowsOfIntroduced(
   { waysIn }: DialContext,
   isWanted: (fingerprint: string) => boolean,

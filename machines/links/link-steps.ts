@@ -152,7 +152,7 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
 }
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
-/** A former member is sent the payload that removed it. Its link stays for a moment, in which it can send a newer one. */
+/** Sends a former member the payload that removed it. The link stays open briefly, so that the peer can send a newer payload. */
 function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): LinkStep {
   const reason = revokedReason(version.seq);
   const proof: LinkEffect[] =

@@ -1,9 +1,9 @@
 /**
- * The links of a node: who may open one, which are open, and which of two links to one peer stays.
+ * The links of a node: the trust gate, the table of open links, and the choice between duplicate links.
  *
- * Several actors keep something for each link: the tree knows whether it is eager, the reports how far it is from the leader,
- * the dial loop whom it need not dial. Each of them can fail and be replaced while the links stay open, and an actor that
- * misses a link is silent on it for ever. So one actor owns the table of links and the peer actor of each, and the others
+ * Several actors keep state for each link: the tree knows whether it is eager, the reports how far it is from the leader,
+ * the dial loop which peers are linked. Each actor can fail and be replaced while the links stay open, and an actor that
+ * misses a link never sends on it. So one actor owns the table of links and the peer actor of each, and the others
  * subscribe to it: they hear of every link that opens or closes, and a new subscriber first gets an event for each open link.
  *
  * The states are the trust gate. The supervisor says what the node is in its grove (`node.changed`), and the state that follows

@@ -125,7 +125,7 @@ export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
   return { kind: closeCodeName(code), detail, ...(seq !== null && { seq }) };
 }
 
-/** Why a payload does not make this node a member; null if the verdict leaves that open. */
+/** The join failure for a judged payload; null if the outcome does not end the attempt. */
 export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<JoinFailure, 'address'> | null {
   switch (outcome.kind) {
     case 'unfit':

@@ -30,7 +30,7 @@ export interface JoinInput {
   /** The leader that the invite names. */
   readonly leaderFingerprint: string;
   readonly targets: JoinRequest['targets'];
-  /** The leader dials this node, and has not got through yet. */
+  /** The leader is dialling this node, and has not connected yet. */
   readonly leaderDials?: boolean;
   /** For a healed member, which waits for no new invitation: an address that refuses the join is not dialled again. */
   readonly asksOnce?: boolean;
@@ -39,7 +39,7 @@ export interface JoinInput {
 export interface JoinContext extends JoinInput {
   /** At most one failure for each address. */
   readonly failures: readonly JoinFailure[];
-  /** How often members that did not know the invitation were asked again. */
+  /** The number of retries at members that did not know the invite yet. */
   readonly retries: number;
   /** The open link, and the address of the invite that it came from. */
   readonly link: { readonly linkId: string; readonly address: string } | null;

@@ -77,11 +77,11 @@ export interface Departure {
 /** A change of groves in progress. The store keeps the old grove until the next one replaces it. */
 export interface GroveChange {
   readonly next: JoinRequest | Found;
-  /** Why the next grove was not reached. The request is answered with this refusal when the node has returned to its old grove. */
+  /** The failure to join or found the next grove. It answers the request once the node is back in its old grove. */
   readonly refusal: Refusal | null;
 }
 
-/** The fields of `LinkMemory` are the supervisor's copy as a subscriber. A new links actor begins with it. */
+/** The fields of `LinkMemory` are the supervisor's copy of the link table, from which a replaced links actor starts. */
 export interface SupervisorContext extends NodeFacts, LinkMemory, Partial<Omit<OpenedStore, 'healed'>> {
   readonly input: SupervisorInput;
   /** The last address-book row that the dial loop saved for each member. */

@@ -46,7 +46,10 @@ export function resumeReopened(
 }
 
 // g[impl healing.rejoin]
-/** Opens the gate for the members that may dial, also between two tries. Each try has an id of its own, so that no link counts for the next. */
+/**
+ * Opens the trust gate for the members that may dial in, also between attempts. Each attempt has its own id, so that a link of an
+ * earlier attempt is ignored.
+ */
 export function beginRejoin({ rejoinRoute, input, rejoins = 0 }: SupervisorContext): SupervisorStep {
   if (rejoinRoute == null) return nothing;
   const { groveId, leaderFingerprint, leaderKey, recoveryKey, targets, callers } = rejoinRoute;

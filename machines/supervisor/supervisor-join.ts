@@ -47,7 +47,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
         event: { type: 'grove.peer-connected', fp, direction, address },
       }),
     );
-  // The dial loop knows the members only now, so it has not heard of the link of the join.
+  // Subscribe the dial loop again: it did not know the members when the join's link opened, and so missed that link.
   const up: SupervisorEffect[] = [{ do: 'tell-links' }, ...connected, subscribe('dialLoop')];
   // Keep the invite's addresses in the address book for later dials.
   const rows = configuredRows(join.targets);

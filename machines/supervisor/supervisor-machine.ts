@@ -3,7 +3,7 @@
  *
  * A node may be a day's travel away, so neither a mistake in one actor nor a request at the wrong moment may leave it stuck.
  * What the node is (outside, leader, follower or revoked) follows from the stored payload alone, and only the state `deciding`
- * works it out. Everything that may change the answer ends there, whether it succeeds or fails: a start, a founding, a join,
+ * computes it. Every operation that may change the role ends in that state, whether it succeeds or fails: a start, a founding, a join,
  * a takeover, a departure, a new payload. A child that throws is replaced and gets the events that it missed. When children fail too
  * often, the node gives up, so that its service manager starts a new process from the disk.
  *

@@ -15,7 +15,7 @@ import {
 } from './supervisor-context.ts';
 import { isSuspected, suspect } from './supervisor-links.ts';
 
-/** Children of every node. Only a leader also has a publisher and a trial. The links actor is first, so that the others find it. */
+/** Children of every node. Only a leader also has a publisher and a trial. The links actor is first, because other children subscribe to it. */
 const services: readonly ServiceName[] = [
   'links',
   'endpoint',

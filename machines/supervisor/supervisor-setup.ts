@@ -116,7 +116,7 @@ export const base = setup({
     hasRejoinRoute: ({ context }) => context.rejoinRoute != null,
     hasCaller: ({ context }) => context.join?.linkId != null,
     appsWait: ({ context }) => context.appsWait === true,
-    /** The node does not lead, and no request is under way. The store repeats its event for the other states. */
+    /** Healing is allowed while the node does not lead and runs no request. In other states the event is dropped, and the store repeats it. */
     mayHeal: or(
       ['outside', 'rejoining', 'revoked', 'removed', { member: 'following' }].map((state) => stateIn(state)),
     ),

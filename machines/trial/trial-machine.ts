@@ -1,7 +1,7 @@
 /**
  * The leader's trial: its members confirm a change, run it for the bake time and confirm it again. Then the next wave joins and
  * does the same, and after the last wave the change is promoted. A failure aborts the trial, and a doubt pauses it until an
- * operator decides. `judge-trial.ts` says which is the case. The payload is the record: the machine requests a step, and goes on
+ * operator decides. `judge-trial.ts` makes that judgement. The payload is the record: the machine requests a step, and goes on
  * when a payload shows it.
  */
 import { setup } from 'xstate';

@@ -17,7 +17,7 @@ export interface TrialContext {
   /** The `seq` of the current payload. */
   readonly seq: number;
   readonly trial: StandingTrial | null;
-  /** The last judgement. It stays when the trial has ended. */
+  /** The last judgement, kept after the trial ends. */
   readonly judgement: TrialJudgement | null;
   /** Why the trial is paused, or is being aborted. */
   readonly reason: string | null;

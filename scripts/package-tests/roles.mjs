@@ -106,7 +106,7 @@ async function tryLocks(pair) {
   await give(pair, 'chrony.yaml', '');
   for (const name of ['dpkg', 'lists']) {
     await member.shows("pgrep -fx 'sleep 5'", /\d/);
-    // A pause that began under this lock must not be taken for a wait for the next one.
+    // Wait for the running `sleep 5` to exit, or the next round would mistake it for a wait for the next lock.
     await member.run(`rm /run/holds-${name}; while pgrep -x dpkg; do sleep 1; done
       for pause in $(pgrep -fx 'sleep 5'); do tail --pid=$pause -f /dev/null; done`);
   }

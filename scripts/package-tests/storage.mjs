@@ -75,7 +75,7 @@ export async function tryFullBoot(site, image) {
   await member.run('seedling-ctl ping');
   say('after a power cut on that disk, an app still writes its file');
 
-  // As a log does that goes on growing, and takes whatever the node frees.
+  // Simulate a growing log file that consumes the space that the node frees.
   await member.run(`truncate --size=0 ${dataDir}/reserve`);
   await fillDisk(member, '/var/log/filler');
   await assign(leader, member, 'cleaner', cleaner, '');

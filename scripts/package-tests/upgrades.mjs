@@ -88,7 +88,7 @@ async function tryFromLastRelease(site, deb, upgrade) {
     machine.receive(deb);
     await machine.run(upgrade);
     assert.doesNotMatch(await machine.run('seedling-ctl version'), /\b0\.4\.0/);
-    // Each machine reports this version only after it has done what its start made it do.
+    // A barrier: each machine reports this version only after any runs that its restart caused.
     await leader.run(`seedling-ctl set upgraded ${machine.name}; seedling-ctl rollout --wait --all`);
     assert.equal(await machine.run(state), before);
     await leader.run(`seedling-ctl set text ${machine.name} --wait --all`);

@@ -20,7 +20,7 @@ export interface Examined {
   readonly damage: string | null;
   /** The node heals a damaged database at its next start. */
   readonly heals: boolean;
-  /** Paths of the copies of the record, and of the keys in it, that are not whole. */
+  /** Paths of the damaged record files, and of the damaged key files that the record can restore. */
   readonly damagedCopies: readonly string[];
 }
 

@@ -154,7 +154,7 @@ function membershipIn(files: readonly ArchivedFile[]): Membership | null {
 }
 
 // i[impl restore.service]
-/** Whether the node is in no grove, is not rejoining one, and has no app. A damaged database may be that of a node in use. */
+/** Whether the database has no membership, no rejoin route and no app. A damaged database counts as used. */
 async function isUnused(directory: string): Promise<boolean> {
   try {
     const image = await copyDatabase(directory);

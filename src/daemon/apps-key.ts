@@ -30,7 +30,7 @@ export class AppsKey {
   /** Writes a damaged file again. Returns the key; null while the node has none. */
   repair(): Buffer | null {
     const found = readSecretKey(this.#dataDir);
-    // A file that cannot be read now is not damaged. The secret box reports it.
+    // A read error does not prove damage, so do not overwrite the file. The secret box reports the error.
     if (!found.ok) return this.#key;
     const { value: held } = found;
     if (this.#key === null || (held !== null && (held.equals(this.#key) || this.#opensSecret(held))))

@@ -1,4 +1,4 @@
-/** Makes the next read of a file come from its disk, so that a check sees what the next boot will see. */
+/** Evicts files from the kernel's page cache, so that an integrity check reads the disk, as the next boot will. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
@@ -6,8 +6,8 @@ const timeoutMs = 5_000;
 
 // g[impl healing.daily]
 /**
- * Another process does it: closing any descriptor of a database would drop the POSIX locks that SQLite holds in this one.
- * It is only advice to the kernel. Without GNU's `dd` the cache stays, and the check reads the cache.
+ * Runs `dd` as a child process: closing any descriptor of a database in this process would drop SQLite's POSIX locks. Best effort:
+ * the kernel may ignore the advice, and without GNU `dd` the pages stay cached.
  */
 export function dropPageCache(paths: readonly string[]): void {
   for (const path of paths.filter(existsSync))

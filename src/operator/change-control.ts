@@ -23,7 +23,7 @@ export interface RetriedMembers {
   readonly unable: Named;
 }
 
-/** The members that a restart is for, by their last reports. Members without the app are in no list. */
+/** The members that a restart request addresses, by their last reports. Members without the app are in no list. */
 export interface RestartedMembers {
   readonly asked: Named;
   /** Their app fails, has undone a change, or is held. */
@@ -48,7 +48,7 @@ export interface ChangeControl {
   unfollowed(names: readonly string[]): readonly UnfollowedName[];
   /** A warning for each of these params that is empty in `payload` for a member that requires it. */
   emptyRequired?(payload: Payload, names: readonly string[]): readonly string[];
-  /** Which members will wait for their maintenance windows with a change that is taken back, and how to hurry them. */
+  /** Notes for the operator: the members whose rollback will wait for a maintenance window, and how to skip the wait. */
   windowNotes?(before: Payload, after: Payload): readonly string[];
   /** The local apps of members for which one of these params is a window that cannot be read. */
   windowFindings?(payload: Payload, names: readonly string[]): readonly Finding[];

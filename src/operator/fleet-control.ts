@@ -34,7 +34,10 @@ export interface MemberApp {
   readonly since?: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /** Up to eight that differ between members, then others up to three in all, and up to three defaults. Empty when the report or the history does not have them. */
+  /**
+   * Up to eight values that differ between members, then the first three set values and defaults. Empty when the report or the
+   * history lacks them.
+   */
   readonly values: readonly RunningValue[];
   /** `values` or `seq` as text, such as `release=1.6`. */
   readonly runs: string;

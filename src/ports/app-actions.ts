@@ -197,8 +197,8 @@ export interface AppActions {
   /** Has systemd read its unit files again. Succeeds on a machine without systemd. A port that was written for 0.3.0 lacks it. */
   reloadUnits?(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /**
-   * Stops the units that have no other file than these, and answers with their names; with none when all were inactive, or the
-   * machine has no systemd. A port that was written for 0.4.0 lacks it.
+   * Stops the units that are defined only by `request.files`, and answers with their names. The list is empty if all were inactive,
+   * or without systemd. Optional, because ports written for 0.4.0 lack it.
    */
   stopUnits?(
     request: StopUnitsRequest,

@@ -27,7 +27,7 @@ export interface Offer {
   readonly local: AppDefinition | null;
   /** The two are only compared, and the local file stays. */
   readonly keepsLocal?: boolean;
-  /** The signed value that the app has now. An offered one that parses to the same takes its place without a run. */
+  /** The app's current signed value. An offer that parses to the same definition replaces it without a run. */
   readonly held?: string | undefined;
 }
 

@@ -69,7 +69,7 @@ export interface StoreCondition {
   readonly unwritable: string | null;
   /** Set when the store works on such a copy because of the rights of its files, or because reads fail. */
   readonly access?: 'denied' | 'unreadable';
-  /** Why the record could not be written, until it could. */
+  /** The error of the last write of the record; absent after a successful write. */
   readonly unrecorded?: string;
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;

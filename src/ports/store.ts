@@ -115,7 +115,7 @@ export interface PayloadCommit extends FollowedRows {
 }
 
 export interface StoredScope extends VersionScope {
-  /** The version that it was compared with. */
+  /** The base version against which the scope was computed. */
   readonly previous: Pick<VersionHead, 'seq' | 'signature'>;
 }
 

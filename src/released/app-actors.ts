@@ -13,7 +13,10 @@ import { courseOfTimedPhase } from './app-course.ts';
 
 export type RegistryParts = Needs<'reporter' | 'files' | 'pace' | 'log', 'store' | 'secrets' | 'signer'>;
 
-/** The registry used to store an app's start and its findings. The app does that now, with the parts that the program gave its registry. */
+/**
+ * The parts that an embedding program passed to its registry. The app's actor needs them to store starts and findings, as the
+ * released registry did.
+ */
 export const registryParts: WeakMap<AnyActorRef['system'], RegistryParts> = new WeakMap();
 
 type Scope<Event extends EventObject, Input> = Parameters<

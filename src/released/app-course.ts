@@ -5,7 +5,7 @@ import type { AppPhase } from '../apps/rules/index.ts';
 /** What the app's stored phase asks of its worker while nothing runs. Times count from now. */
 export type AppCourse =
   | { readonly kind: 'probation'; readonly withinMs: number; readonly isOfUndo?: true }
-  /** The last good state has yet to be put in force. `hasFailed`: a back-off comes first. */
+  /** The last good state must be restored. `hasFailed`: after a back-off. */
   | { readonly kind: 'undo'; readonly hasFailed?: true }
   | { readonly kind: 'baking' }
   /** Tried values were promoted, which is their good verdict. */
@@ -14,7 +14,7 @@ export type AppCourse =
   /** The app is on hold. `forMs` is null if only an operator ends the hold. */
   | { readonly kind: 'held'; readonly forMs: number | null };
 
-/** All probes have passed for long enough. */
+/** The probes have passed without interruption for `confirm.for_ms`. */
 export type ProbationPassed = { readonly type: 'probation.passed' };
 
 /** `stored`: the phase with its details, where the store is at hand. */

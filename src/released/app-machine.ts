@@ -104,7 +104,7 @@ function stateAfter({ timedPhase, failed }: AnyEventObject): string {
   return course === null ? 'settled' : stateByCourse[course.kind];
 }
 
-/** The worker keeps both forms. The answer of one of Grove's actors has both too, and its `timedPhase` says more. */
+/** Actions that keep both `course` and `timedPhase` in the context. An event's own `timedPhase` wins, because it is more precise. */
 const takingCourse = Object.fromEntries(
   Object.entries({
     noteChanged,

@@ -1,9 +1,9 @@
 /**
- * What a healing from a record of 0.4.0 can lose. That record has only the digest of a local app's definition, and only the hash of
+ * Apps and values that a record of 0.4.0 cannot restore. That record has only the digest of a local app's definition, and only the hash of
  * each value beyond 64 KiB. A node heals from one when the damage comes with the reboot of its upgrade, and may have healed before.
  *
  * The missing parts are looked for in the damaged database, and later in its copies: a disk may deliver tomorrow what it refuses
- * today. What must always hold: a part is taken only if it has the recorded hash, and one that is not found is named as lost.
+ * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { CompleteAppStore } from '../ports/app-store.ts';
@@ -45,13 +45,13 @@ export function withLosses(healing: Healing, earlier: Healing | null, restored: 
   const parts = [...apps, ...values.map(({ part }) => part), ...(earlier?.lost ?? [])];
   const lost = [...new Map(parts.map((part) => [keyOf(part), part])).values()];
   if (lost.length === 0) return healing;
-  // A value that is named already may have been set again since then.
+  // Keep the earlier incident only if no value is lost now: a value that it lists may have been set and lost again.
   if (values.length === 0 && lost.length === earlier?.lost.length) return { ...earlier, at: healing.at };
   const hashes = Object.fromEntries(values.map(({ part, hash }) => [keyOf(part), hash]));
   return { ...healing, lost, hashes: { ...earlier?.hashes, ...hashes } };
 }
 
-/** Ends the loss of an app that is back. Otherwise it would be reported again when an operator removes the app. */
+/** Removes a restored app from the lost parts. Otherwise its loss would be reported again when an operator removes the app. */
 export function withoutLostApp(healing: Healing, name: string): Healing {
   return { ...healing, lost: healing.lost.filter(({ app, param }) => app !== name || param !== undefined) };
 }
@@ -69,7 +69,7 @@ export function hasOpenLoss(healing: Healing | null | undefined): healing is Hea
   return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
 }
 
-/** `copies`: the apps of each damaged database. They are read only while something is lost. */
+/** Whether a damaged database holds a lost app or value. `copies` is read lazily, and only while a loss is open. */
 export function canRecoverLost(store: CompleteStore, copies: Iterable<CompleteAppStore>): boolean {
   if (!hasOpenLoss(store.notes().healing)) return false;
   for (const saved of copies) if (findLost(store, saved) !== null) return true;
@@ -98,7 +98,7 @@ export function recoverLost(store: CompleteStore, copies: Iterable<CompleteAppSt
   }
 }
 
-/** Null when the copy has nothing that is still missed. */
+/** The lost definitions and values that the damaged copy `saved` holds; null if it holds none. */
 function findLost(store: CompleteStore, saved: CompleteAppStore) {
   const { healing, lostApps } = store.notes();
   if (!hasOpenLoss(healing)) return null;

@@ -51,7 +51,7 @@ function parseText(text: string, options: ParseOptions): ParsedSettings {
 }
 
 // g[impl capacity.bounds]
-/** Only the values of members make a longer file. Without a payload, it may be for a grove of any capacity. */
+/** The limit on a params file's entries. With `members`, it grows with the grove's capacity, or the highest capacity without a payload. */
 function entriesMaxOf(text: string, { payload }: ParseOptions): number {
   if (!/\bmembers["']?\s*:/.test(text)) return entriesDefaultMax;
   const capacityBytes = payload ? capacityOf(payload) : capacityBytesMax;

@@ -73,7 +73,7 @@ export interface SettingsPlan {
   readonly secrets: readonly string[];
   /** Those of them that a flat file makes secrets. */
   readonly sealed?: readonly string[];
-  /** The secrets that `skipsSecrets` has left out. */
+  /** The secrets omitted because of `skipsSecrets`. */
   readonly skipped?: readonly Place[];
   /** The file has no value and no group, and `prune` would drop something: the usual result of a script that failed. */
   readonly prunesAll: boolean;

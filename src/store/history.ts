@@ -341,8 +341,9 @@ function historyPruner(connection: Connection): Pruner {
   }
 
   /**
-   * The oldest of the newest versions becomes a daily one or goes. Of the time before `firstDay` the last version stays:
-   * it was in force on that day, and in a quiet grove it is the only one from before a theft. Returns the bytes of that oldest version.
+   * Removes the oldest version from the recent ones, and returns its size. It is kept as a daily version, or deleted if its day has
+   * one. The last version before `firstDay` is kept too: it was in force on that day, and in a quiet grove it is the only version
+   * from before a theft.
    */
   function retire(daily: DatedVersion[], firstDay: string): number {
     const leaving = next.get(daily.at(-1)?.seq ?? 0);

@@ -66,7 +66,7 @@ export const checkpointPages = 4_000;
 /** After this many flushed transactions the log is carried over, and written again from its start. */
 export const rewindAfterWrites = 16;
 
-/** A read that fails is made this often at once. */
+/** Attempts at a failing read, without a pause between them. */
 export const readAttemptsMax = 3;
 
 /** A starting node asks for the directory lock this often, this long each time, before it gives up without knowing the holder. */

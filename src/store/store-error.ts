@@ -49,7 +49,7 @@ export function toStoreError(error: unknown, path: string): unknown {
   });
 }
 
-/** The disk did not deliver some bytes, which says nothing about them. SQLite's `CORRUPTFS` stands for any EIO of a read. */
+/** Whether the error is an I/O error of a read, which does not prove damage. SQLite reports any EIO of a read as `CORRUPTFS`. */
 export function isReadError({ details }: StoreError): boolean {
   return /^(EIO|SQLITE_IOERR_(READ|CORRUPTFS))$/.test(String(details.reason));
 }

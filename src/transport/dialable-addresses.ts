@@ -47,7 +47,10 @@ function ownAddresses(family: 4 | 6, port: number): readonly string[] {
   return found;
 }
 
-/** Peers are told only the first few addresses, and the system lists its interfaces in the order in which they were made. */
+/**
+ * Sorts interfaces with a default route first: peers get only the first few addresses, and the system lists interfaces in order of
+ * creation.
+ */
 function uplinksFirst() {
   const uplinks = defaultRouteInterfaces();
   const rank = (name: string) => {

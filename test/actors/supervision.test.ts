@@ -284,7 +284,7 @@ describe('an actor that fails is replaced', () => {
 
 // g[verify membership.callbacks]
 describe('a throw after a timer or the callback of a port fails one actor', () => {
-  it('in the write of events, which the next batch makes up for', async () => {
+  it('while storing events, and the next batch stores them', async () => {
     const nodes = await grove.formed(1, () => ({ wrapStore: mistaken('appendEvents') }));
     const [leader] = nodes as [TestNode];
     mistakes = 1;
@@ -293,7 +293,7 @@ describe('a throw after a timer or the callback of a port fails one actor', () =
     expect(leader.store.eventsSince(null, 100)).toEqual(leader.events);
   });
 
-  it('in the look at a clock that was set', async () => {
+  it('while handling a jump of the wall clock', async () => {
     const nodes = await grove.formed(2);
     const [leader] = nodes as [TestNode];
     mistakes = 1;

@@ -29,7 +29,7 @@ it('each writable local disk is flushed once, and no path leads to or through a 
 });
 
 // i[verify app.flushed]
-it('a disk that is gone does not fail the flush', async () => {
+it('a vanished mount point does not fail the flush', async () => {
   const directory = temporaryDirectory();
   const script = `#!/bin/sh\necho "$*" >>${directory}/calls\nshift\nls -d "$@"\n`;
   writeFileSync(join(directory, 'sync'), script, { mode: 0o755 });

@@ -170,7 +170,7 @@ describe('a unit whose file is deleted', () => {
     expect(existsSync(at('systemd/system/job.service'))).toBe(true);
   });
 
-  it('does not hold up an undo when it does not stop', async () => {
+  it('does not block an undo when stopping the unit fails', async () => {
     const { at, undo } = await running({ confirm: true });
     writeFileSync(at('stuck'), 'Operation refused');
     expect(await undo(null)).toMatchObject({ failure: null, remarks: [message] });

@@ -111,7 +111,7 @@ it('a secret list makes its file private, and each of its fields is hidden', () 
 });
 
 // i[verify app.template-records]
-it('a field that is only a condition is false for the words of a flag, and one that is written is not', () => {
+it('"no", "false", "off" and 0 are false in a field used only as a condition, but not in a field that is printed', () => {
   const users = ['no', 'False', 'OFF', 0, '0', 'yes', 'wheel', [0]]
     .map((sudo) => JSON.stringify({ name: '+', sudo }))
     .join('\n');

@@ -59,7 +59,7 @@ it('status begins with a sentence per member and the operator’s next step', as
   expect(JSON.parse((await run('--json status')).stdout)).toMatchObject({ rollout: { is_through: false } });
 });
 
-/** Runs a command on a terminal while the grove's time passes. `screen`: the lines that are left at its end. */
+/** Runs a command on a terminal while the grove's time passes. `screen`: the lines visible when it exits. */
 async function watch(words: string, env = {}) {
   let written = '';
   const stream = () => {

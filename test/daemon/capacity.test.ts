@@ -183,7 +183,7 @@ it('outlives a hand-over, a takeover, a restore and a new founding, also on a si
 });
 
 // g[verify capacity.roster]
-it('a site that was off finds back through a hub that it has never heard of', async () => {
+it('a site that was off reconnects through a hub that joined in the meantime', async () => {
   const [office, away] = (await groveOf('site')) as Nodes;
   await away.close();
   await enlarge(office);

@@ -192,7 +192,7 @@ describe('a caller of the helper', () => {
   });
 
   // g[verify actuation.exited]
-  it('gets no second install after it has gone away during the flush', async () => {
+  it('causes no second install by disconnecting during the flush', async () => {
     install({ install: shell('echo installed >> ran') });
     writeFileSync(path('sync'), `#!/bin/sh\ntest -e ${path('fast')} || exec sleep 60\n`, { mode: 0o755 });
     socket = place.start({ PATH: `${place.work}:/usr/bin:/bin` });
@@ -206,7 +206,7 @@ describe('a caller of the helper', () => {
   });
 
   // g[verify actuation.exited]
-  it('hears of no success of its command when only the install before it has succeeded', async () => {
+  it('is sent no success of `on_change` when only the preceding install succeeded', async () => {
     install({ install: shell('true'), on_change: shell('false') });
     const stream = connect(socket);
     stream.write(`${JSON.stringify({ type: 'call', task: 1, call: change })}\n`);

@@ -6,7 +6,7 @@ import { formGrove } from './publishing.ts';
 import { createPlace, deadlineMs } from './support.ts';
 
 // g[verify capacity.raised] g[verify capacity.older-programs]
-it('waits for the upgrade of 0.4.0, then keeps that program out, and names a member that went back to it', async () => {
+it('is refused until members of 0.4.0 are upgraded, then rejects that release, and names a downgraded member', async () => {
   const place = createPlace();
   onTestFinished(() => place.clear());
   const program = unpackReleased(place.directory('released'), 'aa2637cd');

@@ -54,7 +54,7 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
-  // 0.3.0 promises the modules of 0.2.0. Its list has the exports that they had gained since. 0.4.0 adds only to `grove-node` itself.
+  // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. 0.4.0 adds exports only to `grove-node` itself.
   it.each([
     ['0.3.0', '57524ec9'],
     ['0.4.0', 'aa2637cd'],

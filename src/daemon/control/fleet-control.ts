@@ -84,7 +84,7 @@ export function fleetTroubles({ system, clock }: ControlSources): FleetTroubles 
   };
 }
 
-/** These apps on all members, by name. One member's line also begins with the values in which it differs from the others. */
+/** The instances of these apps on all members, by app name. Even a single member's line needs them, to list differing values first. */
 async function instancesOf(apps: readonly CountedApp[], members: readonly JudgedMember[], turns: Turns) {
   const byName = new Map(apps.map(({ app }): [string, RunningApp[]] => [app, []]));
   for (const {
@@ -163,7 +163,7 @@ async function readFleet(
   return { ok: true, value: { apps_count: apps.length, apps: apps.sort(worseApp), gaps } };
 }
 
-/** Only the leader names causes. It looks for those of a member once in an answer. */
+/** Returns a function that describes a member's app. Only the leader finds causes of failures; they are cached per member. */
 function appShower(parts: ControlSources, wanted: Wanted, showsOutput: boolean) {
   const effectOf = parts.system.standing?.role === 'leader' ? effectReader(parts.store) : () => null;
   const known = new Map<JudgedMember, ReturnType<typeof failureCauses>>();

@@ -346,7 +346,7 @@ export function causeField(causes: ReadonlyMap<string, LikelyCause>, app: string
 /** Advice that begins on the leader. Null where only somebody on site can help, as with a hold, which no version ends. */
 function adviceOnLeader(trouble: AppTrouble, member: Described, machine: Machine): Wording | null {
   const { app, code, count, exit = null } = trouble;
-  // Only an undone change that is tried again has a count. An older member takes 75 for a failure like any other.
+  // `count` is set only if the undone change will be retried. Older releases treat exit code 75 as an ordinary failure.
   if (code === 'app-rolled-back' && count !== undefined && isTemporary({ ...trouble, exitCode: exit }))
     return say`wait: ${app} tries again by itself, or ${run(ctlStep('retry', app, '--on', member))} to try now`;
   const byRetry = member.canRetry === true ? adviceWithRetry(trouble, member, machine) : null;

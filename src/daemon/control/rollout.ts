@@ -284,7 +284,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   };
 }
 
-/** The member's troubles in the order in which they are told, the cause of each, and the cause of its loss or its first trouble. */
+/** The member's troubles in display order, the cause of each, and the likely cause of its loss or of its first trouble. */
 function blameOf({ standing, verdicts: { wanted }, effectOf, failedParams }: Scene, member: JudgedMember) {
   const {
     evidence: { heard },

@@ -1,6 +1,6 @@
 /**
- * Chooses the few of an app's values that a line has room for. An operator compares sites, so the params that differ between them come
- * first. Of those, a release that divides the fleet in two says more than an address that is different on every site.
+ * Chooses which of an app's values to show on one line. An operator compares sites, so params that differ between sites come first,
+ * ordered by fewest distinct values: a release that splits the fleet in two matters more than a per-site address.
  */
 import type { MemberApp, RunningValue } from '../../operator/fleet-control.ts';
 import { printable, sha256Hex, utf8Bytes, utf8Length } from '../../protocol/index.ts';
@@ -20,7 +20,7 @@ const variantsCountedMin = 3;
 interface Spread {
   /** Different values among the members. Having none counts as one. */
   readonly variants: number;
-  /** Every member that has a value has it as its own. */
+  /** All values of the param are set on single members. */
   readonly isOwn: boolean;
 }
 

@@ -109,7 +109,10 @@ function effectBetween(before: Payload, after: Payload): StoredEffect {
   return effectOf(byChange, added, added.length + diff.membersRemoved.length === 0 && !isAbort);
 }
 
-/** A function of its own, so that the result holds on to no payload. `byChange`: members by their changed names, with commas between. */
+/**
+ * Separate from its caller, so that the returned closures retain no payload. `byChange`: members by their changed params, joined
+ * with commas.
+ */
 function effectOf(
   byChange: ReadonlyMap<string, readonly string[]>,
   added: readonly string[],

@@ -81,7 +81,7 @@ function atRemoval(
   isNamed: boolean,
 ): readonly Exposure[] {
   const isUnchanged = unchangedSince(sources, seq, isNamed);
-  // Only the secrets of this member are opened, and not those of all sites.
+  // With a recorded exposure, decrypt only the secrets that it lists, instead of the secrets of all sites.
   if (recorded !== undefined) return narrowed(recorded, isUnchanged);
   const older = [...sources.secrets.keys()].filter(isUnchanged);
   if (older.length === 0) return [];

@@ -287,7 +287,7 @@ export const contract = {
     params: () => z.strictObject({ seq: seqSchema }),
     result: result<Changed>(),
   },
-  /** The room in a version, and what takes it. */
+  /** The used and free bytes of a version. */
   '/grove/capacity': { role: 'read', params: none, result: result<RoomUse>() },
   /** Raises or lowers the limit on the size of a version, in a new version. */
   '/grove/capacity/set': {

@@ -15,7 +15,7 @@ import { hasPassed } from './report-history.ts';
 
 /** What a stored version did. */
 export interface VersionEffect {
-  /** The params to which it gave another value for this member. Asking only `among` a few is cheaper. */
+  /** The params whose value the version changed for this member. `among` limits the search, which is cheaper. */
   changedFor(fingerprint: string, among?: readonly string[]): readonly string[];
   /** False for a change of the members and for the abort of a trial, which `undo` does not take back. */
   canBeUndone(): boolean;

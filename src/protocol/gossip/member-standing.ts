@@ -53,7 +53,7 @@ export type VerdictCause =
   | 'upgrade-needed'
   /** The member's program takes the grove's values where a group, the member itself or a trial has others. */
   | 'no-levels'
-  /** The grove has a raised capacity, and the member has gone back to a program that knows none. */
+  /** The grove has a raised capacity, and the member was downgraded to a release that does not support that. */
   | 'no-capacity'
   /** A signed app is assigned to the member, whose program knows none, or whose machine trusts no signer. */
   | 'no-app-kind'

@@ -4,7 +4,7 @@
  * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
  * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
  * first params, the start of its signed definition's digest, the digests of its other params, its place in the field `windows`, and the version of its last restart.
- * The version is empty when it is that of the report.
+ * The version is empty when it equals the report's `seq`.
  * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
@@ -56,7 +56,7 @@ export interface ListedApp {
   readonly window?: { readonly param: string; readonly opensAt?: string };
   /** A change waits for the window, and the app has no other trouble. */
   readonly awaitsWindow?: true;
-  /** A restart for the leader began under this version, or is still due under it. */
+  /** The version under which a restart that the leader requested began, or is still pending. */
   readonly restartSeq?: number;
   /** With `awaitsWindow`: the last change has failed, so the app takes a retry and no restart. */
   readonly isRetryable?: true;

@@ -25,7 +25,7 @@ export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
 const digestCharacters = (digestBytes / 3) * 4;
 
-/** A symbol, so that a report's chunks are no part of its JSON, and no peer can put any there. */
+/** A symbol key keeps a report's chunks out of its JSON, and a peer cannot forge it. */
 const chunksKey = Symbol('chunks');
 
 // g[impl report.attachments]

@@ -90,7 +90,7 @@ export function paramsOfReport(report: object): {
   return { params: attached ?? derived, isWhole: attached !== null && !('derived' in report) };
 }
 
-/** A list of digests as `MASK:OTHERS`, where the mask stands for the params of derived apps. Null when it has no such app. */
+/** Compresses a list of digests to `MASK:OTHERS`. The mask marks the derived apps whose params are all listed; null if there is none. */
 export function shortenedList(digests: string, derived: FollowedParams): string | null {
   const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];
   const covered = apps.map((ofApp) => without(ofApp, listed) === '');

@@ -58,7 +58,7 @@ export interface TriedApps {
   readonly failures?: number;
   /** The same for the `prepare` of tried definitions. Absent: none, or a program that reports such an app as failing. */
   readonly failed_prepares?: number;
-  /** The same for commands that exited with 75, which means "try later". */
+  /** Like `failures`, for commands that exited with 75 ("try later"). */
   readonly deferrals?: number;
   /** Of a failing app, or else of a waiting one. */
   readonly trouble?: AppTrouble;

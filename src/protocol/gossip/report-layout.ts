@@ -1,10 +1,10 @@
 /**
- * Which of a node's details go into its report, and which into the attachments.
+ * Splits a node's details between its report and the report's attachments.
  *
  * Short lists of apps and params stand in the report. Long ones are attached, or derived by the leader. An earlier release neither reads nor forwards
  * attachments, so while the grove has such a member, the report also has as much of the lists as fits, the most important first.
  *
- * What must always hold: a reader can tell a cut list from a whole one, also a reader of an earlier release.
+ * What must always hold: every reader, including an earlier release, can detect a truncated list.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import type { Json } from '../types.ts';
@@ -25,7 +25,7 @@ import { digestCharacters, type FollowedParams, nameDigests, paramsAttachment } 
 
 /** Lists of apps and params up to this size are repeated in every report. */
 const inlineBytesMax = 400;
-/** So many troubles get room before the states of the apps that are well. */
+/** The number of troubles that take priority over the states of healthy apps in a full report. */
 const urgentTroublesMax = 3;
 
 // g[impl report.details] g[impl report.attachments]

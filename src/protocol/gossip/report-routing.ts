@@ -229,7 +229,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // The leader's report, flooded over every link.
 
   // g[impl terms.key-place] g[impl healing.dismissed]
-  /** The leader floods its report after its rest; at once with what cannot wait. */
+  /** A member queues its report. The leader floods it, after the pause between floods unless the report is urgent. */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
     if (!isLeading(this.facts)) this.#queue([this.facts.fingerprint]);

@@ -90,7 +90,7 @@ const lastingCodes: readonly string[] = [
 function restartOutcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: string): Outcome {
   const { fp, verdict, evidence } = member;
   const report = evidence.heard?.report;
-  // An app may have arrived since the last report of a member that is about to answer.
+  // The report of a member that is still applying is stale, and may lack a newly assigned app.
   const isAnswerDue = report?.hash !== hash && verdict.state === 'applying';
   if (!mayHaveApp(member, app)) return isAnswerDue ? 'open' : on === fp ? 'failed' : 'well';
   if (lacksSiteRequests(member)) return 'failed';

@@ -28,7 +28,7 @@ export function awaitedWindow(report: Report | undefined, names?: readonly strin
   return times.sort().at(-1) ?? null;
 }
 
-/** The apps that would not take a change of these params now. */
+/** The apps that may follow one of these params, and whose maintenance window is closed. */
 export function appsWithClosedWindow(
   report: Report | undefined,
   names: readonly string[],

@@ -34,8 +34,8 @@ export function readLevels(parsed: JsonObject, members: readonly Member[], readP
 }
 
 /**
- * Values, and lists of them, that were read and have only known fields. Each is its own typed view and its own JSON. So the next payload
- * shares them, whether it is drafted or patched, and only what changed is read again.
+ * Cache of parsed values, and lists of values, that have only known fields. Such an object serves as both typed view and JSON, so a
+ * drafted or patched payload shares it, and only changed entries are parsed again.
  */
 const understood = new WeakSet<object>();
 

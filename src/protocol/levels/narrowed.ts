@@ -14,7 +14,7 @@ export function withOnly(payload: Payload, names: ReadonlySet<string>): Payload 
   };
 }
 
-/** Gives the payload in which to look up a member's values of these params. */
+/** `withOnly` as a lookup by member. All members share the same narrowed payload. */
 export function narrowedTo(payload: Payload, names: ReadonlySet<string>): (fingerprint: string) => Payload {
   const narrowed = withOnly(payload, names);
   return () => narrowed;

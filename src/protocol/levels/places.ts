@@ -93,7 +93,7 @@ export function valueAt(
   return found?.name === name && found.on === on ? found : undefined;
 }
 
-/** An ascending list with these entries set, and those places unset. Without either it stays the same object. */
+/** Applies `set` and `unset` to a list that is sorted by place. Returns `list` itself if both are empty. */
 export function editedList<Entry extends Place>(
   list: readonly Entry[],
   set: readonly Entry[],

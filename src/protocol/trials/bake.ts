@@ -63,7 +63,7 @@ const setbackSpanMsMin = 5_000;
 const setbackSpanMsMax = 60_000;
 
 // g[impl trial.retried]
-/** The retries of a run that fail within this time are one setback. The back-off begins at a second, and no mirror is back that soon. */
+/** Failed retries within this span count as one setback: the back-off starts at a second, far shorter than a package mirror's outage. */
 export function setbackSpanMs(bakeMs: number): number {
   return Math.min(setbackSpanMsMax, Math.max(setbackSpanMsMin, bakeMs / 10));
 }

@@ -14,7 +14,7 @@ export const arrivalBytesMax = 2 * lineBytesMax;
 /** Longest wait for one peer, at the least rate. */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
-/** The same at the highest capacity, for a node that cannot know the length of the line. */
+/** Time for the longest line of the highest capacity at the least rate. Used where the line's length is unknown. */
 export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /** A link's count of received bytes, and the monotonic time of the count. */

@@ -44,7 +44,7 @@ export interface DiagnosisMessage extends DiagnosisSubject {
   readonly step: (typeof diagnosisSteps)[number];
   /** Empty in `open`, the member's random text in `challenge` and `run`, and the sealed result in `answer`. */
   readonly body: string;
-  /** The public key of the author, who is at one end of the route. */
+  /** The public key of the signer: the first or last node of the route. */
   readonly key: string;
   readonly signature: string;
 }
@@ -52,7 +52,7 @@ export interface DiagnosisMessage extends DiagnosisSubject {
 export type Diagnosis = {
   /** Standard output and error, with secrets hidden. It may contain control characters. */
   readonly output: string;
-  /** The output was longer than 16 KiB, and this is its end. */
+  /** The output was truncated to its last 16 KiB. */
   readonly is_cut: boolean;
   /** Null for a command that did not start, or was killed. */
   readonly exit_code: number | null;

@@ -3,7 +3,7 @@
  *
  * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the link in a table, as in HPACK.
  * The lines of a link arrive in order, and both ends change their tables by the same lines. So the sender knows which chunks the
- * receiver has, and nothing is asked for or confirmed.
+ * receiver has, without requests or acknowledgements.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { carriedChunks, chunkDigest, namedChunks, withChunks } from '../gossip/report-attachments.ts';
@@ -15,7 +15,7 @@ export interface ChunkMessage {
   readonly text: string;
 }
 
-/** Chunks that a table keeps after a `reports` line. Until the next such line it has room for the new chunks of that line too. */
+/** The table is trimmed to this many chunks after each `reports` line. In between it also holds the next line's new chunks. */
 const keptMax = 2 * reportChunksMax;
 
 // g[impl message.chunk]
@@ -23,7 +23,7 @@ export class LinkChunks {
   /** By digest, the least recently named first. */
   readonly #texts = new Map<string, string>();
 
-  /** For the sender: the lines that must go before this message. */
+  /** For the sender: the `chunk` lines to send before this message. */
   linesBefore({ entries }: ReportsMessage): readonly Uint8Array[] {
     const lines: Uint8Array[] = [];
     for (const [digest, text] of entries.flatMap(carriedChunks)) {

@@ -170,7 +170,7 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
   }
 }
 
-/** A line with a whole payload, up to that payload. */
+/** The JSON prefix of a line that carries a whole payload. */
 function headOf(type: 'version' | 'set-aside', capacityBytes: number | undefined): string {
   return `{"type":"${type}",${capacityBytes === undefined ? '' : `"capacity":${capacityBytes},`}"payload":`;
 }

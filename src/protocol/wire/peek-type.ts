@@ -49,7 +49,7 @@ const capacityHeadBytesMax = 48;
 const decoder = new TextDecoder();
 
 // g[impl capacity.lines]
-/** The capacity that a line with a payload names right after its type. Undefined without one that a grove can have. */
+/** Reads the `capacity` field that follows `type` in a payload's line. Undefined if the field is absent or invalid. */
 export function peekCapacity(beginning: Uint8Array): number | undefined {
   const bytes = Number(capacityHead.exec(decoder.decode(beginning.subarray(0, capacityHeadBytesMax)))?.[1]);
   return isCapacity(bytes) ? bytes : undefined;

@@ -7,7 +7,7 @@ import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 import { textByTheRules } from './values-by-the-rules.ts';
 
-/** From the beginning of a change to its first command. */
+/** Allowed delay between the start of a change and its first command. */
 const firstCommandMs = 1_000;
 
 export function changesInWindow(): Check {

@@ -1,6 +1,6 @@
 /**
- * An app changes its phase only along an arrow of its chart. The app's actor fails at any other step, and when something else has
- * written its phase. A node would replace the actor and go on, so the failure is looked for here.
+ * Checks that an app changes its phase only by a transition of its statechart. The app's actor throws on any other step, and when
+ * other code has written its phase. The supervisor would hide that by replacing the actor, so this check watches for the failure.
  */
 import { actorOfApp, actuatorName } from '../../../machines/index.ts';
 import type { Check } from '../world/world.ts';

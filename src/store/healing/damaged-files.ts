@@ -7,7 +7,7 @@ import { databaseFiles, databaseName } from '../copy-database.ts';
 const damagedDirectory = 'damaged';
 const healedName = `${databaseName}.healed`;
 
-/** When all are taken, the last is used again: the oldest copy is the one that has everything. */
+/** Directories for damaged databases. When all are full the last is overwritten, because the oldest copy is the most complete. */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
 
 /** Paths of the databases that were set aside, oldest first. */
@@ -15,7 +15,7 @@ export function damagedCopies(directory: string): readonly string[] {
   return places.map((place) => join(directory, place, databaseName)).filter(existsSync);
 }
 
-/** Also the new database of a healing that was interrupted. */
+/** Also deletes the new database that an interrupted healing left behind. */
 export function deleteDamagedCopies(directory: string): void {
   for (const name of [damagedDirectory, healedName])
     rmSync(join(directory, name), { recursive: true, force: true });
@@ -23,8 +23,8 @@ export function deleteDamagedCopies(directory: string): void {
 
 // g[impl healing.set-aside]
 /**
- * A crash at any point leaves the damaged database or none, and the next start heals again. Returns a function that puts the old files
- * back, as long as the new database was not opened. Both throw the errors of the file system.
+ * Moves the damaged database aside and installs `image`. A crash at any point leaves the damaged database or none, and the next
+ * start heals again. Returns a rollback function, valid until the new database is opened. Both throw the errors of the file system.
  */
 export function replaceDatabase(directory: string, image: Uint8Array): () => void {
   const free = places.find((place) => !existsSync(join(directory, place, databaseName)));
@@ -35,7 +35,7 @@ export function replaceDatabase(directory: string, image: Uint8Array): () => voi
   dropPageCache([healed]);
   const names = databaseFiles.filter((name) => existsSync(join(directory, name)));
   if (names.length > 0) mkdirSync(aside, { recursive: true, mode: 0o700 });
-  // The log goes first, and comes back last: SQLite would play it into the new database.
+  // Move the write-ahead log first, and restore it last: SQLite would replay it into the new database.
   for (const name of names.toReversed()) renameSync(join(directory, name), join(aside, name));
   syncDirectory(directory);
   renameSync(healed, path);

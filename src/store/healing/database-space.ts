@@ -11,9 +11,9 @@ export interface DatabaseSpace {
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
   probeWrite(): void;
-  /** Of the pages that any write may take. */
+  /** Size of the free pages, which any write may use. */
   freeBytes(): number;
-  /** Of the pages that no write takes before `release`. */
+  /** Size of the reserved pages, which no write uses before `release`. */
   heldBytes(): number;
   /** Holds `heldBytes` more, and leaves about `freeBytes` free. */
   grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;

@@ -49,7 +49,8 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
   const kept = record.is === 'member' && isCurrent ? ['grove_notes', 'grove_peers'] : [];
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   try {
-    // A member takes an earlier version of its term, so that it is heard when a restored leader has no later one. Its apps wait.
+    // Accept an earlier version of the term, because a restored leader may have no later one, and the member could not report to
+    // it. The member's apps wait.
     if (record.is === 'member')
       awaitVersion(store, record.way, record.way.isRevoked ? record.way.confirmed.seq : 1);
     else if (record.is === 'left') store.recording.keepFloor(record.floor);
@@ -71,7 +72,7 @@ export function heal({ damaged, record, serial, at, salt, ...reading }: HealOpti
   }
 }
 
-/** The apps that can be read from each database in `damaged/`. Each copy is open until the next one is asked for. */
+/** Yields the salvaged apps of each database in `damaged/`. Each store is closed when the iteration advances. */
 export function* appsOfDamagedCopies(directory: string): Generator<CompleteAppStore> {
   for (const copy of damagedCopies(directory)) {
     const saved = openStore({ directory: ':memory:', image: withoutGrove(salvageFrom(copy).image, []) });

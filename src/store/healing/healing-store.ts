@@ -72,7 +72,7 @@ const deciding = calls(
   'changeSafety',
   'finishOperation',
 );
-/** Writes that may take a right away, from a key or a token. They must outlive the log. */
+/** Writes that may revoke a right of a key or token. They must survive the loss of the write-ahead log. */
 const revoking = calls('authorise', 'revoke', 'withdraw', 'admit');
 
 export class HealingStore implements StoreCare {
@@ -276,7 +276,7 @@ export class HealingStore implements StoreCare {
     return (
       this.#keeper.changesPlace(version) ||
       removedFingerprints.length + groupExposures.length > 0 ||
-      // A hand-over begins with a change of this list too.
+      // Covers hand-overs too: they begin with a change of the standbys.
       !isDeepStrictEqual(payload?.standby, this.store.inForce()?.payload.standby)
     );
   }
@@ -368,7 +368,7 @@ export class HealingStore implements StoreCare {
     const { store, unwritable, isExclusive = false } = this.#opened;
     if (this.#awaitsHealing()) return true;
     if (!this.#reserve.hasRoom() || this.#lacksInodes) return false;
-    // The app that has made the room may still run.
+    // Reopen only while no app runs: the app that freed the disk space may not have finished.
     if (unwritable === null) return (isExclusive || this.#canRecoverLost) && store.apps.running().size === 0;
     if (accessError(directory) !== null) return false;
     return !isReadError(unwritable) || this.#hasFailedForLong() || readError(directory) === null;

@@ -36,16 +36,16 @@ export function preallocateLog(directory: string, bytes: number): void {
   linkSync(path, spare);
 }
 
-/** Makes the blocks of the last log the next one, if there is none. Call it before the database is opened. */
+/** Reuses the spare log's blocks as the write-ahead log, if that is missing. Call it before the database is opened. */
 export function reuseLog(directory: string, isDiskFull: boolean): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
   const found = entryAt(spare);
-  // With a further name the file is still a log: of this database, or of one that was moved aside.
+  // A spare with a second hard link is still the log of this database, or of a database that was moved aside.
   if (!found?.isFile() || found.nlink > 1 || found.uid !== process.geteuid?.()) return;
   // A program that has tried to read the database on the full disk has left an empty log.
   if (isDiskFull && logBytes(directory) === 0) rmSync(path);
   if (logBytes(directory) !== null) return;
-  // The old frames must never be played into a database again.
+  // Zero the header, so that SQLite never replays the old frames.
   writeZeros(spare, O_DSYNC, headerBytes);
   linkSync(spare, path);
 }

@@ -10,7 +10,7 @@ import type { OperatorKey } from '../operator-keys.ts';
 import { type RecordedApps, recordedApps } from './recorded-apps.ts';
 
 export type NodeRecord =
-  /** A node without a grove or a token has nothing to go back to. A leader of 0.4.0 has recorded no more either. */
+  /** `new`: a node without a grove or token, with no state to restore. A bare `leader` is the record that a leader of 0.4.0 wrote. */
   { readonly is: 'leader' | 'new' } | LeaderRecord | HealableRecord;
 
 /** A leader does not heal. Its record serves when a sound database has lost its last writes. */
@@ -57,7 +57,7 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   const place = route === null ? floor && { is: 'left' as const, floor } : { is: role, way: route };
   if (place === null && !hasToken) return { is: 'new' };
   const { definitions, apps } = recordedApps(store.apps);
-  // What changes most often comes last, because a change of its length moves all bytes behind it.
+  // Frequently changing fields come last: a change of length shifts all later bytes, whose blocks must then be rewritten.
   return {
     definitions,
     operatorKeys: store.operatorKeys.list(),

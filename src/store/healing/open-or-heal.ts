@@ -140,7 +140,7 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
     const putBack = replaceDatabase(directory, image);
     const unread = healsUnreadable ? readError(directory) : null;
     if (unread === null) return;
-    // The disk does not deliver the new file either, so the fault is not in the old one.
+    // The new database is unreadable too, so the disk is at fault: restore the old database.
     putBack();
     throw unread;
   });

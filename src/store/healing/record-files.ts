@@ -126,7 +126,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
   try {
     const { size } = fstatSync(file);
     fchmodSync(file, 0o600);
-    // From the end, so that a disk without room for a longer record leaves the copy whole.
+    // Write the last block first: if a full disk cannot grow the file, the old record stays intact.
     for (let at = bytes.length - blockBytes; at >= 0; at -= blockBytes) {
       const block = bytes.subarray(at, at + blockBytes);
       if (block.equals(held.subarray(at, at + blockBytes))) continue;

@@ -11,7 +11,7 @@ import type { AppRow, CompleteAppStore } from '../../ports/app-store.ts';
 import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports/store-care.ts';
 
 export interface RecordedApps {
-  /** Of the apps that are not signed. Absent in a record of 0.4.0. */
+  /** The definitions of unsigned apps. Absent in a record of 0.4.0. */
   readonly definitions?: readonly AppDefinition[];
   readonly apps: readonly RecordedApp[];
 }

@@ -28,7 +28,7 @@ const roomBytesMin = mebibyte;
 const smallFilesBytes = 128 * 1_024;
 /** Free pages for the small writes between two looks. */
 const freePagesBytes = 64 * 1_024;
-/** A disk with less may be full before the next regular look. */
+/** Below this much free space, the disk may fill up before the next periodic check. */
 const lowDiskBytes = 1_024 * mebibyte;
 /** For SQLite's log and its index, and the files that say which process runs. */
 const inodesMin = 4;
@@ -67,7 +67,10 @@ export class Reserve {
     return this.#disk().freeBytes >= smallFilesBytes && !this.lacksInodes();
   }
 
-  /** Returns false when nothing is left to give, or more would be of no use. Throws the errors of the file system. */
+  /**
+   * Frees half of the reserve file, or all of a small rest. Returns false if the file is empty, or if only root could use the freed
+   * blocks. Throws the errors of the file system.
+   */
   giveUp(): boolean {
     const held = this.#heldBytes() ?? 0;
     const { freeBytes, unusedBytes } = this.#disk();
@@ -178,7 +181,7 @@ export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Resu
   }
 }
 
-/** ext4 counts these among the free blocks, and gives them not even to root: 2 % of the device, and at most 4,096. */
+/** The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096. */
 function withheldBlocks(blocks: number): number {
   // The device is larger than `blocks`, which leaves out the journal and the inodes.
   return Math.min(4_096, Math.ceil(blocks * 0.025));

@@ -430,7 +430,7 @@ it('a file that differed at the upgrade is reported and stays, until somebody ch
 });
 
 // g[verify report.apps]
-it('the leader hears at once of a file that was changed by hand and stays so, and of its repair', async () => {
+it('the leader promptly sees drift under `on_drift: report`, and its repair', async () => {
   await begin({ on_drift: 'report' });
   const seenAfter = (text: string) => {
     editFile(text);

@@ -57,7 +57,7 @@ function sendFromHub(to: TestNode, message: object): void {
 }
 
 // g[verify diagnose.route] g[verify diagnose.sealed]
-it('the output comes once through the hub, which cannot open it, and is in no event and no store', async () => {
+it('the output crosses the hub once, encrypted, and appears in no event or store', async () => {
   const seen: unknown[] = [];
   for (const { system } of [leader, hub, site])
     system.supervisor.system.inspect((step) => step.type === '@xstate.event' && seen.push(step.event));
@@ -143,7 +143,7 @@ it('the command runs beside a change that hangs, and for a minute at most', asyn
   });
 });
 
-it('a member that goes during its command is given up, and then named as off without a message', async () => {
+it('a request fails when the member crashes during the command, and a later request says that the member is off', async () => {
   expect(await diagnose('shop')).toMatchObject(refused('no-app'));
   const answer = ask();
   await pass(500);

@@ -459,7 +459,7 @@ describe('a command that exits with 75', () => {
     }
   });
 
-  it('is not tried again once the grove has gone back', async () => {
+  it('is not retried after the grove returns to the good value', async () => {
     await begin();
     failDownload();
     await publish('new');

@@ -171,7 +171,7 @@ it('a restart is recorded under its version, not under whoever ran the app befor
   expect(site.store.apps.operations('web', 1)).toMatchObject([{ actor: { display: `grove:${seq}` } }]);
 });
 
-it('a held app is left alone, also after the hold', async () => {
+it('a held app is not restarted, even after the hold ends', async () => {
   await install();
   await site.askApp('web', { what: 'hold', forMs: null, lastGood: false });
   await restart();
@@ -181,7 +181,7 @@ it('a held app is left alone, also after the hold', async () => {
 });
 
 // g[verify restart.field]
-it('a restart reaches a member that was off once, after a retry of everything and a takeover', async () => {
+it('a member that was off restarts its app once, despite a later grove-wide retry and a takeover', async () => {
   await install();
   await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
   await leader.change({ kind: 'standby', add: true, fp: standby.fingerprint });

@@ -102,7 +102,7 @@ describe('a change outside the window', () => {
     expect([runs, seen()?.state]).toEqual([['3'], 'up-to-date']);
   });
 
-  it('runs nothing when it is taken back, nor for new hours, and runs at once for "always"', async () => {
+  it('runs no command when it is reverted or the window moves, and runs immediately when the window becomes "always"', async () => {
     await install();
     await set('release', '2');
     await set('release', '1');
@@ -175,7 +175,7 @@ describe('a change outside the window', () => {
     expect(site.hooks.runs.at(-1)?.environment.PARAM_TOKEN).toBe('the second long token');
   });
 
-  it('is not blamed for a machine that is switched off, and ends with its app', async () => {
+  it('is not blamed when the member goes offline, and stops waiting when its app is removed', async () => {
     await install();
     await set('release', '2');
     await site.stop();
@@ -212,7 +212,7 @@ describe('a change outside the window', () => {
 });
 
 describe('a window that closes', () => {
-  it('lets a change end and be undone', async () => {
+  it('lets a running change finish and roll back', async () => {
     await install();
     manners['on_change 2'] = { ms: 30_000, exitCode: 1 };
     waitUntil('12:39:50');
@@ -223,7 +223,7 @@ describe('a window that closes', () => {
     expect([runs.length, seen()?.state]).toEqual([2, 'up-to-date']);
   });
 
-  it('lets no app begin that has queued behind another one', async () => {
+  it('blocks an app that is still queued behind another app', async () => {
     const checked = { ...shop, on_change: command('slow'), check: command('check') };
     await install(checked);
     for (const name of ['till', 'web']) await install({ ...checked, name, render: [] });
@@ -260,7 +260,7 @@ describe('a window that closes', () => {
     expect([runs, seen()?.state]).toEqual([['1', '2'], 'up-to-date']);
   });
 
-  it('does not end the tries of a change that cannot be undone', async () => {
+  it('does not stop the retries of a change that has no rollback', async () => {
     await install(unguarded);
     manners['on_change 2'] = { exitCode: 1 };
     await set('release', '2');

@@ -75,7 +75,7 @@ it.each([5, 12])('the leader has every state and %i whole reasons, also after it
   expect(await siteAsSeenBy(grove.node(1, { directory }))).toMatchObject(expected);
 });
 
-it('a new leader has the apps of a site that is off', async () => {
+it('a new leader lists the apps of an offline site', async () => {
   await leader.change({ kind: 'recovery-key', key: createPureSigner('a4'.repeat(32)).publicKey });
   await leader.change({ kind: 'standby', add: true, fp: hub.fingerprint });
   grove.advance(10_000);

@@ -33,7 +33,7 @@ import {
 
 const again = ({ dataDir, listening }: OperatedNode) => operatedNode({ dataDir, listen: listening });
 const rowOf = ({ control }: OperatedNode) => control.rollout().members.find(({ label }) => label === 'site');
-/** Three of these are too long for a record of 0.4.0, which has the last good value and the wanted one. */
+/** Three such values exceed the limit of a record of 0.4.0, which stores each twice: as last good and as wanted. */
 const long = 'x'.repeat(15_000);
 
 /** A leader and a site. One of them runs the local app `till` with release 1. */
@@ -188,7 +188,7 @@ it.each(['a value', 'an app'])(
 );
 
 // g[verify healing.unrecorded]
-it('the leader sees that a record cannot be written, until it can, and the apps go on', async () => {
+it('the leader sees `record-unwritable` until a write succeeds, and the apps still change', async () => {
   const { leader, site, shows } = await groveWithTill('site');
   const path = join(site.dataDir, 'record.2');
   rmSync(path);
@@ -250,7 +250,7 @@ describe('a leader after a power cut', () => {
   }
 
   // g[verify healing.revocations]
-  it('keeps each revocation that it has just answered without its log, and says that it lost writes', async () => {
+  it('keeps every acknowledged revocation when its log is lost, and reports lost writes', async () => {
     let [leader] = (await groveOf()) as [OperatedNode];
     await leader.run('keys', 'authorise', 'ab'.repeat(32), 'colleague');
     await leader.run('invite', 'cd'.repeat(32), 'stolen');
@@ -310,7 +310,7 @@ describe('a leader after a power cut', () => {
     },
   );
 
-  it('reports no loss with a whole log, nor with the older database that an operator put there after a stop', async () => {
+  it('reports no lost writes with an intact log, or when an operator restores an older database after a clean stop', async () => {
     const { leader: first } = await groveWithTill('leader');
     const [path, copy] = [join(first.dataDir, 'grove.db'), join(temporaryDirectory(), 'grove.db')];
     const second = await cutPower(first, () => {});

@@ -1,6 +1,6 @@
 /**
- * What the health actor may do, from the rules `report.health` and `retry.unhealthy`: one check at a time, of the kind that the pace
- * allows; the checks never end by mistake; and the app hears the results that it acts on.
+ * The oracle of the health actor, from the rules `report.health` and `retry.unhealthy`: one check runs at a time, of the kind that
+ * the pace allows; checking never stops by mistake; and the app's actor receives the results that it acts on.
  */
 import type { CheckerToHealth, HealthPace, ToChecker, ToHealth } from '../../../machines/apps/app-events.ts';
 import { demand, type Happening, to } from '../model.ts';

@@ -372,7 +372,7 @@ function judgeDoing(memory: AppMemory, begins: boolean, rows: readonly Row[], af
   judgeWait('storeRetry', doing.startsWith('to be ') ? 10_000 : null, { begins, rows, after });
 }
 
-/** The app hears when an operation begins, and when the worker has nothing left to do. */
+/** The worker must notify the app's actor when an operation begins, and when it becomes idle. */
 function judgeNews(
   { doing, operation, timedPhase, failed }: AppMemory,
   isDue: boolean,

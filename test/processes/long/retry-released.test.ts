@@ -40,7 +40,7 @@ it.each<Release>(['961862f5', 'ea6f906'])(
 );
 
 // g[verify retry.kept]
-it('a revert keeps a request, and a standby of 0.2.0 takes over after it', async () => {
+it('a revert keeps a retry request, and a standby of 0.2.0 can still take over', async () => {
   const [office, old] = await Promise.all([
     place.start('office'),
     place.start('old', { program: unpackReleased(place.directory('released'), '961862f5') }),

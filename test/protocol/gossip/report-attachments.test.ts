@@ -59,7 +59,7 @@ const reportOf = (own: OwnDetails, bytesMax: number) => ({ ...detailFields(own, 
 const withoutChunks = <Sent>(sent: Sent): Sent => JSON.parse(JSON.stringify(sent));
 
 // g[verify report.attachments]
-it('a report keeps its size, and with its attachments says everything', () => {
+it('a report stays within its size limit, and its attachments complete every list', () => {
   fc.assert(
     fc.property(sites, sizeLimits, fc.boolean(), (own, bytesMax, isBrief) => {
       const fields = detailFields({ ...own, isBrief }, bytesMax);

@@ -403,7 +403,7 @@ it('a member that becomes the leader while reports wait for a way confirms the n
 });
 
 // g[verify message.chunk]
-it('reports with long attachments get a line each, and do not all leave at once', () => {
+it('reports with long attachments get a line each, and are sent in several batches', () => {
   const reports = [one, other, far].map((fingerprint) => {
     const list = Array.from({ length: 440 }, (_, index) => `${fingerprint} ${index}`);
     const { attached, chunks } = attach({ states: { list } });
