@@ -84,14 +84,14 @@ export class Inbox {
     return (...values) => this.#send(type, () => handle(...values));
   }
 
-  /** The timer is not set yet. */
+  /** Creates an unarmed timer. */
   timer(clock: Clock, type: `${string}.due`): Timer {
     return new Timer(clock, (handle) => this.#send(type, handle), this.#armed);
   }
 
   /**
-   * For a callback that cannot wait for a step, because the port needs its answer, or because it makes the event that is sent.
-   * A throw of `read` becomes an event that fails the actor, and the result is then null.
+   * Runs `read` synchronously, for a callback that must return a value to its port or builds the event to send. If `read` throws,
+   * the actor fails and the result is null.
    */
   readNow<Result>(read: () => Result): Result | null {
     try {
@@ -104,7 +104,7 @@ export class Inbox {
     }
   }
 
-  /** A callback for a port that runs at once, as `readNow` does. */
+  /** Wraps a port's callback so that it runs synchronously, through `readNow`. */
   directCallback<Value>(handle: (value: Value) => void): (value: Value) => void {
     return (value) => void this.readNow(() => handle(value));
   }

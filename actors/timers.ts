@@ -52,7 +52,7 @@ export function delay(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.setTimeout(() => resolve(), delayMs));
 }
 
-/** Hands the error of an embedding program back to it, as an uncaught one. */
+/** Rethrows an embedding program's error as an uncaught exception, outside any actor. */
 export function throwUncaught(clock: Clock, error: unknown): void {
   clock.setTimeout(() => {
     throw error;

@@ -69,7 +69,7 @@ export const appDelays = {
   appRestart: 5_000,
   /** Delay before an app's failed health actor is replaced. A probation goes on meanwhile. */
   healthRestart: 1_000,
-  /** A health check that takes longer gives its place up, so that hanging checks cannot delay those of other apps. */
+  /** A health check releases its slot after this time, so that hanging checks cannot delay the checks of other apps. */
   checkSlot: 1_000,
   /** Back-off after the first failure of an operation. It doubles with each further failure. */
   operationRetry: 1_000,

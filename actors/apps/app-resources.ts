@@ -44,7 +44,7 @@ export interface OperationOutcome extends Pick<ChangeOutcome, 'checks' | 'hasNew
 /** The outcomes of operations by operation id, until they are stored. */
 export type OperationOutcomes = Map<number, OperationOutcome>;
 
-/** The actors in which an app differs that is undone from the node's record. */
+/** The actors that are replaced when an app is undone from the node's record instead of its database. */
 export type UndoActors = {
   readonly [Name in
     | 'changeApp'

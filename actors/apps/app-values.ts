@@ -127,7 +127,7 @@ export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'gen
 }
 
 // g[impl change.good-files-kept]
-/** Newer values were undone, taken back, or refused before they were in force, so drift is judged by the last good ones. */
+/** Whether drift is measured against the last good values, because newer values were undone, reverted or refused. */
 export function keepsGoodFiles({ phase, hold, failedStep, hasGoodValues }: AppRow): boolean {
   if (hold !== null || (phase.is !== 'undone' && phase.is !== 'settled')) return false;
   return phase.is === 'undone' || (hasGoodValues && ['check', 'link', 'undo'].includes(failedStep ?? ''));

@@ -1,4 +1,4 @@
-/** The maintenance windows of this node's apps by its wall clock, and since when a change has waited for each. */
+/** Evaluates the maintenance windows of this node's apps by its wall clock, and records when each change began to wait. */
 import {
   type AppSigns,
   alwaysOpen,
@@ -56,7 +56,7 @@ export class AppWindows {
       : { is: 'closed', untilMs, opensAt: localTimestamp(untilMs, offsetAt) };
   }
 
-  /** By app. A definition that waits brings its own window. Outside a grove there are none. */
+  /** The windows by app; empty outside a grove. A waiting definition's window takes precedence. */
   all(): ReadonlyMap<string, AppWindow> {
     const { store, clock } = this.#ports;
     if (store.apps.appsCount() === 0 || store.apps.groveId() === null) return new Map();
@@ -74,7 +74,7 @@ export class AppWindows {
   }
 
   // g[impl window.overdue]
-  /** A change of the app waits for the window `param`, or with null no longer does. Newer values do not make the wait younger. */
+  /** Records that a change waits for the window `param`; null ends the wait. Newer values keep the wait's start time. */
   noteWait(app: string, param: string | null): void {
     const { store, clock } = this.#ports;
     const waits = store.notes().windowWaits ?? [];
@@ -98,7 +98,7 @@ export class AppWindows {
     this.#look();
   }
 
-  /** An app has a window. A node without windows has no timer. */
+  /** Arms the timer that polls the windows. It is armed on demand, so that a node without windows has no timer. */
   watch(): void {
     const delayMs = windowLookMs - (this.#ports.clock.now() % windowLookMs);
     if (this.#owner?.timer.isSet === false) this.#owner.timer.set(delayMs, () => this.#look());
@@ -117,7 +117,7 @@ export class AppWindows {
     this.#seen = seen;
   }
 
-  /** The right time is no earlier than the date of the version in force. */
+  /** The date of the version in force, as a lower bound on the true time. */
   #publishedMs(): number {
     return parseTimestamp(this.#ports.store.inForce()?.payload.created_at ?? '') ?? 0;
   }

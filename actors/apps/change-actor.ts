@@ -1,6 +1,6 @@
 /**
- * Gathers what waits for an app (a request of an operator, new values of the grove, an interrupted operation), has `decide`
- * say what follows, and proposes that to the app as one step.
+ * Collects an app's pending work (an operator's request, new values of the grove, an interrupted operation), passes it to `decide`,
+ * and proposes the decision to the app's actor as one step.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -474,7 +474,7 @@ function changeMade(
 
 function leavesWork({ row, decision, assignment, redefinition, window }: Decided): boolean {
   return (
-    // The request's own value may have been all that closed the gate.
+    // Decide again after a gated request: its own value may have been the only reason for the gate.
     Boolean(window?.gate) ||
     (row.isRetryDue === true && decision.isRetryDue !== false) ||
     (row.isRestartDue === true && decision.isRestartDue !== false) ||

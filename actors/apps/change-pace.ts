@@ -41,13 +41,13 @@ export interface AppNotes {
   windowMs?: number | undefined;
   /** The values that wait were reported as deferred. */
   isWaiting?: boolean;
-  /** Of the definition and the values with which the node's last process ended in an operation. */
+  /** Stamp of the definition and values of the operation that the node's last stop or crash interrupted. */
   interruptedStamp?: string;
   probation?: ProbationNotes | undefined;
 }
 
 export class ChangePace {
-  /** The node has been told to stop, and waits a moment for the commands that run. */
+  /** The node is shutting down, and gives running commands a short grace period. */
   isNodeStopping = false;
   readonly #ports: Pick<NodePorts, 'clock' | 'store' | 'signer'>;
   readonly #notes = new Map<string, AppNotes>();

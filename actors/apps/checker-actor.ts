@@ -126,7 +126,7 @@ export class Checker {
     });
   }
 
-  /** The app's checks end here, so its last healthy verdict must not stay. */
+  /** Stops checking, and expires a healthy verdict, which no further check would refresh. */
   stop(): void {
     const { healthRecords, ports } = this.#needs;
     this.#halt();
@@ -262,7 +262,7 @@ export class Checker {
         return probed({ step: 'confirm', message, exitCode: null });
       }
       if (link === null) return probed(null);
-      // A probe that the end of the probation cuts short has failed, and is judged after the undo like one that has ended.
+      // Presume a failure: if the probation times out during this probe, the probe must count as failed.
       probation.failure ??= probes.unanswered(link);
       run.cancel = probes.probe(self, link, probed);
     };
@@ -281,7 +281,7 @@ export class Checker {
     this.#own.tell(pauseMs === null ? { type: 'probes.passed' } : { type: 'probe.ended', pauseMs });
   }
 
-  /** A bad change is undone, and the probation of its undo gives the verdict. When the last good state fails, nothing better follows. */
+  /** Records a timed-out probation of an undo or a repair as the app's health. For an ordinary change, the probation of its undo decides. */
   #expire(): void {
     const { ports, pace } = this.#needs;
     const { app } = this.#own;

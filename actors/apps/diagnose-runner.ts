@@ -67,7 +67,7 @@ export class DiagnoseRunner {
       this.#running.delete(app);
       done(this.#resultOf(outcome, ownSecrets));
     });
-    // A thief of the leader can erase its audit log, but not this line.
+    // Log on the member too: an attacker who controls the leader can erase the leader's audit log.
     needs.log.warn('diagnose runs, and its output goes to the leader', { app, leader_fp: route[0] });
     this.#recent.push({ app, beganMs: clock.monotonicMs() });
     this.#running.set(app, changes.diagnose(request, { done: ended }));

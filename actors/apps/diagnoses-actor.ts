@@ -34,7 +34,7 @@ interface Exchange {
 
 const exchangesMax = 64;
 const roundTripMs = 10_000;
-/** With the round trip before it, this stays below the 90 s that a client waits for an answer. */
+/** Time-out for the answer. Together with the challenge's round trip, it stays below the client's time-out of 90 s. */
 const answerMs = diagnoseTimeoutMsMax + 18_000;
 
 // g[impl diagnose.exchange]

@@ -102,7 +102,7 @@ export function prepareOperationActor({
         if (isOver) return;
         if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
         else if (!definition.confirm.link) begin(null);
-        // A change that a crash cut short may be in force, so a probe now would say nothing about the time before it.
+        // Reuse the earlier target: a change that a crash interrupted may be applied, so a new probe would give no baseline.
         else if (phase.is === 'changing' && inherited !== null && isAbout(phase.change, row))
           begin(inherited);
         else {

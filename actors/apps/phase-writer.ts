@@ -1,6 +1,6 @@
 /**
- * The two actions with which an app's actor stores its phase, and how other actors ask for that. No other file in `actors/` writes
- * a phase. `machines/apps/phase-machine.ts` has the idea.
+ * The two actions with which an app's actor stores its phase, and `proposeStep` for other actors. No other file in `actors/` writes
+ * a phase. `machines/apps/phase-machine.ts` explains the design.
  */
 
 import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
@@ -23,7 +23,7 @@ import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { keepsGoodFiles } from './app-values.ts';
 
-/** What is stored of an app in one step. */
+/** The writes of one step of an app. */
 export interface AppWrite {
   /** The app before the step. */
   readonly row: AppRow;
@@ -79,7 +79,7 @@ export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
     never
   >;
 
-  /** Stores the step if the chart has its arrows, and then takes them. */
+  /** Stores the step if the statechart allows its transitions, and then raises their events. */
   function advance(self: AnyActorRef, write: AppWrite, raise: (event: AppEvent) => void): StepAnswer {
     const { apps, log } = needsOf(self.system);
     const events = arrowsOf(self, write, log);
@@ -166,7 +166,7 @@ export function writeFor(
   }
 }
 
-/** Outside this file, only for an app that has no actor, which then starts in the stored phase. Returns the id of a begun operation. */
+/** Writes a step, and returns the id of an operation that it began. Other files may call it only for an app without an actor. */
 export function storeApp(apps: AppStore, { row, next, change, end, runFor }: AppWrite): number | null {
   const app = row.definition.name;
   const phase = next === null ? {} : { safety: next };

@@ -57,7 +57,7 @@ export function recordRunActor(needs: RecordNeeds) {
 }
 
 // g[impl apps.recorded]
-/** The step that ends the operation, and what follows once it is stored. */
+/** The write that ends the operation, and the follow-up after its commit. */
 function endOf(needs: RecordNeeds, { app, operation }: RunInput, outcome: OperationOutcome) {
   const { ports, pace, files } = needs;
   const { apps } = ports.store;

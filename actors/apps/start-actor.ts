@@ -1,4 +1,4 @@
-/** What the node's start means for one app: how the run counts that the last process ended in, and which work is left. */
+/** Recovers one app at the node's start: classifies an interrupted run, and finds the remaining work. */
 import type { RecordDone, StartInput, StartRecorded, StartWork } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { afterNodeStart, needsPrepare, type PhaseChange } from '../../src/apps/rules/index.ts';
@@ -41,7 +41,7 @@ export function recordStartActor({
       const trial = reporter.ownTrial();
       const finish = (row: AppRow) => {
         const events: GroveEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
-        // The comparison at the start does not count for an app that has changed its phase or become prepared since.
+        // Compare the files again: a new phase or prepared mark makes the comparison at the start stale.
         if (row.phase.is !== before.phase.is || row.prepared !== before.prepared) files.look(app);
         sendBack({
           type: 'start.recorded',
@@ -56,7 +56,7 @@ export function recordStartActor({
   });
 }
 
-/** `cut`: the operation that the last process ended in. The store has finished a plain one that counts as done. */
+/** Whether the app needs recovery. `cut` is the interrupted operation; the store has already finished a plain one that succeeded. */
 export function isUnfinished({ phase, triedParams, lastError }: AppRow, cut: OperationRow | null): boolean {
   const isPlain = phase.is === 'settled' && triedParams.length === 0 && cut?.reason !== 'prepare';
   return !isPlain || (cut === null ? lastError !== null : cut.state !== 'succeeded');

@@ -17,7 +17,7 @@ export interface ChangeWindow {
   readonly gate: WindowGate | null;
 }
 
-/** Null for an app without a window. `begun` and `trigger` have all the grove's news. */
+/** Null for an app without a window. `begun` and `trigger` must include all pending changes from the grove. */
 export function windowOf(
   parts: WindowNeeds,
   row: AppRow,
@@ -29,7 +29,7 @@ export function windowOf(
   if (param === undefined || apps.groveId() === null) return null;
   parts.windows.watch();
   const state = parts.windows.stateOf(param);
-  // A hold may end at any hour, so a held app takes no values either.
+  // Gate a held app even in an open window, because the hold may end after the window closes.
   if (state.is === 'open' && row.hold === null) return { param, state, gate: null };
   // The first values from the grove skip the window, even if the app ran with its defaults before the join. A healed node also
   // lacks a history, but its values are not the first, so it waits.
@@ -48,7 +48,7 @@ export function windowOf(
   return { param, state, gate };
 }
 
-/** The change without the pending values that wait. A mapping that an operator makes on site gets its first value. */
+/** The change without the values that wait for the window. A mapping that an operator adds on site still gets its first value. */
 export function behindGate(begun: BegunChange): BegunChange {
   const taken = (begun.redefinition?.mapped ?? []).map(({ appParam }) => appParam);
   return { ...begun, waiting: begun.waiting.filter(({ appParam }) => taken.includes(appParam)) };

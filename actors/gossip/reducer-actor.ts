@@ -107,7 +107,7 @@ export class Timers {
     this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, longerMs, cancel });
   }
 
-  /** Sees each event before its step. The timer that sent it is forgotten, or is set again if its `longerMs` says so. */
+  /** Call before each event's step. Clears the timer that sent the event, or re-arms it and returns true if its `longerMs` grants more time. */
   postpones(event: EventObject): boolean {
     const name = this.#names.get(event);
     if (name === undefined) return false;

@@ -67,7 +67,7 @@ export function verifyReports({
           continue;
         }
         const isHandedOn = fingerprint !== peer && fingerprint !== standing.leaderFingerprint;
-        // An earlier release on this report's route has dropped its chunks, of which most came with the report before.
+        // A relay of an earlier release drops chunks, so reuse the chunks of the author's previous report.
         const completed = withChunks(report, chunksOf(newest ?? {}));
         reports.push({ fingerprint, report: completed, ...(isHandedOn ? dateIfOld(report, reporter) : {}) });
       }
@@ -140,7 +140,7 @@ export function makeReport({ ports, reporter }: Needs<'reporter', 'signer' | 'cl
 }
 
 // g[impl report.mixed]
-/** Any member may come to forward the reports of others. This node's own stored report may be from before its upgrade. */
+/** Whether another member's release drops attachments; any member may become a relay. This node's own report may predate its upgrade. */
 function hasEarlierRelease({ known, fingerprint }: RelayState): boolean {
   return [...known].some(([author, { report }]) => author !== fingerprint && !knowsAttachments(report));
 }

@@ -118,7 +118,7 @@ export function wireActor(needs: WireNeeds) {
         // g[impl capacity.older-programs]
         if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
           if (greeting?.our_seq === 0) return link.close(closeCodes.aborted, tooOldForCapacity);
-          // The peer would close the link, over which its report tells the leader of its program.
+          // An older peer closes the link on an oversized payload, and then could not report its release to the leader.
           if (!fitsDefault(payload)) return;
         }
         const { base, baseSeq = 0 } = wanted;
@@ -156,7 +156,8 @@ export function wireActor(needs: WireNeeds) {
       link.open({
         line: inbox.directCallback((bytes) => {
           if (inbox.hasFailed) return;
-          // Not in a step of the wire: the replies to this line would wait behind it, and the trust gate may close the link before they leave.
+          // Handle the line outside the wire's step: replies would queue behind that step, and the trust gate may close the link
+          // before they are sent.
           const event = eventOf(bytes, needs, now);
           if (event === null) return;
           if (event.type === 'version') tell(withLeaderKey(event, link));
@@ -265,7 +266,7 @@ function knownCapacity(
     : undefined;
 }
 
-/** The grove may have gone on with a lower capacity than a replaced payload has. A relayed payload has not been judged yet. */
+/** The roster line for a replaced payload, whose capacity may exceed the grove's current one. A relayed payload is still unvalidated here. */
 function rosterBefore({ payload, leader_key }: SetAsideMessage): Uint8Array | null {
   const read = validatePayload(payload, {
     groveId: null,

@@ -44,7 +44,7 @@ export function createEventLog(parts: {
   readonly store: GroveStore;
   readonly clock: Clock;
   readonly log: GroveLog;
-  /** Of the actor that writes the batches. */
+  /** The inbox of the actor that writes the batches. */
   readonly inbox?: Inbox;
 }): EventLog {
   const { store, clock, log, inbox = unsupervisedInbox() } = parts;

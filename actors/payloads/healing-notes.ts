@@ -1,4 +1,4 @@
-/** Reads and ends the notes that a healing leaves in the store, and says what a report tells of the store. */
+/** Reads and clears the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
 import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.ts';
 import type { StoreCondition } from '../../src/ports/store-care.ts';
 

@@ -43,7 +43,7 @@ export function ownRetries(
       )
       .map(({ definition }) => definition.name);
   // g[impl window.never-waits]
-  // A retry for a group or a fleet is meant for those that failed, and must not restart the others by day.
+  // Only a retry that names this app and member skips the window. A wider retry is for failed apps, and must not restart healthy ones.
   const isHurried = ({ definition: { name, window }, hold }: AppRow) =>
     hold === null &&
     (window !== undefined || (notes.windowWaits ?? []).some(({ app }) => app === name)) &&
@@ -52,7 +52,7 @@ export function ownRetries(
     retries,
     apps: named((row) => hasSomethingToRetry(row) || isHurried(row)),
     restartedApps: named(canRestart, true),
-    // A restore with a clock that is years ahead must not swallow every later restart.
+    // Clear `restoredAt`: if the clock was years ahead at the restore, that date would suppress every later restart.
     notes: { retriesTaken: [...taken, ...own.map(retryId)].slice(-rememberedMax), restoredAt: null },
   };
 }
@@ -89,7 +89,7 @@ export function restartSeq({ store, signer }: Pick<NodePorts, 'store' | 'signer'
 }
 
 // g[impl restart.wait]
-/** An app that has skipped a restart may look as well as one that has run it, so the report needs this note. */
+/** Records the version under which a restart began. The app's state alone does not show whether the restart ran or was skipped. */
 export function noteRestartBegun({ store }: Pick<NodePorts, 'store'>, app: string): void {
   const others = (store.notes().restartsBegun ?? []).filter(([name]) => name !== app);
   const seq = store.inForce()?.payload.seq ?? 0;

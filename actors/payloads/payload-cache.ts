@@ -19,7 +19,7 @@ import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const cachedMax = 8;
-/** Of large payloads fewer are kept, but always the one in force, its predecessor and a candidate. */
+/** Kept even above `cachedBytesMax`: the payload in force, its predecessor and a candidate. */
 const cachedMin = 3;
 const cachedBytesMax = 8 * 1_048_576;
 /** Members that reconnect after one outage have missed the same few versions. */

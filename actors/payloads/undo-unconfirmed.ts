@@ -5,7 +5,7 @@
  * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and
  * is then undone. An app that does come back runs and judges the change again.
  *
- * The undo is that of every app: the same charts and the same rules, with the last good `prepare` and a probation. Only their actors
+ * The undo uses the ordinary charts and rules, with the last good `prepare` and a probation. Only their actors
  * differ, because the app may have no row. They read the record, and keep the app's facts in memory.
  *
  * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when it is undone, when the
@@ -112,7 +112,7 @@ function actorsOnRecord(
   let isWaitDue = true;
   let isWithdrawn = false;
   let withdrawnFailures = 0;
-  /** The note ends before the probation, or an undo that reboots the machine would be repeated at every start. */
+  /** Set when the change leaves `unconfirmedApps`. That precedes the probation, or an undo that reboots would repeat at every start. */
   let isPutBack = false;
 
   function situationNow(): ReturnType<typeof situationOf> {

@@ -51,13 +51,13 @@ export function triedMappings(
   return byApp;
 }
 
-/** The app tries again by itself after this failure, whose cause is often a mirror or a lock and not the tried change. */
+/** Whether the app retries this failure automatically. Its cause is often a package mirror or a lock, and not the tried change. */
 export function isSetback(
   failure: { readonly step?: string; readonly exitCode: number | null },
   phase: AppPhase | undefined,
 ): boolean {
   if (failure.step !== 'undo') return failure.step === 'prepare' || isTemporary(failure);
-  // A command that downloads at every run asks its undo to try later too.
+  // A command that downloads at every run exits with 75 during the undo too.
   const cause = phase === undefined ? null : causeIn(phase);
   return isTemporary(cause) && failure.exitCode === cause?.exitCode;
 }

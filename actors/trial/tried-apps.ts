@@ -76,7 +76,10 @@ export function triedApps(needs: TriedNeeds, trial: OwnTrial): TriedApps {
 }
 
 // g[impl trial.retried]
-/** The last setback is reported as the failure that it is, so that the abort names its cause, also under an older leader. */
+/**
+ * Turns a retried failure into a setback. At `setbacksMax` it stays a failure, so that the abort names its cause, even under an
+ * older leader.
+ */
 function withSetback(apps: CompleteAppStore, app: string, signs: AppSigns, setbacks: number): AppSigns {
   const { failure } = signs;
   if (failure === undefined || failure.code === 'app-held' || setbacks >= setbacksMax) return signs;

@@ -183,7 +183,7 @@ export type HealthToApp =
 
 // Health actor ⇄ its checker.
 export type ToChecker =
-  /** `isDue`: the pause after the last check no longer counts. */
+  /** `isDue`: skip the pause after the last check. */
   | { readonly type: 'check.plan'; readonly isRetried: boolean; readonly isDue: boolean }
   | { readonly type: 'check.start' }
   | { readonly type: 'probe.start' }

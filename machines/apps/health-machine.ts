@@ -1,7 +1,7 @@
 /**
- * When the health of one app is checked. The app sets the pace: on probation the probes follow each other quickly, until they have
+ * Schedules the health checks of one app. The app sets the pace: on probation the probes follow each other quickly, until they have
  * passed for long enough, and routine checks run as often as `every` or a trial says. Every wait is a delay of this chart, and its
- * checker runs the commands and keeps their record. This actor undoes nothing: it tells the app what was found.
+ * checker runs the commands and keeps their record. This actor undoes nothing: it reports results to the app.
  */
 import { setup } from 'xstate';
 import { expectType } from '../changes.ts';

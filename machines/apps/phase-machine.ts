@@ -1,12 +1,12 @@
 /**
  * One app of this node, in the phases through which a state is put in force, judged, and undone if it does not work. This actor
- * alone writes the app's phase. Its worker proposes steps, and its health actor and the file watch send what they have found.
+ * alone writes the app's phase. Its worker proposes steps, and its health actor and the file watch send findings.
  *
  * A phase must survive a power cut, and a full disk may refuse it. So the app stores first and moves afterwards, within one step of
- * its own: the rules name the events that have happened, `phaseAfter` follows their arrows, the phase at their end is stored, and the
+ * its own: the rules name the events that have happened, `phaseAfter` computes the resulting phase, that phase is stored, and the
  * events are raised. When the store fails, nothing is raised, and the proposer tries again.
  *
- * What must always hold: the state of this chart is the stored phase. A step that has no arrow is not stored, and fails the actor.
+ * What must always hold: the state of this chart is the stored phase. A step without a transition is not stored, and fails the actor.
  */
 import { type AnyMachineSnapshot, setup, transition } from 'xstate';
 import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
@@ -184,7 +184,7 @@ export const phaseMachine = base
       },
       settled: {
         on: {
-          // In the other phases the retry takes the app up anyway, or an unhealthy trial is undone.
+          // Needed only in `settled`: in other phases the retry runs the app anyway, or an unhealthy trial is undone.
           'retry.check-failed': { actions: 'storeFinding' },
           'files.drifted': 'mending',
           'trial.found': 'baking',
@@ -236,7 +236,7 @@ export const phaseMachine = base
     },
   });
 
-/** The phase to which the arrows of these events lead. No actor moves. */
+/** Computes the phase after these events, without side effects. */
 export function phaseAfter(
   { machine, value, context }: AnyMachineSnapshot,
   events: readonly PhaseEvent[],

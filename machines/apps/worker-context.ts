@@ -46,7 +46,7 @@ export interface AppContext {
 
 export type StartInput = { readonly app: string; readonly operation: number | null };
 export type StartWork = Pick<AppSeed, 'installed' | 'attempts' | 'work' | 'installAgain' | 'failed'>;
-/** What the node's start means for the app is stored. */
+/** The app's recovery at the node's start is stored. */
 export type StartRecorded = StartWork & {
   readonly type: 'start.recorded';
   readonly events: readonly GroveEvent[];

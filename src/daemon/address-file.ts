@@ -1,6 +1,6 @@
 /**
  * `oi.address`: where commands on this machine find the node. A full disk may have no block for it, so a node that stops keeps the file
- * under a spare name. Without that file a full disk delays `oi.address`, and keeps nothing else from working.
+ * under a spare name. Without that file a full disk delays `oi.address`, but the node still runs.
  */
 
 import {
@@ -91,7 +91,7 @@ function replaceOrReuse(path: string, spare: string, bytes: Buffer): void {
   try {
     replaceFileDurably(path, bytes, 0o600);
   } catch (error) {
-    // A killed node has left its block under the first name.
+    // A killed node did not rename its file to the spare name.
     if (isDiskFull(error) && existsSync(path)) renameSync(path, spare);
     if (!isDiskFull(error) || !existsSync(spare)) throw error;
     const file = openSync(spare, constants.O_WRONLY | constants.O_NOFOLLOW);

@@ -39,7 +39,7 @@ export class AppsKey {
     return this.#key;
   }
 
-  /** The same box, which does not make a second key when the disk damages the file while the node runs. */
+  /** Wraps the box to repair `apps.key` on use. Otherwise damage to the file at run time would make the box create a second key. */
   guarding(box: SecretBox): SecretBox {
     return {
       seal: (value, place) => {

@@ -40,7 +40,7 @@ export function loadNodeIdentity(dataDir: string, record: StoredRecord | null, l
   return identity;
 }
 
-/** For the regular check, which has to read the disk. */
+/** Repairs the key files for the periodic check, reading them from the disk instead of the page cache. */
 export function checkKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void {
   dropPageCache([keyFileName, localKeyFileName, secretKeyFileName].map((name) => join(dataDir, name)));
   repairKeyFiles(dataDir, identity, log);

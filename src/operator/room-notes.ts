@@ -1,4 +1,4 @@
-/** Warns of a grove that fills up in the answer to the change that does it: a job that applies a file never looks at `status`. */
+/** Adds a warning to the answer of a change that nearly fills the version: a CI job that applies a file never reads `status`. */
 import { isShortOfBytes, moreRoom, roomOf } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 

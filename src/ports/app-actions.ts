@@ -204,7 +204,7 @@ export interface AppActions {
     request: StopUnitsRequest,
     done: (outcome: ActionOutcome<readonly string[]>) => void,
   ): () => void;
-  /** `ok` when all that programs have written so far to local disks is on them. A port that was written for 0.3.0 lacks it. */
+  /** Flushes all local file systems. Optional, because ports written for 0.3.0 lack it. */
   flushDisks?(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void;

@@ -69,7 +69,7 @@ export interface ConfirmRequest extends AppTask {
 }
 
 export interface DiagnoseRequest extends AppTask {
-  /** The caller hides the secrets among them in the output. */
+  /** The caller must redact the secret values from the output. */
   readonly values: AppValues;
 }
 

@@ -22,7 +22,7 @@ export interface GroveNotes extends HealingNotes {
   readonly rollCall?: RollCall | null;
   /** The ids of the leader's last requests to retry or restart that this node has taken. */
   readonly retriesTaken?: readonly string[];
-  /** When the node was restored from a backup, until the first such request reaches it. RFC 3339 UTC. */
+  /** When the node was restored from a backup, RFC 3339 UTC. Cleared by the first retry or restart request after that. */
   readonly restoredAt?: string | null;
   /** For each app, the version in force when its last restart for the leader began. The newest first. */
   readonly restartsBegun?: readonly (readonly [app: string, seq: number])[];

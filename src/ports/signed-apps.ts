@@ -37,7 +37,7 @@ export interface DefinitionVerifier {
   offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
   /** The grove params that the text follows. It is not verified, so this serves only the leader's choice of a trial's evidence. */
   readonly followedBy: (value: string) => readonly string[];
-  /** What the text parses to, or null. Nothing may run because of it: the leader only completes reports with it. */
+  /** Parses a signed value without verifying it; null if invalid. Only for completing reports on the leader: never run the result. */
   readonly unverified?: (value: string) => AppDefinition | null;
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;

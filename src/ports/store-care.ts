@@ -67,7 +67,7 @@ export interface StoreCondition {
   readonly disk: 'full' | 'read-only' | null;
   /** Why the store works on a copy in memory, which ends with the process; null while it writes to its disk. */
   readonly unwritable: string | null;
-  /** Set when the store works on such a copy because of the rights of its files, or because reads fail. */
+  /** Why the store works on a copy in memory: file permissions, or read errors. */
   readonly access?: 'denied' | 'unreadable';
   /** The error of the last write of the record; absent after a successful write. */
   readonly unrecorded?: string;

@@ -44,7 +44,7 @@ export interface Link {
   readonly waitingBytes: number;
   /** Bytes received of a line that is not complete yet. Absent where lines arrive in one piece. */
   readonly arrivingBytes?: number;
-  /** What that line may grow to. Above the default size in a grove with a raised capacity. */
+  /** The size limit of the arriving line. Above the default in a grove with a raised capacity. */
   readonly arrivingBytesMax?: number;
   /** `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives. */
   readonly receivedBytes?: number;

@@ -1,8 +1,8 @@
 /**
  * `appMachine` as a program of 0.2.0 provides it: with the actors of the worker, and with `probeChange` and `awaitLink`.
  *
- * A program's own actors write the phase themselves, and answer with a `course`. So this chart cannot insist on arrows as a node's
- * does. It runs today's worker, and goes where that answer says.
+ * A program's own actors write the phase themselves, and answer with a `course`. So this chart cannot enforce transitions as a node's
+ * does. It runs today's worker, and enters the state that the answer names.
  */
 
 import {

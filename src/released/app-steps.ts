@@ -26,7 +26,7 @@ function withCourse<Event>(step: (context: worker.AppContext, event: Event) => w
       ...event,
       ...(course !== undefined && { timedPhase: timedPhaseOfCourse(course) }),
     } as Event);
-    // A step takes the event's, keeps the context's, or clears it.
+    // A step takes the event's `timedPhase`, keeps the context's, or clears it. `course` must follow suit.
     const { timedPhase, ...others } = changes;
     if (timedPhase === undefined) return { changes: others, effects };
     return { changes: { ...others, course: timedPhase && (course ?? context.course) }, effects };

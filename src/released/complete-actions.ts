@@ -9,7 +9,7 @@ export function completeActions(actions: AppActions): Required<AppActions> {
       failure: { kind: 'file', message: 'this node cannot read files' },
     }),
     unitInvocation: answering({ ok: true, result: null }),
-    // The release that such a port was written for did without these steps.
+    // No-ops: the earlier releases that such a port was written for lacked these steps.
     stopUnits: answering({ ok: true, result: [] }),
     reloadUnits: answering({ ok: true, result: null }),
     flushDisks: answering({ ok: true, result: null }),

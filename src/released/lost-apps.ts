@@ -64,7 +64,7 @@ export function followedValue(apps: CompleteAppStore, app: string, param: string
   return { good: row.value, wanted: row.value };
 }
 
-/** Something is lost, and no operator has accepted that. */
+/** Whether a healing lost data, and no operator has dismissed the loss. */
 export function hasOpenLoss(healing: Healing | null | undefined): healing is Healing {
   return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
 }

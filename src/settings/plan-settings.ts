@@ -300,7 +300,10 @@ class Planner {
     });
   }
 
-  /** A script may have failed to fill the value in, so the present one must neither stay nor be pruned unasked. */
+  /**
+   * Refuses an existing param that the file names without a value. A script may have failed to fill it in, so it is not silently
+   * kept or pruned.
+   */
   #refuseValueless(): void {
     const { on, flatten } = this.#options;
     const names = [...this.#values.values(), ...(this.#payload.trial?.set ?? [])]

@@ -190,7 +190,7 @@ export class Connection {
     };
   }
 
-  /** Carries all of the log over into the database, flushed, and begins the log anew. With `RESTART` its file keeps its blocks. */
+  /** Copies the write-ahead log into the database, flushes, and restarts the log. With `RESTART` the log file keeps its blocks. */
   checkpoint(mode: 'TRUNCATE' | 'RESTART' = 'TRUNCATE'): void {
     this.#flushAs(this.#durability);
     if (this.pragma(`wal_checkpoint(${mode})`) === 0) return;

@@ -60,7 +60,7 @@ export function mayBeDamage(error: unknown): error is StoreError {
 }
 
 // g[impl healing.read-errors]
-/** Repeats a step that meets damage or a read error. One read error among the failures casts doubt on all, and is the one thrown. */
+/** Retries a step that meets damage or a read error. If any attempt had a read error, that is thrown, because the damage is then unproven. */
 export function withRereads<Result>(step: () => Result): Result {
   let readError: StoreError | null = null;
   for (let attempt = 1; ; attempt += 1) {

@@ -13,7 +13,7 @@ export interface ScopesTable extends Pick<CompleteStore, 'scopeAt'> {
 
 /** A version that touches more is likely to be read anyway. */
 const scopeBytesMax = 16_384;
-/** The search for a member that is behind begins below the newest version. */
+/** More than `suspectsMax`, because the search for the cause of a lagging member's failure starts below the newest version. */
 const keptMax = 4 * suspectsMax;
 
 // g[impl store.scopes]

@@ -49,7 +49,7 @@ export class GroveLink implements Link {
   #bytes = 0;
   #readBytes = 0;
   #longLineBytes = 0;
-  /** Of the lines that were sent since the stream's buffer was empty. */
+  /** The longest line sent since the stream's buffer was last empty. */
   #longestLineBytes = 0;
   #malformed: string | null = null;
   #end: LinkClosed | null = null;

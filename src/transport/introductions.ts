@@ -83,7 +83,7 @@ export function askIntroduction(
   return () => cancel();
 }
 
-/** Reads the version that the server sends, and closes. Returns how to close without calling `done`. */
+/** Reads the version that the server sends, and closes. Returns a function that cancels without calling `done`. */
 function readLine(
   connection: Connection,
   timers: TransportTimers,

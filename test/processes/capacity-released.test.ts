@@ -6,7 +6,7 @@ import { formGrove } from './publishing.ts';
 import { createPlace, deadlineMs } from './support.ts';
 
 // g[verify capacity.raised] g[verify capacity.older-programs]
-it('is refused until members of 0.4.0 are upgraded, then rejects that release, and names a downgraded member', async () => {
+it('a raised capacity is refused until members of 0.4.0 are upgraded, then rejects that release, and names a downgraded member', async () => {
   const place = createPlace();
   onTestFinished(() => place.clear());
   const program = unpackReleased(place.directory('released'), 'aa2637cd');

@@ -154,7 +154,8 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
         const at = formatTimestamp(clock.now());
         store.appendAudit({ at, actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
         // g[impl healing.before-answer]
-        // The node reads a directory of definitions again at each start, so they must not cost a write for each.
+        // Skip the record for the node's own requests: it applies a directory of definitions at each start, which would cost a
+        // write per file.
         if (actor.kind !== 'node') await store.care.record();
       }
       return outcome;

@@ -32,7 +32,7 @@ import { type Turns, turnsOn } from './turns.ts';
 import { effectReader } from './version-effects.ts';
 
 const runningMax = 10;
-/** Each is a series in Prometheus, and a member can report 160. */
+/** Each troubled app is a series in Prometheus, and a member can report 160 apps. */
 const troubledAppsMax = 5_000;
 
 export function fleetControl(parts: ControlSources): FleetControl {

@@ -51,7 +51,7 @@ export async function retriedMembers(
   };
 }
 
-/** The retry ends the wait of one of the member's apps for its window. */
+/** Whether the retry makes one of the member's apps skip its maintenance window. */
 function isHurried({ fp, evidence: { heard } }: JudgedMember, { app, on }: RetryScope): boolean {
   return ((heard && listedAppsOf(heard.report))?.apps ?? []).some((listed) =>
     listed.isRetryable

@@ -10,7 +10,7 @@ export type Running = Pick<MemberApp, 'values' | 'runs'>;
 type Version = Pick<MemberApp, 'state' | 'seq'>;
 
 const differingMax = 8;
-/** Params that are the same everywhere fill a line up to this number. As many defaults may follow. */
+/** Params that are equal on all members pad a line to this many values. The same number of defaults may follow. */
 const valuesMin = 3;
 const valueCharactersMax = 60;
 const digestDigits = 6;
@@ -28,7 +28,7 @@ interface Spread {
 /** The words for the values of one app. */
 export class RunningWords {
   readonly #spreads: ReadonlyMap<string, Spread>;
-  /** The params with another value on nearly every site. A count by those would hide the other differences. */
+  /** The params that differ on most sites. Grouping members by them would hide the other differences. */
   readonly #uncounted: ReadonlySet<string>;
   readonly #counted = new Map<FollowedValues, string>();
 

@@ -31,7 +31,7 @@ const cachedMax = 2 * suspectsMax;
 /** A reader for one answer: it asks the store about each number only once, however many members are judged. */
 export function effectReader(store: CompleteStore): (seq: number) => StoredEffect | null {
   const read = new Map<number, StoredEffect | null>();
-  /** Those that later versions have named. In the history a signature stands behind its payload, and is slow to reach. */
+  /** Heads known from the scopes of later versions. Reading one from the history is slow: its signature is stored after the payload. */
   const heads = new Map<number, Head>();
   const newestUpTo = (seq: number) =>
     heads.get(seq) ?? store.historyHeads({ limit: 1, beforeSeq: seq + 1 })[0];
@@ -88,7 +88,7 @@ function comparer(store: CompleteStore): (previous: Head, head: Head) => StoredE
 function effectBetween(before: Payload, after: Payload): StoredEffect {
   const diff = diffPayloads(before, after);
   const { places, moved, added } = scopeOf(before, after, diff);
-  // Without the other params, members that differ only in their own values of those fall into one cohort.
+  // Keep only the touched params, so that members that differ in other params share one cohort.
   const values =
     moved.length > 0 ? [before, after].flatMap((one) => [...(one.values ?? []), ...one.secrets]) : [];
   const names = new Set([...places, ...values].map(({ name }) => name));

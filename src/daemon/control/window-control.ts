@@ -19,7 +19,7 @@ import { listText } from './trial-words.ts';
 const notesMax = 10;
 
 // i[impl window.undo]
-/** Who will wait with a change that is taken back. A member that never ran that change has nothing to wait for. */
+/** Names the members whose rollback will wait for a window. Members that never ran the reverted change are omitted. */
 export function windowNotes(
   parts: ControlSources,
   { before, after }: { readonly before: Payload; readonly after: Payload },

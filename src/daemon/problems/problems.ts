@@ -167,7 +167,7 @@ function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
 }
 
 // g[impl param.unfit-listed]
-/** Published by an earlier program, or before their kind meant anything. Only the leader can fix them. */
+/** Params whose value does not fit their kind, as an earlier release could publish. Only the leader can fix them. */
 function unfitParams({ system }: ControlSources): readonly Problem[] {
   const { standing } = system.supervisor.getSnapshot().context;
   const params = standing === null ? [] : (system.shelf.get(standing.version)?.payload.params ?? []);

@@ -84,7 +84,7 @@ export const groveMethods = [
     return held.ok ? { ok: true, value: roomUseOf(held.value) } : held;
   }),
   implement('/grove/capacity/set', async (call, { bytes_max, ...options }) => {
-    // Waits for the first reports of members that have just joined, by which the publisher decides.
+    // The publisher checks the members' releases by their reports, so wait for the first reports of new members.
     await call.control.olderMembers(capacityFeature);
     const changed = await change(call, { kind: 'capacity', bytes: bytes_max }, options, numbered);
     return changed.ok ? { ok: true, value: { ...changed.value, bytes_max } } : changed;

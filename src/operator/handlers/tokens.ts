@@ -119,7 +119,7 @@ async function checkGroups(
 }
 
 // g[impl capacity.token]
-/** Warns now, because no operator is there when the machine comes that does not fit. */
+/** Warns when tokens admit more machines than fit. No operator is present later, when an enrolment is refused. */
 function roomNotes({ control, enrolment }: MethodCall, uses: number): readonly string[] {
   const held = control.version();
   if (!held.ok) return [];

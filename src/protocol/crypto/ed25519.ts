@@ -10,7 +10,7 @@ import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import { sha256Hex } from './hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, signatureRefusal } from './keys.ts';
 
-// All importers of the package share this function, and a node has a faster one.
+// `hashes.sha512` is global to the package: keep the faster implementation that a node may have installed.
 hashes.sha512 ??= sha512;
 
 const groupOrder = Point.CURVE().n;

@@ -16,7 +16,7 @@ export function sizeOfPayload(json: { readonly [key: string]: Json }): JsonSize 
   return { bytes: Object.keys(json).reduce((sum, name) => sum + `"${name}":`.length, bytes), values };
 }
 
-/** A field of a payload, or an entry of one of its lists. It must never change. */
+/** The JSON size of a payload's field or list entry. Cached by identity, so `part` must be immutable. */
 export function sizeOf(part: Json | object): JsonSize {
   if (typeof part !== 'object' || part === null) return printedSize(part);
   const known = sizes.get(part);

@@ -317,7 +317,7 @@ function hasConfirmed(
 }
 
 // g[impl report.room]
-/** For a report that had no room for the params of its failing apps. Of signed apps the leader knows them itself. */
+/** For a report that omits the params of its failing apps for lack of space. The leader derives those of signed apps from their definitions. */
 function failsInOtherSignedApps(
   fingerprint: string,
   report: Omit<ReportFacts, 'lost'>,

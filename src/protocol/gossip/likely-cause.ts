@@ -38,7 +38,7 @@ export const suspectsMax = 50;
 const justBeforeMs = 15 * 60_000;
 
 // g[impl report.likely-cause]
-/** Of the member's loss, or else of its latest failure. */
+/** The likely cause of the member's loss, or else of its latest failure. */
 export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: EffectOf): LikelyCause | null {
   if (member.verdict.lostAfter === null)
     return [...failureCauses(member, wanted, effectOf).values()][0] ?? null;
@@ -46,7 +46,7 @@ export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: Effe
   return causeAt(seq, member, wanted, effectOf);
 }
 
-/** By app, the latest first. An app that no version is to blame for is absent. */
+/** The likely causes by app, latest first. Omits apps whose failure no version caused. */
 export function failureCauses(
   member: JudgedMember,
   wanted: Wanted,

@@ -94,7 +94,10 @@ const flagLetters = {
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */
 const noOthers = '-';
-/** The last entry of a list without params. Earlier releases cannot read it, and so call the list cut instead of taking its apps to follow nothing. */
+/**
+ * Ends a list whose params are omitted. Earlier releases cannot parse it, so they treat the list as truncated, and not as apps
+ * without params.
+ */
 const withoutParams = '~';
 const firstParamsCharacters = 3 * digestCharacters;
 const hostnamePattern = /^[\w.-]{1,64}$/;
@@ -103,7 +106,7 @@ export function isInTrouble({ state, health }: ListedApp): boolean {
   return (state !== 'running' && state !== 'waiting') || health === 'unhealthy';
 }
 
-/** Divides the digests of all params of an app as an entry has them. */
+/** Splits an app's param digests into the two parts of its list entry. */
 export function entryParams(digests: string): Pick<ListedApp, 'follows' | 'alsoFollows'> {
   if (digests.length < firstParamsCharacters) return { follows: digests };
   return {
@@ -133,7 +136,7 @@ export function runsFields(own: OwnApps, count: number, params: 'none' | 'first'
   };
 }
 
-/** A reason has the position of its app. */
+/** `reasons` is indexed like the list of apps. */
 export function reasonFields(apps: readonly ListedApp[]): ReportFields {
   const end = apps.findLastIndex((app) => app.sealedReason !== undefined) + 1;
   return end === 0 ? {} : { reasons: apps.slice(0, end).map(({ sealedReason = '' }) => sealedReason) };

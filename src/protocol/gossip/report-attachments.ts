@@ -46,12 +46,12 @@ export function chunkDigest(text: string): string {
   return encodeBase64url(sha256(utf8Bytes(text)).subarray(0, digestBytes));
 }
 
-/** The chunks of this report that are at hand. */
+/** The chunks of this report that this node holds. */
 export function chunksOf(report: object): Chunks {
   return Reflect.get(report, chunksKey) ?? {};
 }
 
-/** The report with those of its missing chunks that `available` has. */
+/** The report with its missing chunks filled in from `available`. */
 export function withChunks<Said extends object>(report: Said, available: Chunks): Said {
   const held = chunksOf(report);
   const found = [...namedChunks(report), ...(derivedField(report)?.slice(0, 1) ?? [])].filter(
@@ -83,7 +83,7 @@ export function carriedChunks(report: object): readonly (readonly [string, strin
   );
 }
 
-/** Different attachments of one name that stay parsed. The sites of a fleet share a few. */
+/** Size of the cache of parsed attachments, per name. The sites of a fleet share a few distinct attachments. */
 const cachedMax = 64;
 
 /** Returns the function that reads one attachment of a report. That function gives null when the attachment is absent, incomplete or malformed. */

@@ -65,7 +65,10 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 }
 
 // g[impl report.derived]
-/** For the leader: the chunks that it can make itself. The empty `params` of a site without other apps is one, which an older hub would drop. */
+/**
+ * The chunks that the leader computes itself. They include the empty `params` of a site with only signed apps, which an older hub
+ * would drop.
+ */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));
   return {

@@ -56,7 +56,7 @@ export interface TriedApps {
   readonly failing: number;
   /** Health checks that have failed in this trial since the process started. Absent: none, or version 0.2.0. */
   readonly failures?: number;
-  /** The same for the `prepare` of tried definitions. Absent: none, or a program that reports such an app as failing. */
+  /** Like `failures`, for the `prepare` of tried definitions. Absent: none, or a program that reports such an app as failing. */
   readonly failed_prepares?: number;
   /** Like `failures`, for commands that exited with 75 ("try later"). */
   readonly deferrals?: number;

@@ -179,7 +179,10 @@ function listsOf({ listed, troubles, failingFollows, waitingFollows }: OwnDetail
   };
 }
 
-/** All or nothing: a part of such a list would clear a param that a failing or waiting app follows. An earlier release reads only the plain form. */
+/**
+ * Writes the whole list or none: a partial list would wrongly exclude params of a failing or waiting app. Earlier releases read
+ * only the plain form.
+ */
 function followsSteps(state: 'failing' | 'waiting', names?: readonly string[], derived?: FollowedParams) {
   const digests = nameDigests(names);
   const short = derived && shortenedList(digests, derived);

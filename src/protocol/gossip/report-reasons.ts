@@ -38,7 +38,7 @@ function withoutMiddle(text: string, bytesMax: number): string {
   return `${start}…${endOf(text, half)}`;
 }
 
-/** The last `bytesMax` bytes, from a whole character on. */
+/** The last `bytesMax` bytes of the text, cut at a character boundary. */
 export function endOf(text: string, bytesMax: number): string {
   const end = utf8Bytes(text).slice(-bytesMax);
   return new TextDecoder().decode(end.subarray(end.findIndex((byte) => byte >> 6 !== 0b10)));

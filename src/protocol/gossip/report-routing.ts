@@ -438,7 +438,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 }
 
-/** A successor must know that the recovery key has moved or a loss was dismissed, and every member that attachments may get lost. */
+/**
+ * Whether the leader's report must be flooded immediately: a successor must learn of a moved recovery key or a dismissed loss, and
+ * all members that brief reports are no longer allowed.
+ */
 function isUrgent(report: Report, earlier: Report): boolean {
   if (allowsBrief(earlier) && !allowsBrief(report)) return true;
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);

@@ -99,7 +99,7 @@ function restartOutcomeOf(member: JudgedMember, { app, on, seq }: Retry, hash: s
   if (listed === undefined) return 'open';
   if ((listed.restartSeq ?? 0) < seq) return 'failed';
   const codes = troublesToRetry(report, app);
-  // A restart takes no change that waits for a window.
+  // A restart does not apply a change that waits for a window, so that wait does not count against it.
   if (codes.length === 0 || listed.awaitsWindow)
     return verdict.state === 'failing' ? 'fails-otherwise' : 'well';
   return codes.some((code) => [...lastingCodes, 'app-failing', 'app-held'].includes(code))

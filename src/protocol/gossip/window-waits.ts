@@ -20,7 +20,7 @@ export function awaitedWindow(report: Report | undefined, names?: readonly strin
   const following = unsettled.filter((app) =>
     names?.some((name) => name === app.window?.param || mayFollow(app, name)),
   );
-  // The list has the params of the definition that runs, and the one that waits may follow others.
+  // Fall back to all unsettled apps: the list has the params of the running definition, and a waiting definition may follow others.
   const times = (following.length > 0 ? following : unsettled).map(
     ({ awaitsWindow, window }) => awaitsWindow && window?.opensAt,
   );

@@ -314,7 +314,10 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
 }
 
 // g[impl param.fits]
-/** What every app would leave aside is refused here, where somebody can fix it. Members take any text, whatever its kind. */
+/**
+ * Refuses a value that does not fit its kind on the leader, where an operator can fix it. Members accept any text, but their apps
+ * would skip it.
+ */
 function unfit({ name, kind, value }: Param): Refused | null {
   const problem = isParamKind(kind) ? paramValueProblem(kind, value) : null;
   if (problem === null) return null;

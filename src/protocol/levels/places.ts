@@ -154,7 +154,7 @@ export function differenceOf(from: readonly Value[], to: readonly Value[]): Pick
   };
 }
 
-/** Both lists ascend and most versions change one value or none, so few values are left to compare by their places. */
+/** Strips the common prefix and suffix of two sorted lists. Most versions change at most one value, so little remains to compare. */
 export function withoutSameEnds(
   before: readonly Value[],
   after: readonly Value[],

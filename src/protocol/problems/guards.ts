@@ -1,5 +1,5 @@
 /**
- * Makes refusals from `guardTable`, and decides which of them stand in the way of a request.
+ * Makes refusals from `guardTable`, and decides which of them block a request.
  *
  * An operator who lifts a guard must know all that this lets through. So the code that checks a request does not stop at the first guard:
  * it collects the refusal of each, and `unacceptedGuards` drops the accepted ones and joins the others into one refusal.

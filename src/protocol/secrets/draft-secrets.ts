@@ -343,7 +343,7 @@ export function draftSecrets(
   return draft.entries();
 }
 
-/** The members stay, and every reader has its keys, so no key has to be opened. */
+/** Whether the members are unchanged and every reader has its keys, so that no key needs unwrapping. */
 function hasAllKeys(current: Payload, { members, leader_fp, standby, leavesOut }: NextReaders): boolean {
   if (members !== current.members || leavesOut === true || groveKeyOf(current)?.keys.includes(null))
     return false;

@@ -68,7 +68,7 @@ export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
 // g[impl message.diagnosis]
-/** Null when a field is not as it must be; `unknown` for a step of a later program. */
+/** Parses a diagnosis message. Null if a field is invalid; `unknown` for a step of a later release. */
 export function readDiagnosis(value: { readonly [key: string]: Json }): DiagnosisMessage | 'unknown' | null {
   const { id, app, route, body, key, signature } = value;
   const step = diagnosisSteps.find((known) => known === value.step);

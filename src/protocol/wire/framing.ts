@@ -30,7 +30,7 @@ export class LineSplitter {
   private refusal: FramingRefusal | null = null;
   private readonly capacity: () => number | undefined;
 
-  /** `capacity` gives the highest one that the sender may name. It is asked when a line passes the default size. */
+  /** `capacity` returns the highest capacity that the sender may claim. It is called when a line exceeds the default size. */
   constructor(capacity: () => number | undefined = () => undefined) {
     this.capacity = capacity;
   }

@@ -39,7 +39,7 @@ export class LinkChunks {
     this.#add(chunkDigest(text), text);
   }
 
-  /** For the receiver: the message whose reports have their chunks. */
+  /** For the receiver: attaches the table's chunks to the message's reports. */
   complete(message: ReportsMessage): ReportsMessage {
     if (this.#texts.size === 0) return message;
     const available = Object.fromEntries(this.#texts);

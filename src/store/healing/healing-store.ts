@@ -318,7 +318,7 @@ export class HealingStore implements StoreCare {
     if (mayBeDamage(error)) {
       this.#damage = causeOf(error);
       this.#isRowDamaged = error.details.reason === undefined;
-      // The check takes the verdict back if the disk has failed only for a moment.
+      // Check again soon: a passing check clears the damage after a transient disk error.
       if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
     } else if (!this.#isDiskFull) {
       // A damaged page can make SQLite blame the disk.
@@ -393,7 +393,7 @@ export class HealingStore implements StoreCare {
     if (found !== undefined) this.#damage = found;
     this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
     this.#checkedMs = nowMs;
-    // A leader goes on with its damage, which may be a read error that passes. Its pause between checks doubles.
+    // A leader keeps running with damage, which may be a transient read error. The pause between checks doubles.
     const failingMs = this.#failingSinceMs === null ? checkEveryMs : nowMs - this.#failingSinceMs;
     this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
     if (this.#damage === null) {

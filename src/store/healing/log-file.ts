@@ -50,7 +50,7 @@ export function reuseLog(directory: string, isDiskFull: boolean): void {
   linkSync(spare, path);
 }
 
-/** SQLite would drop all commits of such a log without a word. */
+/** Whether the log's header is invalid. SQLite would silently drop all commits of such a log. */
 export function isLogHeaderLost(directory: string): boolean {
   if ((logBytes(directory) ?? 0) <= headerBytes) return false;
   const header = Buffer.from(readBytesUpTo(join(directory, logName), headerBytes));

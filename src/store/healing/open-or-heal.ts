@@ -115,7 +115,7 @@ function repairLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boo
 function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const { directory, reserve, record, healsUnreadable } = opening;
   const path = join(directory, databaseName);
-  // SQLite would open a file that it cannot write for reading, and fail later.
+  // Check access first: SQLite opens an unwritable file read-only, and fails only at the first write.
   const denied = accessError(directory);
   if (denied !== null) throw denied;
   const wasInterrupted = wrapErrors(path, () => logBytes(directory) !== null);

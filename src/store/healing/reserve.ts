@@ -22,7 +22,7 @@ const reserveFile = 'reserve';
 
 const mebibyte = 1_048_576;
 const reserveBytesMax = 8 * mebibyte;
-/** With less, the disk counts as full. */
+/** Below this much free space, the disk counts as full. */
 const roomBytesMin = mebibyte;
 /** For the index of SQLite's log, or the files of a small app. */
 const smallFilesBytes = 128 * 1_024;
@@ -39,7 +39,7 @@ export class Reserve {
   capacityBytes: number | undefined;
   readonly #directory: string;
   readonly #path: string;
-  /** With more unused bytes on the disk, root still has half of the room that was given up last. */
+  /** While the disk has more unused bytes than this, half of the space freed last is still available to root. */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
   constructor(directory: string) {
@@ -81,7 +81,7 @@ export class Reserve {
     return true;
   }
 
-  /** Gives up the file for as long as the step finds the disk full. */
+  /** Retries `step` while the disk is full, freeing more of the reserve file each time. */
   withRoom<Result>(step: () => Result): Result {
     for (;;) {
       try {
@@ -111,8 +111,8 @@ export class Reserve {
   }
 
   /**
-   * Frees pages for a version, which is stored twice, where the disk has no room for it. Old versions go when the held pages are used up:
-   * otherwise those that come before the cleaning app would keep that app out.
+   * Frees database pages for a version, which is stored twice, if the disk lacks the space. When the reserved pages are used up,
+   * old versions are deleted: otherwise they would block the version that brings the cleanup app.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;
