@@ -34,10 +34,7 @@ export interface MemberApp {
   readonly since?: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /**
-   * Up to eight values that differ between members, then the first three set values and defaults. Empty when the report or the
-   * history lacks them.
-   */
+  /** Up to eight values that differ between members, then the first three set values and defaults. Empty if report or history lacks them. */
   readonly values: readonly RunningValue[];
   /** `values` or `seq` as text, such as `release=1.6`. */
   readonly runs: string;
