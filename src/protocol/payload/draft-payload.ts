@@ -5,7 +5,8 @@
 
 import { assert } from '../assert.ts';
 import { shortFingerprint } from '../crypto/keys.ts';
-import { canonicalBytes, rememberCanonical } from '../encoding/canonical.ts';
+import { rememberCanonical } from '../encoding/canonical.ts';
+import { printPayload } from '../encoding/print-payload.ts';
 import { formatTimestamp } from '../encoding/timestamp.ts';
 import { withNewcomers } from '../joining/draft-enrolment.ts';
 import {
@@ -529,7 +530,7 @@ function measured(
 
 function printed(payload: Payload) {
   const json = toJson(payload);
-  const canonical = canonicalBytes(json);
+  const canonical = printPayload(json);
   rememberCanonical(json, canonical);
   return { payload, json, bytes: canonical.length };
 }

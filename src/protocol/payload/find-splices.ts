@@ -82,17 +82,13 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
 
 /** The two ranges without their common beginning and end, widened to whole characters. Empty when the ranges are equal. */
 function differingPart({ base, next }: Bytes, pair: Pair): readonly Pair[] {
-  let { start, end } = pair.base;
-  let { start: nextStart, end: nextEnd } = pair.next;
-  while (start < end && nextStart < nextEnd && base[start] === next[nextStart]) {
-    start += 1;
-    nextStart += 1;
-  }
-  if (start === end && nextStart === nextEnd) return [];
-  while (end > start && nextEnd > nextStart && base[end - 1] === next[nextEnd - 1]) {
-    end -= 1;
-    nextEnd -= 1;
-  }
+  const [one, other] = [viewOf(base, pair.base), viewOf(next, pair.next)];
+  const shorter = Math.min(one.byteLength, other.byteLength);
+  const head = commonHead(one, other, shorter);
+  if (head === one.byteLength && head === other.byteLength) return [];
+  const tail = commonTail(one, other, shorter - head);
+  let [start, nextStart] = [pair.base.start + head, pair.next.start + head];
+  let [end, nextEnd] = [pair.base.end - tail, pair.next.end - tail];
   while (isContinuation(next[nextStart]) || isContinuation(base[start])) {
     start -= 1;
     nextStart -= 1;
@@ -102,6 +98,28 @@ function differingPart({ base, next }: Bytes, pair: Pair): readonly Pair[] {
     nextEnd += 1;
   }
   return [{ base: { start, end }, next: { start: nextStart, end: nextEnd } }];
+}
+
+function viewOf({ buffer, byteOffset }: Uint8Array, range: Range): DataView {
+  return new DataView(buffer, byteOffset + range.start, lengthOf(range));
+}
+
+/** The number of equal bytes at the beginning. Nearly the whole payload is equal, so four bytes are compared at once. */
+function commonHead(one: DataView, other: DataView, bytesMax: number): number {
+  let bytes = 0;
+  while (bytes + 4 <= bytesMax && one.getInt32(bytes) === other.getInt32(bytes)) bytes += 4;
+  while (bytes < bytesMax && one.getInt8(bytes) === other.getInt8(bytes)) bytes += 1;
+  return bytes;
+}
+
+/** The number of equal bytes at the end. */
+function commonTail(one: DataView, other: DataView, bytesMax: number): number {
+  const [end, otherEnd] = [one.byteLength, other.byteLength];
+  let bytes = 0;
+  while (bytes + 4 <= bytesMax && one.getInt32(end - bytes - 4) === other.getInt32(otherEnd - bytes - 4))
+    bytes += 4;
+  while (bytes < bytesMax && one.getInt8(end - bytes - 1) === other.getInt8(otherEnd - bytes - 1)) bytes += 1;
+  return bytes;
 }
 
 /** Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of the patch. Many changes that lie closer than a splice costs become one. */

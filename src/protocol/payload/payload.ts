@@ -20,6 +20,7 @@ import {
   paramValueBytesMax,
   payloadLimits,
 } from '../limits.ts';
+import { memoized } from '../memoized.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { AbortReason, Json, Member, NewerKind, Param, Payload, Result, Succession } from '../types.ts';
 import { readCapacity } from './capacity.ts';
@@ -196,7 +197,7 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     grove_id: payload.grove_id,
     leader_fp: payload.leader_fp,
     members: membersJson(payload.members),
-    params: payload.params.map(({ name, kind, value }) => ({ kind, name, value })),
+    params: payload.params.map(paramJson),
     secrets: payload.secrets as unknown as Json,
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
@@ -204,6 +205,9 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     ...(payload.retries && { after: afterWithRetries(payload.retries, payload.after) }),
   };
 }
+
+/** One object for each param, so that its size and its canonical bytes stay cached. */
+const paramJson = memoized(({ name, kind, value }: Param): Json => ({ kind, name, value }));
 
 /** A list that `readMembers` made has no other fields, and a draft that keeps it need not judge it again. */
 function membersJson(members: readonly Member[]): Json {
