@@ -41,7 +41,8 @@ const benches = {
   reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log, values.released),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
-  scale: async (settings, log) => (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values),
+  scale: async (settings, log) =>
+    (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values.part),
   shortcuts: async (settings) => (await import('./shortcuts/bench.mjs')).benchShortcuts(settings.shortcuts),
   inspector: async (settings, log) =>
     (await import('./inspector/bench.mjs')).benchInspector(settings.inspector, log),
@@ -69,7 +70,17 @@ const log = (text) => process.stderr.write(`${text}\n`);
 const all = Object.keys(benches).filter((name) => name !== 'lossy'); // convergence has its table
 const names = positionals.length > 0 ? positionals : all;
 const settings = (values.quick && quick) || (values.long && long) || usual;
-const besideRelease = ['apps', 'convergence', 'lossy', 'lines', 'traffic', 'reports', 'start', 'inspector'];
+const besideRelease = [
+  'apps',
+  'convergence',
+  'lossy',
+  'lines',
+  'traffic',
+  'reports',
+  'start',
+  'scale',
+  'inspector',
+];
 
 cleanUpAtTheEnd();
 buildProgram();

@@ -18,8 +18,18 @@ export async function idleCost(forMs) {
 /** The processor time of all threads of a process so far, in nanoseconds. */
 export function processorNs(pid) {
   return readdirSync(`/proc/${pid}/task`)
-    .map((thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]))
+    .map((thread) => threadNs(pid, thread))
     .reduce((sum, ns) => sum + ns, 0);
+}
+
+/** A short-lived thread may have ended since it was listed. */
+function threadNs(pid, thread) {
+  try {
+    return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
+  } catch (error) {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return 0;
+    throw error;
+  }
 }
 
 /** How often the main thread went to sleep, and so was woken, since the process started. */

@@ -91,8 +91,8 @@ const subjects = {
 };
 
 /** Returns a section of the report. The part `fleet` is the reference fleet alone. */
-export async function benchScale(settings, log, { part, released }) {
-  const fleet = await benchFleet(settings, log, released);
+export async function benchScale(settings, log, part) {
+  const fleet = await benchFleet(settings, log);
   if (part?.includes('fleet')) return fleet;
   const data = {};
   for (const [name, subject] of Object.entries(subjects)) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { canonicalBytes, diffCanonical, encodePatchLine } from '../../dist/src/protocol/index.js';
 import { sharedSettings, siteSettings } from '../../dist/src/simulation/reference-fleet.js';
 import { createEphemeralIdentity, createNodeSigner } from '../../dist/src/transport/index.js';
-import { fileOf } from '../lib/builds.mjs';
+import { fileOf, released } from '../lib/builds.mjs';
 import { startDaemon } from '../lib/daemon.mjs';
 import { processorNs } from '../lib/process-cost.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
@@ -27,13 +27,17 @@ const times = {
   '`status` after a change': 'status',
 };
 
-/** Returns a section of the report. `other`: a built checkout to compare with. */
-export async function benchFleet({ members, repeats }, log, other) {
+/** Returns a section of the report. */
+export async function benchFleet({ members, repeats }, log) {
   const measure = (sites, build) => {
     log(`scale: the reference fleet with ${sites} sites, ${build}`);
     return measureFleet(sites, build, repeats);
   };
-  const data = { small: await measure(members[0], 'grove'), large: await measure(members[1], 'grove') };
+  const data = {
+    small: await measure(members[0], 'grove'),
+    large: await measure(members[1], 'grove'),
+    compared: [await measure(comparedSites, released), await measure(comparedSites, 'grove')],
+  };
   const tables = [
     ratioTable(
       members.map((sites) => `${sites} sites`),
@@ -42,11 +46,8 @@ export async function benchFleet({ members, repeats }, log, other) {
       10,
     ),
     sizeTable(members[1], data.large),
+    ratioTable([`${released}, ${comparedSites} sites`, 'grove'], ...data.compared, 0.6),
   ];
-  if (other !== undefined) {
-    data.compared = [await measure(comparedSites, other), await measure(comparedSites, 'grove')];
-    tables.push(ratioTable([`other build, ${comparedSites} sites`, 'this build'], ...data.compared, 0.6));
-  }
   const notes = [
     `Reference fleet: processor time in the ${settleMs} ms after a \`set\`, the mean of ${repeats}. The member trusts no signer, so it runs no recipe.`,
   ];
@@ -166,7 +167,7 @@ function counter({ pid }, file, name) {
 /** Fills the data directory of a leader, which counts as one of the sites. `first` is the fingerprint of site-1. */
 export async function foundFleet(dataDir, sites, first, build = 'grove') {
   const [{ startNode }, { openStore }] = await Promise.all(
-    ['daemon', 'store'].map((room) => import(fileOf(build, `src/${room}/index.js`))),
+    ['daemon', 'store'].map((layer) => import(fileOf(build, `src/${layer}/index.js`))),
   );
   const execute = async (...commands) => {
     const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });

@@ -6,6 +6,7 @@ import { median } from '../lib/statistics.mjs';
 
 const protocol = (path) => import(fileOf('grove', `src/protocol/${path}.js`));
 const { canonicalBytes } = await protocol('encoding/canonical');
+const { printPayload } = await protocol('encoding/print-payload');
 const { readCanonicalObject } = await protocol('encoding/read-canonical');
 const { recordWith } = await protocol('gossip/by-fingerprint');
 const { diffCanonical, patchedPayload } = await protocol('payload/payload-patch');
@@ -17,6 +18,10 @@ const cases = {
     const next = canonicalBytes(withValue('kia ora'));
     const splices = diffCanonical(base.canonical, next);
     return { plain: () => readCanonicalObject(next), shortcut: () => patchedPayload(base, splices, next) };
+  },
+  'print only the new entries of a payload, instead of all': (members) => {
+    const draft = () => ({ members, params: [{ kind: 'text', name: 'greeting', value: 'hello' }] });
+    return { plain: () => canonicalBytes(draft()), shortcut: () => printPayload(draft()) };
   },
   'copy the address book with `recordWith`, instead of a spread': (members) => {
     const book = Object.fromEntries(members.map((member) => [member.fp, member]));
