@@ -1,6 +1,6 @@
 /**
  * Defines the metrics. Their values are read at each scrape. Only members and apps in trouble have series of
- * their own, so a grove that is well has as many series at any size.
+ * their own, so the number of series does not grow with a healthy grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../operator/fleet-control.ts';

@@ -146,6 +146,9 @@ describe('the rows of the sequence', () => {
     ['link.up', 'links', 'reports', 'report'],
     ['app.work', 'app', 'worker', 'app'],
     ['command.ended', 'worker', 'worker', 'routine'],
+    ['health.pace', 'app', 'health', 'routine'],
+    ['check.failed', 'health', 'health', 'failure'],
+    ['step.answered', 'app', 'worker', 'routine'],
     ['relay.due', 'reports', 'reports', 'timer'],
     ['failover.of-a-later-release', 'supervisor', 'links', 'link'],
   ])('give %s from %s to %s the subject %s', (label, from, to, subject) => {

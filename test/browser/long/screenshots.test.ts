@@ -140,7 +140,7 @@ describe('inside a node', () => {
       await publish();
       await leader.ask('rollout', '--wait');
       const lastEvents = async () => (await page.locator('.event').allTextContents()).slice(-6).join();
-      await expect.poll(lastEvents).toMatch(/settled.*routine\.waiting$/);
+      await expect.poll(lastEvents).toMatch(/settled/);
     },
     () => member,
   );

@@ -1,4 +1,4 @@
-/** The subject of each event. A new event does not compile until it has a row here, and neither does the row of a removed one. */
+/** The subject of each event. The compiler demands exactly one row for each event type. */
 import type { EventType } from '../../contract.ts';
 
 /** In the order of the legend. Subjects that go on all day are folded away at first. */
@@ -13,7 +13,8 @@ export const subjects = [
 ] as const;
 export type Subject = (typeof subjects)[number]['name'];
 
-export const eventSubjects: { readonly [type in EventType]: Subject } = {
+/** `step.answered` goes to a worker's helper, which has no chart. */
+export const eventSubjects: { readonly [type in EventType | 'step.answered']: Subject } = {
   candidate: 'version',
   'candidate.judged': 'version',
   'candidate.verified': 'version',
@@ -207,6 +208,7 @@ export const eventSubjects: { readonly [type in EventType]: Subject } = {
   'pending.found': 'routine',
   'round.wanted': 'routine',
   'standing.changed': 'routine',
+  'step.answered': 'routine',
   'step.proposed': 'routine',
   'trial.moved': 'routine',
   wake: 'routine',

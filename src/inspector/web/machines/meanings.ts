@@ -14,15 +14,15 @@ export interface Happening {
   readonly isTrouble: boolean;
 }
 
-/** The first subject that has one of a row's actors is theirs. Failed dials repeat all day while a member is off, so they are routine. */
+/** A row gets the first subject that lists its sender or receiver. Failed dials repeat all day while a member is off, so they are routine. */
 const actorSubjects: readonly (readonly [Subject, readonly string[]])[] = [
   ['routine', ['dial', 'dialLoop', 'dialAttempt', 'address', 'bookkeeper', 'checker']],
   ['report', ['reports']],
-  ['app', ['app', 'worker', 'health', 'paramActuator']],
+  ['app', ['app', 'worker', 'paramActuator']],
   ['link', ['links', 'peer', 'wire', 'endpoint', 'join']],
 ];
 
-/** Their own events are the answers of ports. All but the first three have a lifeline only in a trace. */
+/** Actors whose events to themselves are answers of ports. Except for `wire`, `endpoint` and `probes`, they have a lifeline only in a trace. */
 const portActors = new Set([
   'wire',
   'endpoint',
@@ -50,6 +50,8 @@ export function subjectOf({ label, actors, isOwn, isTrouble }: Happening): Subje
   if (ofActors === 'routine' || ofEvent === 'routine') return 'routine';
   if (ofEvent === 'failure' || isTrouble || label.startsWith('xstate.error.')) return 'failure';
   if (ofActors === 'report') return 'report';
+  // Health checks go on all day, so only their failures are shown at first.
+  if (actors.includes('health')) return 'routine';
   // The answer of a port, or of an app's helper, says no more than the events and states that it leads to.
   if (isOwn && (ofActors === 'app' || actors.some((name) => portActors.has(name)))) return 'routine';
   return ofEvent ?? ofActors ?? 'version';
