@@ -11,7 +11,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   browser,
 }) => {
   const [leader, site] = await growGrove(place, ['office', 'nelson']);
-  const [file, fixed] = [join(place.path, 'shop.json'), join(place.path, 'mended')];
+  const [file, fixed] = [join(place.path, 'shop.json'), join(place.path, 'fixed')];
   const script = `[ "$PARAM_RELEASE" = 1.5 -o -e ${fixed} ] || { echo '<b>no backend</b>'; exit 3; }`;
   const definition = {
     app: 'shop',

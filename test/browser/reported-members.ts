@@ -50,12 +50,13 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
   const client = await connectLocally(leader.dataDir);
   const chunks = new LinkChunks();
   let reported = 0;
+  let newest = 1;
   async function reportAll(): Promise<void> {
+    if (reported >= newest) return;
     const answer = await client.request('/grove/status', {});
     if (!answer.ok) throw new Error(answer.reason.message);
     const status = answer.value as Status;
     const { grove_id, current_seq: seq, payload_hash: hash } = status;
-    if (seq === reported) return;
     reported = seq;
     const own = {
       our_seq: seq,
@@ -74,7 +75,8 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
       }),
     );
     const reportOf = reportsAt(status);
-    for (let first = 0; first < count; first += reportsPerLine) {
+    // A hub forwards only the newest report of a site, so a newer version ends this round.
+    for (let first = 0; first < count && seq >= newest; first += reportsPerLine) {
       const message = {
         type: 'reports',
         rank: 1,
@@ -88,8 +90,10 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
   }
   let reporting = reportAll();
   await reporting;
-  await client.subscribe(null, ({ type }) => {
-    if (type === 'grove.payload-applied') reporting = reporting.then(reportAll);
+  await client.subscribe(null, ({ type, seq }) => {
+    if (type !== 'grove.payload-applied') return;
+    newest = Number(seq);
+    reporting = reporting.then(reportAll);
   });
   return {
     leader,
