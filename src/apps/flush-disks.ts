@@ -7,7 +7,7 @@ const mountTable = '/proc/self/mountinfo';
 const fileSystemsMax = 256;
 const diskType =
   /^(ext[234]|xfs|btrfs|bcachefs|zfs|f2fs|ubifs|jffs2|jfs|nilfs2|reiserfs|vfat|exfat|msdos|ntfs3)$/;
-/** These have nothing of their own to flush, and a path through them does not hang. */
+/** File systems that need no flush, and in which a path lookup cannot hang. */
 const passableType = /^(tmpfs|ramfs|devtmpfs|autofs|overlay|squashfs|erofs)$/;
 const networkDevice = /^\/dev\/(nbd|rbd)/;
 

@@ -20,7 +20,7 @@ export interface WantedFile extends FileOwner {
   readonly knownSeal: string | null;
   /** Copies the overwritten content to disk and resolves with the path of the copy. */
   readonly keep: (bytes: Buffer) => Promise<string>;
-  /** Takes a copy that is no longer needed. Default: deletes it. */
+  /** Disposes of a needless copy. By default the copy is deleted. */
   readonly discard?: (copy: string) => Promise<void>;
 }
 
@@ -47,7 +47,7 @@ export interface TargetFiles {
   readonly read: typeof readHeld;
   readonly replace: typeof replaceFile;
   readonly remove: typeof removeFile;
-  /** Why the file cannot get this group, where `replace` would not say so. */
+  /** Refuses a group that the file cannot get, if `replace` would not report that failure. */
   readonly groupRefusal: (path: string, gid: number) => Failed | null;
 }
 

@@ -103,7 +103,7 @@ function checkSignature({ text, signature }: SignedApp, trusted: SignerKey | nul
     );
   };
   return inTemporaryDirectory(checkIn).catch((error: unknown) => {
-    // The app may be the one that makes room.
+    // A full disk must not block the app, which may free disk space.
     if (!isDiskFull(error)) throw error;
     return inTemporaryDirectory(checkIn, memoryDirectoryDefault);
   });

@@ -9,7 +9,7 @@ import type { RunningTask } from '../ports/index.ts';
 import { jsonValuesMax, parseStrictJson } from '../protocol/index.ts';
 import { type Answer, type Hear, type Perform, refuseCall } from './calls.ts';
 
-/** Of one line, and of all calls under way on one stream. A change has each value three times: as present, old and new. */
+/** Bounds a single line, and the sum of a stream's open calls. A change has each value three times: as present, old and new. */
 export const callBytesMax = 4 * appValuesBytesMax;
 /** After a crash every app of a node may have a call. */
 const callsMax = 2_048;

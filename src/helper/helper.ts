@@ -182,7 +182,7 @@ export class Helper {
   #installAndChange(request: ChangeRequest, hear: Hear): RunningTask {
     let second: RunningTask | null = null;
     const first = this.#change({ ...request, operation: 'install', isCommandDone: false }, (answer) => {
-      // The node would take this for the success of `on_change`.
+      // The node would mistake this flush for the success of `on_change`.
       if (answer.type === 'begins' && answer.step === 'flush') return null;
       if (answer.type !== 'ended' || answer.outcome.failure !== null) return hear(answer);
       try {

@@ -40,7 +40,7 @@ export function systemFilesAt(program: string): (target: string) => TargetFiles 
   };
 }
 
-/** For a way that no single user controls. A file that is gone stays gone, and nothing is opened. */
+/** File access for a path that several users control. No file is opened, and a missing file stays missing. */
 function closedFiles(refusal: Failed): TargetFiles {
   const absent = { ok: true, result: { changed: false, seal: 'missing', kept: null } } as const;
   return {
@@ -117,7 +117,7 @@ function ask<Asked extends Order>(
   }).catch((error: unknown) => failure(errorText(error)));
 }
 
-/** The other side: carries out one order as the user. Its parent ends it. */
+/** The child process: carries out one order as the user. The parent ends this process. */
 export function serveFileOrder([name = '', uid = '', gid = '']: readonly string[]): void {
   const user = { name, uid: Number(uid), gid: Number(gid) };
   becomeUser(user);
@@ -140,7 +140,7 @@ async function carryOut(order: Order, { uid, gid: ownGroup }: Omit<Account, 'hom
   if (order.method === 'remove') return ownFiles.remove({ ...order, keep });
   const held = await ownFiles.read(order.path);
   if (order.method === 'read' || (held !== null && 'ok' in held)) return held;
-  // A user cannot give a file away. One that root left here becomes the user's, also when an undo brings its content back.
+  // Only root can change a file's owner. A file that root left here becomes the user's, also when an undo brings its content back.
   const gid = order.gid ?? held?.gid;
   const group = gid === undefined || process.getgroups?.().includes(gid) ? {} : { gid: ownGroup };
   return ownFiles.replace({ ...order, uid, ...group, keep, discard: async () => {} });

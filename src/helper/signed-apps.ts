@@ -51,7 +51,7 @@ export interface LocalApp {
 }
 
 interface Verified extends Pick<SignedApp, 'digest' | 'signature'> {
-  /** The text that this one has replaced without a run. It parses to the same, and the node may not have stored the replacement. */
+  /** The previous signed text, which parses to an equal definition. It stays valid because the node may not have stored the replacement. */
   readonly former?: Verified;
 }
 
@@ -290,7 +290,7 @@ export class SignedApps {
         ...Object.fromEntries(roles.map((role) => [role, verified])),
       });
     } catch (error) {
-      // The app may be the one that makes room. A text that is not noted is only verified again.
+      // A full disk must not block the app, which may free disk space. An unrecorded text is simply verified again.
       if (!isDiskFull(error)) throw error;
       this.#options.warn(this.#unusable(name, error));
     }

@@ -48,7 +48,7 @@ export function untrustedPart(definition: AppDefinition, account: Account, searc
 /** The first place on a way that another user can change. */
 export interface Obstacle {
   readonly problem: string;
-  /** Of a directory on the way, when its owner is the obstacle. */
+  /** The owner of a parent directory, if that owner causes the refusal. */
   readonly uid?: number;
 }
 
@@ -56,7 +56,7 @@ interface Trust {
   readonly users: readonly number[];
   /** A target itself may be anybody's: it is replaced, and never followed or run. */
   readonly isTarget: boolean;
-  /** A further user who may own directories on the way, but no link. */
+  /** A further user who may own parent directories, but no symbolic link. */
   readonly owner?: number | undefined;
   /** The advice for a directory of another user. */
   readonly remedy?: (user: string) => string;

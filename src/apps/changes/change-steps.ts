@@ -413,8 +413,8 @@ function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
 
 // i[impl app.stop-first]
 /**
- * Stops the units among the dropped files while all of those are still there: an `ExecStop` may read any of them. A change that
- * its check refuses must stop nothing, so the files are first taken away for the check alone.
+ * Stops the units among the dropped files before any dropped file is deleted, because an `ExecStop` may read such a file.
+ * A refused change must stop no unit. So the check runs first, without the dropped files, which are then restored for the stop.
  */
 function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() => Ending) | null): Ending {
   const units = files.map(({ target }) => target).filter(isStoppableUnitFile);
@@ -428,7 +428,7 @@ function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() 
 }
 
 // i[impl app.stop-first]
-/** Stops the units that an undo is about to delete. One that does not stop must not keep the last good files away. */
+/** Stops the units that an undo is about to delete. A unit that fails to stop must not block the undo. */
 function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void> {
   const units: string[] = [];
   for (const { target, content, isLost } of earlier)

@@ -248,7 +248,7 @@ export class TaskRun {
     if (flushed.ok) return null;
     const message = `the work of ${what} may not be on the disk: ${flushed.failure.message}`;
     if (runsOnce) return { step, message };
-    // A mount that hangs must not keep every app from changing, least of all the one that would fix it.
+    // A hanging mount must not block changes: this app may be about to fix the mount.
     this.remarks.push(message);
     return null;
   }

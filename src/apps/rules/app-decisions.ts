@@ -80,7 +80,7 @@ export interface Trigger {
   readonly isSameAgain?: boolean;
   /** The checks of `confirm.every` keep failing. */
   readonly isUnhealthy?: boolean;
-  /** The app follows a secret that is meant for this member, whose key has yet to come. */
+  /** The app follows a secret whose key this member has not received yet. */
   readonly awaitsSecret?: boolean;
   /** The wanted state must not run before the app's window opens: see `window-gate.ts`. */
   readonly awaitsWindow?: boolean;

@@ -51,7 +51,7 @@ export interface AppSigns {
   readonly setback?: Details | undefined;
 }
 
-/** The words of each column, most severe first. The last one is that of an app without any condition. */
+/** The words of each column, most severe first. The last word describes an app without any condition. */
 const vocabularies = {
   show: [
     'undoing',

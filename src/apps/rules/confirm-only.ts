@@ -14,7 +14,7 @@ export interface NextRun {
   /** Null: the definition is stored without a run. */
   readonly run: AppRunKind | null;
   readonly phase: AppPhase;
-  /** The definition that is stored with the run; null when the app keeps its own. */
+  /** The definition that is stored with the run; null when the definition is unchanged. */
   readonly brought: AppDefinition | null;
   /** The wanted values are the last good ones. */
   readonly hasSameValues: boolean;

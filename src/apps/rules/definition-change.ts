@@ -176,13 +176,13 @@ export function isSameButForConfirm(one: AppDefinition, other: AppDefinition): b
   return textOf(one) === textOf(other);
 }
 
-/** True for two local definitions. Signed ones must parse to the same, because each other difference is a change that is judged. */
+/** True for two local definitions. Two signed texts must parse to equal definitions. */
 export function hasSameSignedContent(one: AppDefinition, other: AppDefinition): boolean {
   if (hasSameDigest(one, other)) return true;
   return one.signed !== undefined && other.signed !== undefined && isSameParsed(one, other);
 }
 
-/** Both have the same signed text, or both are local. */
+/** True for two definitions with the same signed text, and for two local definitions. */
 export function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
   return one.signed?.digest === other.signed?.digest;
 }

@@ -70,7 +70,7 @@ export const outputGap = (bytes: number) => `\n[… ${bytes} bytes left out …]
 /** With the rest of a character that the gap has cut. */
 const outputGapPattern = /\n\[… \d+ bytes left out …\]\n\uFFFD*/;
 
-/** A command's output without secrets. Of a long one only the part after its gap, which may begin within a secret. */
+/** A command's output without secrets. A shortened output gives only the text after the gap, and that text may begin within a secret. */
 export function hiddenTail(output: string, secrets: readonly string[]): { text: string; isCut: boolean } {
   const forms = secretForms(secrets, secretLineCharactersMin);
   const tail = output.split(outputGapPattern).at(-1) ?? '';

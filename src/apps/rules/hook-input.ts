@@ -55,7 +55,7 @@ export function hookEnvironment(news: HookNews): { readonly [name: string]: stri
   return Object.fromEntries(variables.flatMap(([name, value]) => (value === null ? [] : [[name, value]])));
 }
 
-/** None where they would keep the command from starting: standard input has them too. */
+/** The earlier values as variables, unless the environment would be too large. Standard input always has the earlier values. */
 function oldVariables({ values, changes }: HookNews): [string, string | null][] {
   const all = [...Object.values(values), ...changes.map(({ old_value }) => old_value)];
   if (utf8Length(all.join('')) > hookValuesBytesMax) return [];

@@ -42,7 +42,7 @@ export function endingsAfterBegin(app: Counted, run: AppRunKind): NodeEndings | 
   return endings.includesNewest || isSameTry ? { ...endings, includesNewest: false } : null;
 }
 
-/** An app that has never worked, or is to try later, takes turns between its change and the undo, and either may end the node. */
+/** An app that has never worked, or that exited with 75, alternates between change and undo. Both runs can crash the node. */
 export function isPartOfChange({ hasGoodValues, phase }: Counted, run: AppRunKind): boolean {
   const cause = causeIn(phase);
   return run === 'undo' && (!hasGoodValues || isTemporary(cause)) && cause?.isFinal !== true;

@@ -40,7 +40,7 @@ export function isUnitFile(target: string): boolean {
   return /\/systemd\/system\/([^/]+\.d\/[^/]+\.conf|[^/]+\.[a-z]+)$/.test(target);
 }
 
-/** Whether the file is a service, or a unit that starts one. The stop of a mount or a slice would take other services with it. */
+/** Whether the file is a service, or a unit that starts one. Stopping a mount or a slice would also stop other services. */
 export function isStoppableUnitFile(target: string): boolean {
   return isUnitFile(target) && /\.(service|socket|timer|path)$/.test(target);
 }

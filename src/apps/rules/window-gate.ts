@@ -10,7 +10,7 @@ import { bringsNews, replacesTried, type Trigger } from './app-decisions.ts';
 import { type AppFacts, type AppPhase, isUnjudged } from './app-phase.ts';
 
 /**
- * `withhold`: the grove's news wait. `defer`: so does the change that the app has taken already. `roll-back`: the news have ended a
+ * `withhold`: the grove's new values wait. `defer`: the app's pending change waits too. `roll-back`: the new version has ended a
  * trial, so the app waits with its last good state.
  */
 export type WindowGate = 'withhold' | 'defer' | 'roll-back';
@@ -58,7 +58,7 @@ export function hasGoodStateInPlace(app: AppFacts, phase: AppPhase): boolean {
   );
 }
 
-/** The app has taken a change that it would try by itself. */
+/** Whether the app has a pending change that would run without an operator. */
 function isDueAgain({
   phase,
   generation,

@@ -12,7 +12,7 @@ import type { PublishOptions } from '../publish-options.ts';
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
 
 // i[impl ctl.unconfirmed-once]
-/** The values that `--wait` judges if nothing was published: none if the rest of the file is left out, and never the own values of members that are away. */
+/** The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other changes. The values of absent members never count. */
 export async function awaitedValues(
   { request }: CommandContext,
   values: PlannedRequest['set'],

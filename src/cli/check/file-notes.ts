@@ -1,4 +1,4 @@
-/** What is often a mistake in a params file and may be meant, and so must not fail a job. */
+/** Notes on likely mistakes in a params file. Each may be intended, so a note fails no job. */
 import { jinjaBlock, readableSecretNotes } from '../../apps/index.ts';
 import {
   allValues,

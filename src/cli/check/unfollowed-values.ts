@@ -1,6 +1,6 @@
 /**
- * The values of a params file that none of its apps follows. Such a value may be meant for a local app, so it is a finding only where
- * an app of the file seems to have been meant: by a param of that name without a line in `follow`, or by a name that is a slip away.
+ * The values of a params file that none of its apps follows. A local app may follow such a value, so the value is an error in two cases only:
+ * an app of the file has an unfollowed param of that name, or follows a name that differs by a typo.
  */
 import { followedBy } from '../../apps/index.ts';
 import type { AppDefinition, Finding } from '../../apps/rules/index.ts';

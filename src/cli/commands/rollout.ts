@@ -258,7 +258,7 @@ function withWindowsOf(progress: ChangeProgress | null, awaited: readonly Rollou
     : awaited.map(({ label, fingerprint }) => ({ label, window_opens_at: times.get(fingerprint) }));
 }
 
-/** While a member takes the awaited change, its first trouble may be that of an earlier one. */
+/** While a member takes the awaited change, the first listed failure may belong to an earlier change. */
 function hasOlderFailure(
   { troubles: [first] = [] }: RolloutMember,
   seq: number,

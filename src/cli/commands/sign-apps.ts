@@ -189,7 +189,7 @@ async function confirm({ io, output }: CommandContext, amount: number): Promise<
   if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was signed');
 }
 
-/** The definition in a signed file. It may be of any signer, because the members run it all the same. */
+/** The definition in a signed file. Any signer counts, because members may trust other keys than the present one. */
 async function earlierDefinition({ io }: CommandContext, signedFile: string): Promise<AppDefinition | null> {
   const { parseDefinitionFile } = await import('../../apps/index.ts');
   const signed = existsSync(signedFile)
