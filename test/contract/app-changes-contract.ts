@@ -1,10 +1,12 @@
 /** What every implementation of the port for changes of apps must do, shown with real files and commands. */
+
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
 import type { AppDefinition, AppValues } from '../../src/apps/rules/index.ts';
 import type { AppChanges, ChangeHandler, ChangeOutcome, Comparison } from '../../src/ports/index.ts';
+import { longRun } from '../long-run.ts';
 
 export interface ChangesHarness {
   readonly changes: AppChanges;
@@ -227,6 +229,30 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       for (const _try of [1, 2])
         expect([(await undo({ size: 'x' })).failure?.step, read('a.conf')]).toEqual(['check', 'edit']);
       expect(read('seen')).not.toContain('edit');
+    });
+
+    // g[verify capacity.bounds]
+    longRun.it('changes and undoes a file whose values fill the highest capacity', async () => {
+      const names = Array.from({ length: 128 }, (_, index) => `part-${index}`);
+      const valuesOf = (letter: string) =>
+        Object.fromEntries(names.map((name) => [name, letter.repeat(65_000)]));
+      const render = [file('a.conf', { template: names.map((name) => `{{${name}}}`).join('') })];
+      define({ params: names.map((name) => ({ name })), render, on_change: null, confirm: true });
+      const [good, bad] = [valuesOf('a'), valuesOf('b')];
+      await ended((handler) =>
+        harness.changes.change({ ...request(''), values: good, changes: [] }, handler),
+      );
+      await ended((handler) => harness.changes.confirm({ ...task(), values: good, step: 'accept' }, handler));
+      const changes = names.map((name) => ({
+        name,
+        old_value: good[name] ?? '',
+        new_value: bad[name] ?? '',
+      }));
+      const changed = await ended((handler) =>
+        harness.changes.change({ ...request(''), values: bad, changes }, handler),
+      );
+      expect([changed.failure, read('a.conf')?.lastIndexOf('b')]).toEqual([null, 8_319_999]);
+      expect([(await undo(good)).failure, read('a.conf')?.lastIndexOf('a')]).toEqual([null, 8_319_999]);
     });
 
     it('leaves the new files when the command fails', async () => {
