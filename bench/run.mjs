@@ -90,6 +90,14 @@ if (names.some((name) => besideRelease.includes(name))) buildReleased(values.rel
 delete process.env.NODE_EXTRA_CA_CERTS;
 const machine = describeMachine();
 const sections = [];
-for (const name of names) sections.push(await benches[name](settings, log));
+for (const name of names)
+  sections.push(await benches[name](settings, log).catch((error) => failed(name, error)));
 const markdown = writeReport(values.record ? 'latest' : 'partial', machine, settings, sections);
 process.stdout.write(`${markdown}\n`);
+
+/** A whole run takes over an hour, so a bench that fails does not discard the results of the others. */
+function failed(name, error) {
+  log(error.stack);
+  process.exitCode = 1;
+  return { title: name, tables: [], notes: [`This bench failed: ${error.message}`], data: null };
+}

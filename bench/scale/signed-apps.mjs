@@ -74,7 +74,7 @@ async function compare(other) {
 
 /** A leader of the build at `root`, with a stored report of each member. It trusts no signer, so no app runs on this machine. */
 async function serve(root, dataDir) {
-  const load = (room) => import(pathToFileURL(join(root, 'dist/src', room, 'index.js')));
+  const load = (layer) => import(pathToFileURL(join(root, 'dist/src', layer, 'index.js')));
   const [daemon, operator, protocol, store, transport] = await Promise.all(
     ['daemon', 'operator', 'protocol', 'store', 'transport'].map(load),
   );
