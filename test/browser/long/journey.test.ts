@@ -27,7 +27,8 @@ const forms = variations<typeof plain & { readonly way: keyof typeof ways; reado
 // w[verify view.actions] w[verify view.access] w[verify view.add-machines] w[verify view.groups] w[verify view.strip]
 it.for(forms)(
   'an operator adds machines, tries two releases, finds the member that is off and reverts: $way, $where',
-  { timeout: 600_000 },
+  // With 2,000 members, the reports of 30 versions take minutes of processor time, and other test files run meanwhile.
+  { timeout: 1_800_000 },
   async ({ machines, reported, isSlow, way }, { place, browser, onTestFinished }) => {
     const large = reported === 0 ? null : await growLargeGrove(place, reported);
     const leader = large?.leader ?? (await growGrove(place, ['office']))[0];
