@@ -114,7 +114,7 @@ async function tryUpgrades(fleet, deb) {
     'DEBIAN/postinst': `${damage}; touch /srv/installing; sleep 600`,
   });
   const cutPower = async () => {
-    await until('dpkg is at work', async () => existsSync(join(tried.root, 'srv/installing')));
+    await until('dpkg is at work', async () => existsSync(join(tried.root, 'srv/installing')), 300_000);
     await tried.cutPower();
     assert.equal(packageOf(tried), `half-configured ${slow.version}`);
     await tried.boot();

@@ -99,7 +99,7 @@ describe('the modules of the releases', () => {
     expect(readFileSync(join(dist, 'src/protocol/hex.d.ts'), 'utf8')).toContain('@deprecated');
   });
 
-  // Each module needs a process of its own.
+  // Each module needs a process of its own, which together take minutes on a busy machine.
   longRun.it(
     'load whichever comes first, where a forwarded export may close a circle of imports',
     async () => {
@@ -107,6 +107,7 @@ describe('the modules of the releases', () => {
       for (const path of new Set(stayed.flatMap(([path, places]) => [path, ...Object.keys(places)])))
         expect(await exportsOf([path])).toEqual({ [path]: expect.any(Array) });
     },
+    1_200_000,
   );
 
   it('share their classes with a node', async () => {

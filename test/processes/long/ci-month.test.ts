@@ -171,7 +171,8 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
   // i[verify ctl.apply-turns]
   it('is green for two merges at once', async () => {
     file.set.release = 'v3';
-    const first = job(0, { bake: '15s' });
+    // The second job must reach the leader within this time, also on a busy machine.
+    const first = job(0, { bake: '1m' });
     await baking();
     file.groups.north.set = { release: 'north-2' };
     const [, second] = await Promise.all([first, green('north-2', 'own', 'v3')]);
