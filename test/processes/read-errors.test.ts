@@ -32,6 +32,20 @@ it.runIf(process.platform === 'linux')('two read errors at any point of a start 
   expect(JSON.parse(String(results))).toEqual(['sound']);
 });
 
+// g[verify healing.read-errors]
+it.runIf(process.platform === 'linux')(
+  'a disk that recovers at any point of a healing keeps its sound database',
+  async () => {
+    const { place, env, start } = placeWithFaults();
+    const [leader, member] = [await start('leader'), await start('member')];
+    await formGrove(place, leader, member);
+    await member.stop();
+    const script = beside('heal-with-read-errors.mjs');
+    const results = execFileSync(process.execPath, [script, member.dataDir], { env });
+    expect(JSON.parse(String(results))).toEqual(['in memory', 'sound']);
+  },
+);
+
 // g[verify healing.read-errors] g[verify healing.unwritable]
 it.runIf(process.platform === 'linux')(
   'a database is set aside only when its read errors last',

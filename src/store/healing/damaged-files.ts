@@ -21,12 +21,19 @@ export function deleteDamagedCopies(directory: string): void {
     rmSync(join(directory, name), { recursive: true, force: true });
 }
 
+interface Replacement {
+  /** The directory that now has the old database. */
+  readonly aside: string;
+  /** Restores the old database. Valid until the new one is opened. */
+  putBack(): void;
+}
+
 // g[impl healing.set-aside]
 /**
  * Moves the damaged database aside and installs `image`. A crash at any point leaves the damaged database or none, and the next
- * start heals again. Returns a rollback function, valid until the new database is opened. Both throw the errors of the file system.
+ * start heals again. This function and `putBack` throw the errors of the file system.
  */
-export function replaceDatabase(directory: string, image: Uint8Array): () => void {
+export function replaceDatabase(directory: string, image: Uint8Array): Replacement {
   const free = places.find((place) => !existsSync(join(directory, place, databaseName)));
   const aside = join(directory, free ?? places[2]);
   const [path, healed] = [join(directory, databaseName), join(directory, healedName)];
@@ -40,10 +47,11 @@ export function replaceDatabase(directory: string, image: Uint8Array): () => voi
   syncDirectory(directory);
   renameSync(healed, path);
   syncDirectory(directory);
-  return () => {
+  const putBack = () => {
     rmSync(path);
     for (const name of names) renameSync(join(aside, name), join(directory, name));
     if (damagedCopies(directory).length === 0) deleteDamagedCopies(directory);
     syncDirectory(directory);
   };
+  return { aside, putBack };
 }

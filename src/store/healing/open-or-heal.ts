@@ -2,7 +2,8 @@
  * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory.
  *
  * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or when the disk has refused
- * them for long and delivers those of a new file. Whatever else keeps a member from its database leads to a copy in memory, which changes no file and claims no healing.
+ * them for long, and still does while it delivers those of a new file. Whatever else keeps a member from its database leads to a copy in
+ * memory, which changes no file and claims no healing.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -134,17 +135,30 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
     opening.damage ?? (isGone ? `${path} is gone` : openSound(() => openReadable(directory, open), opening));
   if (typeof found !== 'string') return { store: { ...found, wasInterrupted }, healed: null, isExclusive };
   const image = healed(opening, found);
-  wrapErrors(path, () => {
+  const isReplaced = wrapErrors(path, () => {
     // While reads fail, an earlier copy may be the only good one.
-    if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
-    const putBack = replaceDatabase(directory, image);
-    const unread = healsUnreadable ? readError(directory) : null;
-    if (unread === null) return;
-    // The new database is unreadable too, so the disk is at fault: restore the old database.
-    putBack();
-    throw unread;
+    if (healsUnreadable) return replaceUnreadable(directory, image);
+    if (!isGone && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
+    replaceDatabase(directory, image);
+    return true;
   });
+  if (!isReplaced) return openMember({ ...opening, healsUnreadable: false }, lock);
   return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: found, isExclusive };
+}
+
+// g[impl healing.read-errors]
+/**
+ * A database has a bad block only if the disk delivers the new file and then still refuses the old one. The order matters, because a
+ * disk may recover between any two reads. Gives false if the old database is readable again, and throws if the new one is unreadable too.
+ * In both cases the old database is back in place.
+ */
+function replaceUnreadable(directory: string, image: Uint8Array): boolean {
+  const { aside, putBack } = replaceDatabase(directory, image);
+  const unread = readError(directory);
+  if (unread === null && readError(aside) !== null) return true;
+  putBack();
+  if (unread !== null) throw unread;
+  return false;
 }
 
 // g[impl healing.read-errors]
