@@ -47,8 +47,8 @@ render:
         - -euc
         - |
           . "$0"
-          if is_installed; then exit; fi
           install -d -m 700 /var/lib/grove-upgrade
+          if is_installed; then exit; fi
           cd /var/lib/grove-upgrade
           is_whole() { echo "$sha256  $sha256.deb" | sha256sum --check --status 2>/dev/null; }
           find . -maxdepth 1 -name '*.deb' ! -name "$sha256.deb" -delete
