@@ -1,6 +1,6 @@
 // For LD_PRELOAD. While the directory $FAULTS has a file that is named after an inode, reads of that inode fail with EIO.
 // Each failure takes one byte from that file, and an empty file has no effect. Each byte of INODE.after lets one read pass first.
-// The file `site.reads` counts the failures of site/grove.db, whatever its inode.
+// The file `site.reads` counts the failures of all files whose path has site/grove.db, whatever their inodes.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <stdio.h>

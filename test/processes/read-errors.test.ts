@@ -1,6 +1,6 @@
 /** Nodes whose disk answers reads of the database with EIO: for a moment, for a while, or for good. Needs a C compiler. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -92,9 +92,10 @@ it.runIf(process.platform === 'linux')(
     const ofDisk = join(place.path, 'site.reads');
     writeFileSync(ofDisk, Buffer.alloc(always));
     site = await start('site');
-    const changedMs = () => statSync(join(site.dataDir, 'grove.db')).ctimeMs;
-    const beforeHealing = changedMs();
-    await soon(() => expect(changedMs()).toBeGreaterThan(beforeHealing));
+    const changed = new Set<string | null>();
+    const watcher = watch(site.dataDir, (_event, name) => changed.add(name));
+    onTestFinished(() => watcher.close());
+    await soon(() => expect(changed).toContain('grove.db.healed'));
     expect(JSON.stringify(await site.ask('grove', 'status'))).toContain('store-unreadable');
     writeFileSync(ofDisk, '');
     await follows('after the whole disk has failed');

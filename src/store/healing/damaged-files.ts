@@ -21,37 +21,37 @@ export function deleteDamagedCopies(directory: string): void {
     rmSync(join(directory, name), { recursive: true, force: true });
 }
 
-interface Replacement {
-  /** The directory that now has the old database. */
-  readonly aside: string;
-  /** Restores the old database. Valid until the new one is opened. */
-  putBack(): void;
-}
-
 // g[impl healing.set-aside]
 /**
- * Moves the damaged database aside and installs `image`. A crash at any point leaves the damaged database or none, and the next
- * start heals again. This function and `putBack` throw the errors of the file system.
+ * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database aside and installs the new one.
+ * A crash at any point leaves the damaged database or none, and the next start heals again. Throws the errors of the file system.
  */
-export function replaceDatabase(directory: string, image: Uint8Array): Replacement {
+export function replaceDatabase(
+  directory: string,
+  image: Uint8Array,
+  isNeeded: (newName: string) => boolean,
+): boolean {
+  const healed = join(directory, healedName);
+  replaceFileDurably(healed, image, 0o600);
+  try {
+    dropPageCache([healed]);
+    if (!isNeeded(healedName)) return false;
+    setAside(directory);
+    renameSync(healed, join(directory, databaseName));
+    syncDirectory(directory);
+    return true;
+  } finally {
+    rmSync(healed, { force: true });
+  }
+}
+
+function setAside(directory: string): void {
   const free = places.find((place) => !existsSync(join(directory, place, databaseName)));
   const aside = join(directory, free ?? places[2]);
-  const [path, healed] = [join(directory, databaseName), join(directory, healedName)];
   if (free === undefined) rmSync(aside, { recursive: true });
-  replaceFileDurably(healed, image, 0o600);
-  dropPageCache([healed]);
   const names = databaseFiles.filter((name) => existsSync(join(directory, name)));
   if (names.length > 0) mkdirSync(aside, { recursive: true, mode: 0o700 });
-  // Move the write-ahead log first, and restore it last: SQLite would replay it into the new database.
+  // Move the write-ahead log first: SQLite would replay it into the new database.
   for (const name of names.toReversed()) renameSync(join(directory, name), join(aside, name));
   syncDirectory(directory);
-  renameSync(healed, path);
-  syncDirectory(directory);
-  const putBack = () => {
-    rmSync(path);
-    for (const name of names) renameSync(join(aside, name), join(directory, name));
-    if (damagedCopies(directory).length === 0) deleteDamagedCopies(directory);
-    syncDirectory(directory);
-  };
-  return { aside, putBack };
 }

@@ -20,10 +20,13 @@ export function isDenied({ details }: StoreError): boolean {
   return details.reason === 'EACCES' || details.reason === 'EPERM';
 }
 
-/** Null when the disk delivers every byte of the database and its log. */
-export function readError(directory: string): StoreError | null {
+/** Null when the disk delivers every byte of these files: by default, the database and its log. */
+export function readError(
+  directory: string,
+  names: readonly string[] = [databaseName, logName],
+): StoreError | null {
   const piece = Buffer.alloc(pieceBytes);
-  return firstError(directory, [databaseName, logName], (path) => {
+  return firstError(directory, names, (path) => {
     const file = openSync(path, 'r');
     try {
       for (let at = 0, count = 1; count > 0; at += count) count = readSync(file, piece, 0, pieceBytes, at);

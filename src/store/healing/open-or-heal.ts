@@ -137,10 +137,12 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const image = healed(opening, found);
   const isReplaced = wrapErrors(path, () => {
     // While reads fail, an earlier copy may be the only good one.
-    if (healsUnreadable) return replaceUnreadable(directory, image);
-    if (!isGone && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
-    replaceDatabase(directory, image);
-    return true;
+    if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
+    return replaceDatabase(
+      directory,
+      image,
+      (newName) => !healsUnreadable || hasBadBlock(directory, newName),
+    );
   });
   if (!isReplaced) return openMember({ ...opening, healsUnreadable: false }, lock);
   return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: found, isExclusive };
@@ -149,16 +151,12 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
 // g[impl healing.read-errors]
 /**
  * A database has a bad block only if the disk delivers the new file and then still refuses the old one. The order matters, because a
- * disk may recover between any two reads. Gives false if the old database is readable again, and throws if the new one is unreadable too.
- * In both cases the old database is back in place.
+ * disk may recover between any two reads. Throws if the new file is unreadable too, because the whole disk is then at fault.
  */
-function replaceUnreadable(directory: string, image: Uint8Array): boolean {
-  const { aside, putBack } = replaceDatabase(directory, image);
-  const unread = readError(directory);
-  if (unread === null && readError(aside) !== null) return true;
-  putBack();
+function hasBadBlock(directory: string, newName: string): boolean {
+  const unread = readError(directory, [newName]);
   if (unread !== null) throw unread;
-  return false;
+  return readError(directory) !== null;
 }
 
 // g[impl healing.read-errors]
