@@ -2,7 +2,7 @@
  * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory.
  *
  * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or when the disk has refused
- * them for long, and still does while it delivers those of a new file. Whatever else keeps a member from its database leads to a copy in
+ * the database for long, and refuses it again after delivering a new file. Whatever else keeps a member from its database leads to a copy in
  * memory, which changes no file and claims no healing.
  */
 import { randomUUID } from 'node:crypto';
