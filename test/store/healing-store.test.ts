@@ -1,5 +1,5 @@
 /** When the store of a running node writes its record and reads its pages, on a clock that the test moves. */
-import { statSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -130,6 +130,15 @@ it('local apps outlive their database, and one that is removed later is no loss'
   expect(store.apps.apps().map(({ definition }) => definition)).toEqual([appOf('mail'), appOf('web')]);
   store.apps.removeApp('web');
   expect(store.notes().healing?.lost).toEqual([]);
+});
+
+// g[verify healing.set-aside]
+it('a start with a sound database deletes the new one that an interrupted healing left', async () => {
+  const { directory, close, start } = await runningMember();
+  await close();
+  const leftover = join(directory, 'grove.db.healed');
+  writeFileSync(leftover, 'a new database');
+  expect([start().store.membership()?.current.seq, existsSync(leftover)]).toEqual([1, false]);
 });
 
 // g[verify healing.preallocated]

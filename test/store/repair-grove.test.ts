@@ -6,6 +6,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
 import type { Param } from '../../src/protocol/types.ts';
+import { recordOf } from '../../src/store/healing/node-record.ts';
+import { openOrHeal } from '../../src/store/healing/open-or-heal.ts';
+import { Reserve } from '../../src/store/healing/reserve.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/identity.ts';
 import { groveId, payloadCommit, payloadOf, text } from './payload-fixture.ts';
@@ -49,6 +52,41 @@ describe('a stored grove that the disk damaged', () => {
     expect(store.damaged()).toEqual([]);
     store.close();
   });
+
+  // g[verify healing.found]
+  it.each([false, true])(
+    'is healed on a member that has lost its newest version (after lasting read errors: %s)',
+    (healsUnreadable) => {
+      const before = open();
+      before.commitPayload({ ...signedCommit(4), role: 'follower' });
+      const record = {
+        serial: 0,
+        machine: { key: 'a key', listensEverywhere: false },
+        node: recordOf(before),
+      };
+      before.close();
+      damage('UPDATE grove_membership SET current_payload = $', 'current_payload', 'grove_membership');
+      damage(
+        'UPDATE grove_versions SET payload = $ WHERE seq = 4',
+        'payload',
+        'grove_versions WHERE seq = 4',
+      );
+      const { store, lock, healed } = openOrHeal({
+        directory: directory.path,
+        record,
+        reserve: new Reserve(directory.path),
+        lock: null,
+        damage: null,
+        healsUnreadable,
+        at: '2026-05-07T12:00:00Z',
+        verify: createVerifier(),
+      });
+      const { wayBack } = store.notes();
+      store.close();
+      lock?.release();
+      expect([healed, wayBack?.confirmed.seq]).toEqual(['the database has lost its newest writes', 4]);
+    },
+  );
 
   // g[verify store.authentic]
   it('leaves a damaged version out of the history and reads those before it', () => {

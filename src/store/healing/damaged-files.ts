@@ -17,14 +17,19 @@ export function damagedCopies(directory: string): readonly string[] {
 
 /** Also deletes the new database that an interrupted healing left behind. */
 export function deleteDamagedCopies(directory: string): void {
-  for (const name of [damagedDirectory, healedName])
-    rmSync(join(directory, name), { recursive: true, force: true });
+  rmSync(join(directory, damagedDirectory), { recursive: true, force: true });
+  deleteUnusedDatabase(directory);
+}
+
+/** Deletes the new database of a healing that did not install it. */
+export function deleteUnusedDatabase(directory: string): void {
+  rmSync(join(directory, healedName), { recursive: true, force: true });
 }
 
 // g[impl healing.set-aside]
 /**
  * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database aside and installs the new one.
- * A crash at any point leaves the damaged database or none, and the next start heals again. Throws the errors of the file system.
+ * A crash at any point leaves the old database or none, and the next start decides again. Throws the errors of the file system.
  */
 export function replaceDatabase(
   directory: string,
@@ -41,7 +46,7 @@ export function replaceDatabase(
     syncDirectory(directory);
     return true;
   } finally {
-    rmSync(healed, { force: true });
+    deleteUnusedDatabase(directory);
   }
 }
 

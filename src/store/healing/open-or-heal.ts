@@ -15,7 +15,7 @@ import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
 import { hasOpenLoss } from '../released.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
-import { deleteDamagedCopies, replaceDatabase } from './damaged-files.ts';
+import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
 import { accessError, readError } from './file-access.ts';
 import { heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
@@ -52,6 +52,12 @@ type OpenedStore = Omit<Opened, 'lock' | 'unwritable'>;
 
 type MemberOpening = Omit<Opening, 'record'> &
   Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
+
+interface Damage {
+  readonly cause: string;
+  /** Only failed reads speak against the database, so it may be sound. */
+  readonly isUnproven?: boolean;
+}
 
 /** A database at the default capacity fits. */
 const imageBytesMax = 100 * 1_048_576;
@@ -131,21 +137,21 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
     return withRowsRead(store);
   };
   const isGone = wrapErrors(path, () => statSync(path, { throwIfNoEntry: false }) === undefined);
-  const found =
-    opening.damage ?? (isGone ? `${path} is gone` : openSound(() => openReadable(directory, open), opening));
-  if (typeof found !== 'string') return { store: { ...found, wasInterrupted }, healed: null, isExclusive };
-  const image = healed(opening, found);
+  const known = opening.damage ?? (isGone ? `${path} is gone` : null);
+  const found = known === null ? openSound(() => openReadable(directory, open), opening) : { cause: known };
+  if (!('cause' in found)) {
+    closingOnError(found, () => wrapErrors(path, () => deleteUnusedDatabase(directory)));
+    return { store: { ...found, wasInterrupted }, healed: null, isExclusive };
+  }
+  const { cause, isUnproven } = found;
+  const image = healed(opening, cause);
   const isReplaced = wrapErrors(path, () => {
     // While reads fail, an earlier copy may be the only good one.
     if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
-    return replaceDatabase(
-      directory,
-      image,
-      (newName) => !healsUnreadable || hasBadBlock(directory, newName),
-    );
+    return replaceDatabase(directory, image, (newName) => !isUnproven || hasBadBlock(directory, newName));
   });
   if (!isReplaced) return openMember({ ...opening, healsUnreadable: false }, lock);
-  return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: found, isExclusive };
+  return { store: { ...openReadable(directory, open), wasInterrupted: true }, healed: cause, isExclusive };
 }
 
 // g[impl healing.read-errors]
@@ -180,7 +186,7 @@ function withRowsRead(store: NodeStore): NodeStore {
 
 // g[impl healing.found]
 /** The open store, or what is wrong with it. */
-function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | string {
+function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | Damage {
   try {
     const store = open();
     // A database that has fallen back may show the node as the leader that it was before a hand-over.
@@ -188,10 +194,10 @@ function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | s
       !hasFallenBack(store, opening) && (store.repaired?.lostSeq == null || store.recording.leads());
     if (closingOnError(store, isSound)) return store;
     store.close();
-    return 'the database has lost its newest writes';
+    return { cause: 'the database has lost its newest writes' };
   } catch (error) {
-    if (mayBeDamage(error) && (opening.healsUnreadable || !isReadError(error))) return causeOf(error);
-    throw error;
+    if (!mayBeDamage(error) || (isReadError(error) && !opening.healsUnreadable)) throw error;
+    return { cause: causeOf(error), isUnproven: isReadError(error) };
   }
 }
 
@@ -240,8 +246,10 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
     openStore({ directory: ':memory:', image, isUsed: true, checksPages: true, ...(verify && { verify }) });
   const image = readImage(join(directory, databaseName));
   const found =
-    image === null ? 'the database cannot be read' : openSound(() => withRowsRead(open(image)), opening);
-  const store = typeof found === 'string' ? open(healed(opening, found)) : found;
+    image === null
+      ? { cause: 'the database cannot be read' }
+      : openSound(() => withRowsRead(open(image)), opening);
+  const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
   // Nothing is healed or lost: the database on the disk may be sound.
   if (store !== found) store.keepNotes({ healing: opening.record.healing });
   const refuse = (): never => {
