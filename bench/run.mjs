@@ -38,7 +38,7 @@ const benches = {
   start: async (settings) => (await import('./start/bench.mjs')).benchStart(settings.start),
   traffic: async (settings, log) =>
     (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
-  reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log, values.released),
+  reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   scale: async (settings, log) =>

@@ -4,7 +4,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { fileOf, released } from '../lib/builds.mjs';
 import { formGrove, startDaemon } from '../lib/daemon.mjs';
@@ -14,14 +14,14 @@ import { sleep } from '../lib/time.mjs';
 const dayMs = 24 * 60 * 60_000;
 const settleSecondsMax = 120;
 
-/** `compared`: the release, or a built checkout. Returns a section of the report. */
-export async function benchReports(log, compared = released) {
+/** Returns a section of the report. */
+export async function benchReports(log) {
   const data = [];
   for (const params of [5, 20]) {
     log(`reports: sites whose apps have ${params} params`);
     data.push({
       params,
-      before: await measure(compared, 5, params),
+      before: await measure(released, 5, params),
       now: await measure('grove', 30, params),
     });
   }
@@ -37,7 +37,7 @@ export async function benchReports(log, compared = released) {
       },
     ),
   );
-  const head = ['bytes', `${basename(compared)}, 5 apps`, 'grove, 30 apps', 'ratio', 'target'];
+  const head = ['bytes', `${released}, 5 apps`, 'grove, 30 apps', 'ratio', 'target'];
   const notes = ['Attachments cross a link once when it opens, and are not counted.'];
   return { title: 'Reports of an idle site', tables: [table(head, rows)], notes, data };
 }
