@@ -51,6 +51,26 @@ it.for<[Partial<Described>, RegExp]>([
   expect(describeMember({ ...member, ...able, ...facts }).next).toMatch(advice);
 });
 
+// g[verify report.failure-order]
+it.for<[Described['cause'] & string, string, RegExp]>([
+  ['lost-data', 'port', /^undid port/],
+  ['no-app-kind', 'port', /^undid port/],
+  ['lost-data', 'greeting', /healed its damaged database/],
+  ['identity-conflict', 'port', /is not one machine/],
+])('describes a member with %s that undid port, in a wait for %s, as %s', ([cause, awaited, words]) => {
+  const { text } = describeMember({
+    state: 'failing',
+    fingerprint: 'ab',
+    problems: ['app-rolled-back'],
+    sinceText: null,
+    cause,
+    healing: { at: '2026-05-07T12:00:00Z', id: 'cd', lost: [], lostCount: 1 },
+    troubles: [{ app: 'shop', code: 'app-rolled-back', params: ['port'] }],
+    failedParams: [awaited],
+  });
+  expect(text).toMatch(words);
+});
+
 it("does not repeat the failed step in the member's own reason", () => {
   expect(withOwnReason('undid port: the check failed', 'the check failed: no such file')).toBe(
     'undid port: the check failed (no such file)',

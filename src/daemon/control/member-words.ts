@@ -5,6 +5,7 @@ import {
   type AppTrouble,
   asOneStep,
   at,
+  blamesAny,
   ctlStep,
   describeLostParts,
   keepsOutput,
@@ -39,6 +40,8 @@ export interface Described {
   readonly sinceText: string | null;
   readonly cause?: VerdictCause | null;
   readonly troubles?: readonly AppTrouble[];
+  /** The params of an awaited change with which apps have failed. */
+  readonly failedParams?: readonly string[];
   /** Apps that fail, including those that `troubles` does not name. */
   readonly failing?: number;
   /** The version that the member did not confirm before it vanished. */
@@ -251,15 +254,8 @@ const causesOfTroubles = [
 const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove, which upgrades the Debian package`;
 
 function describeFailing(member: Described, machine: Machine): MemberWords {
-  const {
-    cause,
-    problems,
-    troubles = [],
-    failing = 0,
-    reportedApp = null,
-    likely = null,
-    healing = null,
-  } = member;
+  const cause = causeToName(member);
+  const { problems, troubles = [], failing = 0, reportedApp = null, likely = null, healing = null } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
@@ -323,6 +319,20 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
       ? remedy
       : say`the likely cause is ${versionText(likely)}: take it back with ${ctlStep('undo', String(likely.seq))}, or ${remedy ?? 'wait'}${otherCauses(member)}`;
   return { ...words, reason, next, text: `${reason}${more}` };
+}
+
+/** These conditions last until an operator acts, and do not explain why an app fails with a new value. */
+const unrelatedCauses: readonly VerdictCause[] = ['lost-data', 'no-app-kind', 'no-signers'];
+
+// g[impl report.failure-order]
+/** Null when the verdict's cause would hide the failure of the awaited change. */
+function causeToName({
+  cause = null,
+  troubles: [first] = [],
+  failedParams = [],
+}: Described): VerdictCause | null {
+  if (cause === null || first === undefined || first.code === 'app-no-signers') return cause;
+  return unrelatedCauses.includes(cause) && blamesAny(first, failedParams) ? null : cause;
 }
 
 const otherCausesMax = 3;

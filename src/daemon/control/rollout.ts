@@ -235,6 +235,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     problems,
     cause,
     troubles: current,
+    failedParams: scene.failedParams,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: sinceMs === null || state === 'up-to-date' ? null : scene.say(sinceMs),
     lost: lostOf(scene, member, likely),
