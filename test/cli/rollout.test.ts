@@ -1,6 +1,7 @@
 /** `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { sharedSettings } from '../../src/simulation/reference-fleet.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlOptions, type CtlRun, ctl } from './ctl.ts';
@@ -48,6 +49,12 @@ async function fail(member: TestNode, more: object = {}): Promise<void> {
   settle();
 }
 
+/** Publishes ten signed apps, whose signer no node trusts. */
+async function publishRecipes(): Promise<void> {
+  await node.own.change({ kind: 'settings', set: sharedSettings(node.own.signer).change.set ?? [] });
+  settle();
+}
+
 const unfollowed = (text: string) => ({ exitCode: 4, stderr: expect.stringContaining(text) });
 
 // i[verify ctl.status-first]
@@ -84,6 +91,39 @@ it('on a terminal, status and set end with their result', async () => {
   expect(written.match(/[0-9a-f]{64}/g)).toHaveLength(1);
   expect((await watch('set greeting hi')).screen.at(-1)).toMatch(/^set greeting, version/);
   expect((await run('set greeting ho')).stdout).toMatch(/^set greeting, version.*\n1 member follows/);
+});
+
+// i[verify ctl.advice]
+it('on a terminal, status prints one of many problems that the same command fixes', async () => {
+  await publishRecipes();
+  const { written } = await watch('status');
+  expect(written.match(/problem: app-/g)).toHaveLength(1);
+  expect(written).toContain('and 9 more');
+  expect((await run('status')).stderr.match(/problem: app-/g)).toHaveLength(10);
+});
+
+// i[verify ctl.advice]
+it('on a terminal, status prints each problem that needs its own command', async () => {
+  for (const number of [1, 2, 3, 4, 5]) {
+    await node.own.set(`port-${number}`, 'bad');
+    await follow(node.own, `port-${number}`);
+  }
+  expect((await watch('status')).written.match(/problem: .*port-\d/g)).toHaveLength(5);
+});
+
+// i[verify ctl.tables]
+it('on a terminal, members that went off minutes apart share one sentence', async () => {
+  for (const number of [1, 2, 3, 4]) {
+    const member = await node.addMember(`clinic-${number}`);
+    settle();
+    await member.stop();
+    settle();
+  }
+  const { written } = await watch('status', { COLUMNS: '200' });
+  expect(written.match(/.*off since/g)).toEqual([
+    expect.stringMatching(/^5 members \(.*\), such as .*: off/),
+  ]);
+  expect((await run('status')).stdout.match(/off since/g)).toHaveLength(5);
 });
 
 // i[verify ctl.result-last]
@@ -363,6 +403,14 @@ it('ends the wait at once with the pattern that a value breaks, and sends nobody
   const { exitCode, stdout } = await waiting;
   expect([exitCode, stdout]).toEqual([4, expect.stringContaining('does not match the pattern [a-z]+')]);
   expect(stdout).not.toContain(' on it');
+});
+
+// g[verify report.failure-order]
+it('a wait names the failure of its change on a member that also trusts no signer', async () => {
+  await follow(westport, 'greeting', { confirm: true });
+  await publishRecipes();
+  const { exitCode, written } = await watch('set greeting bad --wait');
+  expect([exitCode, written]).toEqual([4, expect.stringContaining('Westport undid greeting')]);
 });
 
 // g[verify report.likely-cause] g[verify report.failure-order]

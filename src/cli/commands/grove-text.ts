@@ -1,6 +1,6 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
 import type { ShownStatus } from '../answer-types.ts';
-import { count, type Output, type Style, safe, shownWord } from '../output.ts';
+import { count, groupedMin, type Output, type Style, safe, shownWord } from '../output.ts';
 
 type Field = readonly [name: string, value: string | number];
 
@@ -35,8 +35,24 @@ function roomText(room: { bytes_left: number; bytes_max: number; members_left: n
 // i[impl ctl.advice]
 /** What needs attention, and below it what is worth doing while nothing is wrong. */
 export function showProblems(output: Output, status: ShownStatus): void {
-  for (const { message } of status.problems)
-    output.note(`${output.style.bad('problem:')} ${safe(message, 2_000)}`);
+  const { problems } = status;
+  for (const problem of problems) {
+    const alike = output.style.terminal === undefined ? [] : withSameFix(problem, problems);
+    const isGrouped = alike.length >= groupedMin;
+    if (isGrouped && problem !== alike[0]) continue;
+    output.note(`${output.style.bad('problem:')} ${safe(problem.message, 2_000)}`);
+    if (isGrouped) output.note(`  and ${alike.length - 1} more with the same fix: --json lists them`);
+  }
   if (status.is_member)
     for (const { message } of status.advice ?? []) output.note(`advice: ${safe(message, 2_000)}`);
+}
+
+type Problem = ShownStatus['problems'][number];
+
+/** The problems with the same code and commands. Empty for a problem without a command, because only its message says what to do. */
+function withSameFix(problem: Problem, problems: readonly Problem[]): readonly Problem[] {
+  const commandsOf = ({ actions = [] }: Problem) => actions.map(({ run }) => run).join('\n');
+  const commands = commandsOf(problem);
+  if (commands === '') return [];
+  return problems.filter((other) => other.code === problem.code && commandsOf(other) === commands);
 }

@@ -536,17 +536,18 @@ function groupedSentences(sentences: readonly Sentence[], members: readonly Memb
     hasGroup = true;
     for (const other of alike) unnamed.delete(other);
     const isShared = sentence.next === null || alike.every(({ next }) => next === member.next);
+    const example = alike.every(({ text }) => text === member.text) ? '' : `, such as ${member.label}`;
     return {
       ...sentence,
-      text: `${alike.length} members (${labelList(alike.map(({ label }) => label))}): ${member.text}.`,
+      text: `${alike.length} members (${labelList(alike.map(({ label }) => label))})${example}: ${member.text}.`,
       next: isShared ? sentence.next : `for each, as for ${member.label}: ${sentence.next}`,
     };
   });
 }
 
 /** Members that came into one state a minute apart still share a sentence. */
-function likenessOf({ state, text, reason, apps, is_older }: Member): string {
-  return ['failing', 'applying', 'invited'].includes(state) && reason != null
-    ? [reason, apps?.failing, is_older].join()
-    : text;
+function likenessOf({ state, text, reason, apps, is_older, cause_seq }: Member): string {
+  if (reason == null) return text;
+  if (state === 'off' || state === 'silent') return [reason, cause_seq].join();
+  return ['failing', 'applying', 'invited'].includes(state) ? [reason, apps?.failing, is_older].join() : text;
 }
