@@ -1,7 +1,7 @@
 /** Plants mistakes into members and into the leader's judgement, and shows that `verdict-is-true` reports each. */
 import { expect, it } from 'vitest';
 import { verdictsOf } from '../../actors/index.ts';
-import type { GroveVerdicts } from '../../src/protocol/index.ts';
+import { type GroveVerdicts, windowOfMember } from '../../src/protocol/index.ts';
 import { verdictIsTrue } from '../../src/simulation/checks/verdict-is-true.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
@@ -61,6 +61,35 @@ it('finds a wait that succeeds because a lost member counts as off', () => {
     return { ...verdicts, isThrough };
   });
   expect(first).toContain('which n2 never followed');
+});
+
+it('lets a wait leave out a member with a closed window only after that member has gone away', () => {
+  const waiting: Plan = [
+    { do: 'publish', value: 'one', at: 0 },
+    { do: 'publish', name: 'quiet-hours', value: '12:06-12:09', at: 1_000 },
+    {
+      do: 'create-app',
+      node: 2,
+      app: 'shop',
+      params: ['greeting'],
+      confirms: true,
+      window: 'quiet-hours',
+      at: 5_000,
+    },
+    { do: 'map', node: 2, app: 'shop', param: 'greeting', to: 'greeting', at: 6_000 },
+    { do: 'publish', value: 'two', at: 120_000 },
+    { do: 'crash', node: 2, at: 150_000 },
+    { do: 'start', node: 2, at: 300_000 },
+  ];
+  const impatient = (verdicts: GroveVerdicts) => ({
+    ...verdicts,
+    isThrough: verdicts.members.every(
+      (member) =>
+        member.verdict.state === 'up-to-date' || windowOfMember(member, verdicts.wanted.newest.hash) !== null,
+    ),
+  });
+  expect(found(rightly, undefined, { plan: waiting })).toEqual([]);
+  expect(found(impatient, undefined, { plan: waiting })[0]).toContain('which n2 never followed');
 });
 
 it('finds a leader that vouches for a site that died while its hub restarted', () => {

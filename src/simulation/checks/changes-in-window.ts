@@ -31,6 +31,12 @@ export function changesInWindow(): Check {
   };
 }
 
+/** Whether the app has a maintenance window that is closed now. */
+export function hasClosedWindow(node: SimulatedNode, app: string): boolean {
+  const window = node.store.apps.app(app)?.definition.window;
+  return window !== undefined && !isOpen(node, window);
+}
+
 /** Plans have `always`, times of one day in UTC, or a text that is no window. */
 function isOpen(node: SimulatedNode, window: string): boolean {
   const hours = textByTheRules(node, window) ?? '';

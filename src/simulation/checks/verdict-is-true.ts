@@ -3,6 +3,8 @@
  * its apps those values, when it made its report. A wait for a version succeeds only when that is so for every member
  * that was heard at the publish. A member with a refused definition is not up to date. Neither is, for long, a member
  * without a way to the leader, or one whose watched service is dead.
+ *
+ * A wait may leave out a member that went away while the change only waited for its maintenance window: nothing had run there.
  */
 import { verdictsOf } from '../../../actors/index.ts';
 import type { GroveVerdicts } from '../../protocol/index.ts';
@@ -10,6 +12,7 @@ import { serviceOf } from '../plan/service-instructions.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
+import { hasClosedWindow } from './changes-in-window.ts';
 import { reachable } from './reports-come-in-time.ts';
 import { textByTheRules, unfollowed } from './values-by-the-rules.ts';
 
@@ -17,6 +20,7 @@ import { textByTheRules, unfollowed } from './values-by-the-rules.ts';
 interface Truth {
   readonly hash: string | undefined;
   readonly wrong: string | null;
+  readonly awaitsWindow?: boolean;
 }
 
 /** One version under one process of a leader. */
@@ -86,6 +90,9 @@ export function verdictIsTrue(judge: Judge = ownJudge): Check {
         if (truth.wrong !== null) return `calls ${name} up to date, although ${truth.wrong}`;
         if (isLongDead(world, fp)) return `calls ${name} up to date, whose service has been dead for minutes`;
       } else if (verdicts.isThrough && publish.heard.has(fp) && !followed.has(`${fp} ${hash}`)) {
+        const last = truths.get(known.get(fp)?.report.signature ?? '');
+        const isAway = verdict.state === 'off' || verdict.state === 'silent';
+        if (isAway && last?.hash === hash && last.awaitsWindow) continue;
         return `ends a wait for ${seq}, which ${name} never followed although it was heard at the publish`;
       }
     }
@@ -156,7 +163,14 @@ function truthOf(node: SimulatedNode): Truth {
   const [refused] = node.refusedFiles;
   if (refused !== undefined)
     return { hash: node.onDisk?.hash, wrong: `the definition of ${refused.app} was refused` };
-  return { hash: node.onDisk?.hash, wrong: node.hasApps ? firstWrong(node) : null };
+  const wrong = node.hasApps ? firstWrong(node) : null;
+  return { hash: node.onDisk?.hash, wrong, awaitsWindow: wrong !== null && onlyAwaitsWindows(node) };
+}
+
+function onlyAwaitsWindows(node: SimulatedNode): boolean {
+  const params = unfollowed(node);
+  const behind = node.store.apps.mappings().filter(({ groveParam }) => params.has(groveParam));
+  return behind.length > 0 && behind.every(({ app }) => hasClosedWindow(node, app));
 }
 
 /** Compares the node's own values in the stored payload with what the last command of each app received. */
