@@ -253,9 +253,10 @@ const causesOfTroubles = [
 
 const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove, which upgrades the Debian package`;
 
+const failingHead = 'has the new version, but';
+
 function describeFailing(member: Described, machine: Machine): MemberWords {
-  const cause = causeToName(member);
-  const { problems, troubles = [], failing = 0, reportedApp = null, likely = null, healing = null } = member;
+  const { cause, healing = null } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
@@ -268,33 +269,47 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
       next: say`${onIt(machine, say`upgrade the program`)}, or make room and ${run(ctlStep('grove capacity', '--max', '240KiB'))}`,
     });
   }
-  const head = 'has the new version, but';
+  const ofChange = failsWithAwaitedChange(member) ? describeFailingApps(member, machine) : null;
   if (cause === 'lost-data' && healing !== null) {
     const reason = `it healed its damaged database at ${healing.at}, and lost ${describeLostParts(healing)}`;
-    return described(head, {
-      reason,
-      next: say`when you have seen this, ${run(ctlStep('grove dismiss', healing.id))}`,
-    });
+    const next = say`when you have seen this, ${run(ctlStep('grove dismiss', healing.id))}`;
+    if (ofChange === null) return described(failingHead, { reason, next });
+    // The loss fails every wait until it is dismissed, so the operator needs both steps.
+    return {
+      ...ofChange,
+      text: `${ofChange.text}; also, ${reason}`,
+      next: say`${ofChange.next ?? 'wait'}; ${next}`,
+    };
   }
   const upgradeNeeded = problemTable['upgrade-needed'].ofMember(machine);
-  if (cause === 'upgrade-needed') return described(head, upgradeNeeded);
+  if (cause === 'upgrade-needed') return described(failingHead, upgradeNeeded);
   if (cause === 'no-app-kind')
-    return described(head, {
-      reason: 'its older program cannot run the signed apps that are assigned to it',
-      next: say`exempt it with an empty value, or ${onIt(machine, say`upgrade the program`)}`,
-    });
+    return (
+      ofChange ??
+      described(failingHead, {
+        reason: 'its older program cannot run the signed apps that are assigned to it',
+        next: say`exempt it with an empty value, or ${onIt(machine, say`upgrade the program`)}`,
+      })
+    );
   if (cause === 'no-signers') {
     const next = say`exempt it with an empty value, or ${runOn(machine, 'apps trust', 'KEY')} as root`;
-    return described(head, { reason: 'it has no signers, so it runs no signed app', next });
+    return (
+      ofChange ?? described(failingHead, { reason: 'it has no signers, so it runs no signed app', next })
+    );
   }
   if (cause === 'no-levels') {
     const reason = "its program knows no groups, own values or trials, and takes the grove's values";
-    return described(head, { reason, next: upgradeNeeded.next });
+    return described(failingHead, { reason, next: upgradeNeeded.next });
   }
   if (cause === 'no-key') {
     const next = say`upgrade its program if it is an older one; else see ${at({ on: 'leader' }, ctlStep('grove status'))} on the leader`;
-    return described(head, { reason: noKey, next });
+    return described(failingHead, { reason: noKey, next });
   }
+  return describeFailingApps(member, machine);
+}
+
+function describeFailingApps(member: Described, machine: Machine): MemberWords {
+  const { problems, troubles = [], failing = 0, reportedApp = null, likely = null } = member;
   const [first] = troubles;
   const isOfNode = problems.some((code) => causesOfTroubles.includes(code));
   if (first === undefined || isOfNode) {
@@ -303,12 +318,13 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
       next: say`${runOn(machine, 'apps list')}, which says why`,
     };
     const words = reportedWords('failing', problems)?.(machine) ?? otherwise;
+    const upgradeNeeded = problemTable['upgrade-needed'].ofMember(machine);
     if (words.reason === upgradeNeeded.reason && member.runsSignedApps === true)
-      return described(head, { ...words, next: upgradeByRecipe });
+      return described(failingHead, { ...words, next: upgradeByRecipe });
     const isOfApps =
       member.listsApps === true && !isOfNode && (failing > 0 || problems.includes('file-differs'));
     const next = run(ctlStep('grove members', member), 'see');
-    return described(head, isOfApps ? { ...words, next } : words);
+    return described(failingHead, isOfApps ? { ...words, next } : words);
   }
   const words = troubleReason(first, machine);
   const reason = withOwnReason(words.reason, reportedApp?.own ?? '');
@@ -321,18 +337,10 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   return { ...words, reason, next, text: `${reason}${more}` };
 }
 
-/** These conditions last until an operator acts, and do not explain why an app fails with a new value. */
-const unrelatedCauses: readonly VerdictCause[] = ['lost-data', 'no-app-kind', 'no-signers'];
-
 // g[impl report.failure-order]
-/** Null when the verdict's cause would hide the failure of the awaited change. */
-function causeToName({
-  cause = null,
-  troubles: [first] = [],
-  failedParams = [],
-}: Described): VerdictCause | null {
-  if (cause === null || first === undefined || first.code === 'app-no-signers') return cause;
-  return unrelatedCauses.includes(cause) && blamesAny(first, failedParams) ? null : cause;
+/** An app has failed with the awaited change. An older condition of the member must not hide that failure. */
+function failsWithAwaitedChange({ troubles: [first] = [], failedParams = [] }: Described): boolean {
+  return first !== undefined && first.code !== 'app-no-signers' && blamesAny(first, failedParams);
 }
 
 const otherCausesMax = 3;
