@@ -112,18 +112,20 @@ it('on a terminal, status prints each problem that needs its own command', async
 });
 
 // i[verify ctl.tables]
-it('on a terminal, members that went off minutes apart share one sentence', async () => {
-  for (const number of [1, 2, 3, 4]) {
+it('on a terminal, members that went off minutes apart share a sentence, without one from an hour before', async () => {
+  node.grove.advance(3_600_000);
+  for (const number of [1, 2, 3, 4, 5]) {
     const member = await node.addMember(`clinic-${number}`);
     settle();
     await member.stop();
     settle();
   }
   const { written } = await watch('status', { COLUMNS: '200' });
-  expect(written.match(/.*off since/g)).toEqual([
+  expect(written.match(/.*off since/g)?.sort()).toEqual([
     expect.stringMatching(/^5 members \(.*\), such as .*: off/),
+    'Mobile van: off since',
   ]);
-  expect((await run('status')).stdout.match(/off since/g)).toHaveLength(5);
+  expect((await run('status')).stdout.match(/off since/g)).toHaveLength(6);
 });
 
 // i[verify ctl.result-last]

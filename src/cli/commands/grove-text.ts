@@ -49,9 +49,10 @@ export function showProblems(output: Output, status: ShownStatus): void {
 
 type Problem = ShownStatus['problems'][number];
 
-/** The problems with the same code and commands. Empty for a problem without a command, because only its message says what to do. */
+/** The problems with the same code, and the same commands for the same machines. Empty for a problem without a command, because only its message says what to do. */
 function withSameFix(problem: Problem, problems: readonly Problem[]): readonly Problem[] {
-  const commandsOf = ({ actions = [] }: Problem) => actions.map(({ run }) => run).join('\n');
+  const commandsOf = ({ actions = [] }: Problem) =>
+    actions.map(({ run, on, fingerprint }) => [run, on, fingerprint]).join('\n');
   const commands = commandsOf(problem);
   if (commands === '') return [];
   return problems.filter((other) => other.code === problem.code && commandsOf(other) === commands);
