@@ -36,11 +36,12 @@ import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryUnits } from './package-tests/units.mjs';
 import { tryWindows } from './package-tests/windows.mjs';
 
-const usage = `npm run test:packages -- [--packages DIR] [--debian 13] [PART...]
+const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
+  --released FILE  upgrade from this package of 0.5.0 (default: one that is made from test/released)
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
-  install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.4.0
+  install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.5.0
   readme           the steps of the README for two machines
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
@@ -102,6 +103,7 @@ const { values: options, positionals } = parseArgs({
   // `isolated` names the directory of the run, for this script's second start.
   options: {
     packages: { type: 'string' },
+    released: { type: 'string' },
     debian: { type: 'string', default: '12' },
     isolated: { type: 'string' },
   },
@@ -164,6 +166,7 @@ async function prepare() {
       options.debian,
       '--packages',
       resolve(options.packages ?? out),
+      ...(options.released === undefined ? [] : ['--released', options.released]),
       ...parts,
     ];
     process.exitCode =
@@ -205,7 +208,7 @@ async function test(out) {
       });
       say('lintian has no errors');
     },
-    install: () => tryInstallPage(site, { deb, archive }),
+    install: () => tryInstallPage(site, { deb, archive, releasedDeb: options.released }),
     readme: () => tryReadme(site, image),
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
     'bad-days': () => tryBadDays(site, image, deb),

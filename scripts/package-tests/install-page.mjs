@@ -8,7 +8,7 @@ import { tryUpgrades } from './upgrades.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
-/** @typedef {{ readonly deb: string, readonly archive: string }} Packages */
+/** @typedef {{ readonly deb: string, readonly archive: string, readonly releasedDeb: string | undefined }} Packages */
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const state = 'systemctl show --value --property=ActiveState';
@@ -58,7 +58,7 @@ export async function tryInstallPage(site, packages) {
   await Promise.all([
     tryUnit(member).then(() => trySandbox(member)),
     tryReplacement(site, leader, packages),
-    tryUpgrades(site, packages.deb, nextBlock('Upgrade')),
+    tryUpgrades(site, packages, nextBlock('Upgrade')),
     tryArchive(site, packages),
   ]);
 

@@ -1,24 +1,26 @@
 /** Machines that run an earlier release install this build's package. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { say } from './machines.mjs';
 
 /** @typedef {import('./machines.mjs').Site} Site */
+/** @typedef {import('./install-page.mjs').Packages} Packages */
 
-const commits = { '0.1.0': 'ea6f906', '0.4.0': 'aa2637cd' };
+const commits = { '0.1.0': 'ea6f906', '0.5.0': '5100b3b7' };
+const lastRelease = '0.5.0';
 const units = 'usr/lib/systemd/system';
 
 /**
  * @param {Site} site
- * @param {string} deb
+ * @param {Packages} packages
  * @param {string} upgrade the commands of the manual
  */
-export async function tryUpgrades(site, deb, upgrade) {
-  await tryFromFirstRelease(site, deb, upgrade);
-  await tryFromLastRelease(site, deb, upgrade);
+export async function tryUpgrades(site, packages, upgrade) {
+  await tryFromFirstRelease(site, packages.deb, upgrade);
+  await tryFromLastRelease(site, packages, upgrade);
 }
 
 /**
@@ -59,16 +61,18 @@ confirm: false
 
 /**
  * @param {Site} site
- * @param {string} deb
+ * @param {Packages} packages
  * @param {string} upgrade
  */
-async function tryFromLastRelease(site, deb, upgrade) {
-  const released = packReleased(deb, site.place, '0.4.0', useOwnPackaging);
+async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
+  const released = join(site.place, 'released.deb');
+  if (releasedDeb === undefined) packReleased(deb, site.place, lastRelease, useOwnPackaging);
+  else copyFileSync(releasedDeb, released);
   const [leader, member] = await Promise.all([site.boot('old-office', 12), site.boot('old-site', 13)]);
   for (const machine of [leader, member]) {
     machine.receive(released);
     await machine.run('apt-get install ./released.deb');
-    assert.equal(await machine.run('seedlingd --version'), '0.4.0');
+    assert.equal(await machine.run('seedlingd --version'), lastRelease);
   }
   leader.write('sign.yaml', signedApp);
   await leader.run(`seedling-ctl init --label office
@@ -87,7 +91,7 @@ async function tryFromLastRelease(site, deb, upgrade) {
     const before = await machine.run(state);
     machine.receive(deb);
     await machine.run(upgrade);
-    assert.doesNotMatch(await machine.run('seedling-ctl version'), /\b0\.4\.0/);
+    assert.ok(!(await machine.run('seedling-ctl version')).includes(lastRelease));
     // A barrier: each machine reports this version only after any runs that its restart caused.
     await leader.run(`seedling-ctl set upgraded ${machine.name}; seedling-ctl rollout --wait --all`);
     assert.equal(await machine.run(state), before);
@@ -95,7 +99,7 @@ async function tryFromLastRelease(site, deb, upgrade) {
     for (const each of [leader, member]) assert.equal(each.read('/etc/sign'), `${machine.name} hidden-word`);
   }
   say(
-    'a grove of version 0.4.0 is upgraded machine by machine: no app runs for it, and later changes arrive',
+    `a grove of version ${lastRelease} is upgraded machine by machine: no app runs for it, and later changes arrive`,
   );
 }
 
