@@ -7,7 +7,7 @@ import { PageBlocks } from './page-blocks.mjs';
  * @param {string} image
  */
 export async function tryReadme(site, image) {
-  const page = new PageBlocks('README.md');
+  const page = new PageBlocks('docs/two-machines.md');
   const [first, second] = await Promise.all([site.boot('first', 1, image), site.boot('second', 2, image)]);
   const [start, variables] = [page.take('on first and second'), page.take('on first and second')];
   for (const machine of [first, second]) {
@@ -21,10 +21,6 @@ export async function tryReadme(site, image) {
   await first.type(variables + page.take('on first'));
   await second.type(variables + page.take('on second'));
   await second.shows(`cat ${home}/greeting.txt`, /^Good morning$/);
-  // The tutorial's grove runs the first of these blocks, and `npm run test:npm-package` the others.
-  page.take('on the leader');
-  page.take('in a clone');
-  page.take('in a clone, after npm ci');
   page.assertAllTaken();
   say('the steps of the README end with a file that follows the grove');
 }

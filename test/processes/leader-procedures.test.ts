@@ -1,5 +1,5 @@
 /**
- * The procedures of docs/operating/leaders.md and standbys.md, with the commands read from the pages. clinic-8
+ * The procedures of docs/operating/leaders.md, with the commands read from the page. clinic-8
  * runs version 0.1.0, and the stolen key does its worst before and after.
  */
 
@@ -12,9 +12,7 @@ import { unpackReleased } from '../released/program.ts';
 import { allLinked, levelWith } from './publishing.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
-const page = ['leaders', 'standbys']
-  .map((name) => readFileSync(new URL(`../../docs/operating/${name}.md`, import.meta.url), 'utf8'))
-  .join('');
+const page = readFileSync(new URL('../../docs/operating/leaders.md', import.meta.url), 'utf8');
 const procedure = 'Take over, revoke, renew';
 
 interface Status {
