@@ -68,7 +68,7 @@ export function foundGroveAgain(
   atOnce(foundingWork(system, store, request, answer));
 }
 
-/** The same as work that yields between its turns. A small grove needs only one. */
+/** `foundGroveAgain` as a generator that yields between turns of work. A small grove needs only one turn. */
 export function* foundingWork(
   system: GroveSystem,
   store: GroveStore,

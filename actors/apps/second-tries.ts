@@ -45,7 +45,7 @@ export function grantSecondTries(
   }
 }
 
-/** The app as its next decision sees it. */
+/** The app's row for its next decision, with a granted second try applied. */
 export function withSecondTry({ ports }: TryNeeds, row: AppRow): AppRow {
   const isGranted =
     row.phase.is === 'undone' &&

@@ -4,7 +4,7 @@ import type { NodeSources } from './node-sources.ts';
 
 // g[impl transfer.news]
 export class DeclinedAskers {
-  /** `lackingBytes`: at the first of these answers. */
+  /** `lackingBytes`: how much of the source this node lacked when it first answered `missing`. */
   readonly #bySource = new Map<string, { readonly lackingBytes: number; readonly askers: Set<FileLink> }>();
   readonly #sources: NodeSources;
 

@@ -44,7 +44,7 @@ export function fetchTroubleOf(states: readonly SourceState[]): FetchTrouble | n
   return { code: idleMs < stalledMs ? 'fetching' : 'fetch-stalled', fetch };
 }
 
-/** To whole MiB, and above 100 of them to tens. The free space of a disk changes all the time. */
+/** Rounds up to whole MiB, and above 100 MiB to a multiple of 10 MiB. The free space of a disk changes all the time. */
 function roundedUp(bytes: number): number {
   const stepBytes = bytes > 100 * mebibyte ? 10 * mebibyte : mebibyte;
   return Math.ceil(bytes / stepBytes) * stepBytes;

@@ -14,7 +14,7 @@ export class FetchTurns {
   readonly #window = new FetchWindow();
   readonly #cap: RateCap;
   readonly #clock: Clock;
-  /** In the order of their turns. */
+  /** The waiting fetches, in the order in which they are served. */
   readonly #waiters = new Set<Waiter>();
   #outstandingBytes = 0;
   #outstandingRequests = 0;

@@ -18,7 +18,7 @@ import type { FileLink } from './file-links.ts';
 
 type ServerNeeds = Needs<'sources' | 'fileLinks' | 'filesOptions' | 'metered', 'clock'>;
 
-/** Of one link. Beyond it the oldest request is dropped, which a peer that keeps to its window has given up. */
+/** The limit for one link. Beyond it the oldest request is dropped: a peer that respects its window has already abandoned that request. */
 const queuedRequestsMax = 512;
 /** Of answers that peers have not read yet, one for each link. Slow lines ask for small slices, so thousands of them leave room for a fast one. */
 const unreadBytesMax = 16 * 1_048_576;
@@ -35,7 +35,7 @@ const relayLeaseMs = 30_000;
 export function fileServerActor(needs: ServerNeeds) {
   const { sources, fileLinks, filesOptions, ports } = needs;
   return callbackActor<EventObject, undefined>(({ system, inbox }) => {
-    /** In the order of their turns. No queue is empty. */
+    /** The requests of each link, with the links in round-robin order. No queue is empty. */
     const queues = new Map<FileLink, FileRequest[]>();
     /** With the size of the answer. */
     const unread = new Map<FileLink, number>();
@@ -75,7 +75,7 @@ export function fileServerActor(needs: ServerNeeds) {
     };
     const serve = (): void => {
       let answers = 0;
-      // A queue that is set again is visited again, after the others.
+      // Round robin: a Map's iterator visits a re-inserted queue again, after the others.
       for (const [asker, queue] of queues) {
         if (unread.has(asker)) continue;
         const waitMs = cap.waitMs(ports.clock.monotonicMs());

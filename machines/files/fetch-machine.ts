@@ -17,7 +17,7 @@ export interface FetchInput {
 export interface FetchContext extends FetchInput {
   /** The fingerprint of the peer that is being asked; empty before the first. */
   readonly peer: string;
-  /** The peers to ask after that one. */
+  /** The peers to ask after `peer`. */
   readonly relays: readonly string[];
   /** Rounds through the peers since the last stored block. */
   readonly rounds: number;

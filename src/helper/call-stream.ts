@@ -109,7 +109,7 @@ export interface CallerOptions {
   readonly closed: (error: Error | null, hasAnswered: boolean) => Answer;
   /** End the stream whenever no call is under way, so that the other side can end too. */
   readonly endsWhenIdle: boolean;
-  /** The other side had answered, and then closed the stream during calls. Called before these hear of it. */
+  /** The other side had answered, and then closed the stream during calls. Called before those calls fail. */
   readonly lost?: () => void;
 }
 
@@ -213,7 +213,7 @@ function sendObject({ stream, readers }: Connection, { task, wants }: ObjectRequ
   else send(null);
 }
 
-/** Says that the next `size` bytes of the stream are no line, and who takes them. */
+/** Passes the next `size` bytes of the stream to `take` as raw data, instead of reading them as lines. */
 type Expect = (size: number, take: (bytes: Buffer) => void) => void;
 
 /** A line that is too long, or that `take` throws at, destroys the stream with that error. */

@@ -34,7 +34,7 @@ const unwatched: HelperClientOptions = {
 };
 
 export function createHelperClient(socket: string, { clock, changed } = unwatched): HelperClient {
-  /** The answer that was last made up here for a closed stream; null once the helper has answered itself. */
+  /** The last answer that this client generated for a closed stream; null once the helper has answered itself. */
   let closure: Answer | null = null;
   const isHelpers = (answer: Answer) => {
     if (answer !== closure) closure = null;

@@ -32,7 +32,7 @@ export function noteMade(call: MethodCall, made: string): void {
   keys.makings?.replace([...working, { made, fingerprint: key, label: maker.label }]);
 }
 
-/** `spared`: a key that does not count, and neither does what it made. */
+/** The key `spared` is left out of the legacy, with the keys and tokens that it made. */
 export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
   const makings = makingsOf(sources);
   const reached = new Set([maker]);

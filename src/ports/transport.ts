@@ -28,7 +28,7 @@ export interface LinkHandler {
   closed(end: LinkClosed): void;
 }
 
-/** A link's stream for files. Its frames arrive whole, in order and once, or the link closes. They do not wait for lines, nor lines for them. */
+/** A link's stream for files. Its frames arrive whole, in order and once, or the link closes. Frames and the link's lines do not block each other. */
 export interface FileChannel {
   /** Queues one frame. A peer that leaves more than 1 MiB unread loses the link. */
   send(frame: Uint8Array): void;

@@ -9,7 +9,7 @@ export function completeCall<Call extends object>(call: Call) {
   });
 }
 
-/** An older store is never restored, so it has no unconfirmed keys. It does not keep who made a key. */
+/** An older store is never restored, so it has no unconfirmed keys. Nor does it record which key authorised another. */
 export function completeKeyStore<Store extends object>(store: Store) {
   return completed(store, {
     unconfirmed: (): readonly string[] => [],

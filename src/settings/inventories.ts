@@ -21,7 +21,7 @@ export function iniProblem(lines: readonly string[]): string | null {
     : null;
 }
 
-/** Most lines of a table have the same delimiter, and nothing of YAML or of a .env file before it. */
+/** Detects a CSV table: most lines have the same delimiter, with no YAML or .env syntax before it. */
 function csvProblem(lines: readonly string[]): string | null {
   const delimiters = lines.map((line) => /^[^\s:=,;[{-][^:=,;\t]*([,;\t])/.exec(line)?.[1]);
   const rows = Math.max(...[...',;\t'].map((one) => delimiters.filter((found) => found === one).length));

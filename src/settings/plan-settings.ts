@@ -71,7 +71,7 @@ export interface SettingsPlan {
   readonly skipped?: readonly Place[];
   /** The labels that no member has. The request leaves them out. */
   readonly notJoined?: readonly string[];
-  /** The first lines with such a label. */
+  /** The first lines of the file that have a label of `notJoined`. */
   readonly strangers?: readonly FileProblem[];
   /** As in `UnnamedMembers`. */
   readonly dropped?: readonly Member[];

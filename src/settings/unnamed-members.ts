@@ -23,7 +23,7 @@ export interface Mentions {
 export interface UnnamedMembers {
   /** The file names them nowhere, as after a site has closed. */
   readonly dropped: readonly Member[];
-  /** An absent label may be meant for them. */
+  /** Members that an unknown label in the file may stand for. */
   readonly mistaken: readonly Member[];
 }
 
@@ -40,7 +40,7 @@ export function unnamedMembers(
   const { leaving, joining } = movesOf(payload, request);
   const losesValues = (fp: string) => owners.has(fp) && !entries.members.has(fp);
   const isNamed = (fp: string) => entries.members.has(fp) || lists.members.has(fp);
-  // A label that has its own entry too is no slip in a list.
+  // An unknown label with its own entry below `members` is not taken for a typo in a group's list.
   const slips = [...lists.absent.keys()].filter((label) => !entries.absent.has(label));
   const mayBeMeant = ({ fp, label }: Member) => {
     if (!isNamed(fp)) return entries.absent.size + lists.absent.size > 0;

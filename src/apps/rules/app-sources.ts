@@ -38,7 +38,7 @@ export function isDirectoryTarget(target: string): boolean {
   return target.endsWith('/');
 }
 
-/** The target itself, or a name in it, by which to judge the way to its files. */
+/** A path for checking the directories above a target's files: the target itself, or a placeholder inside a directory target. */
 export function someFileOf(target: string): string {
   return isDirectoryTarget(target) ? `${target}*` : target;
 }

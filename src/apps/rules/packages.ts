@@ -5,7 +5,7 @@ import { packageEntryCharactersMax } from './app-limits.ts';
 export const ownPackage = 'grove-node';
 
 export interface WantedPackage {
-  /** As the definition has it, and as apt takes it. */
+  /** The entry of `packages`, which is passed to apt unchanged. */
   readonly entry: string;
   /** With its architecture, if the entry has one. */
   readonly name: string;
@@ -15,7 +15,7 @@ export interface WantedPackage {
 
 /** A package in dpkg's database. */
 export interface KnownPackage {
-  /** With its architecture, and also without it unless that is a foreign one. */
+  /** `NAME:ARCHITECTURE`, and also the bare name unless the architecture is foreign. */
   readonly names: readonly string[];
   readonly version: string;
   /** dpkg's word, such as `installed` or `half-configured`. */

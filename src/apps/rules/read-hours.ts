@@ -2,7 +2,7 @@
  * Reads the hours of a maintenance window as people write them: `Mon-Fri 19:00-06:00, Sat-Sun`, `9pm-5am daily Europe/Berlin`.
  *
  * A text is cut into lists of days and lists of times, and each list is paired with its neighbour. Days without times are open all
- * day, so a wrong pairing restarts a service at noon. What must always hold: a text that may be meant in two ways says so.
+ * day, so a wrong pairing restarts a service at noon. What must always hold: ambiguous hours are marked as ambiguous.
  */
 import { isParamKind, isSecretKind } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';

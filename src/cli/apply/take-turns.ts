@@ -43,7 +43,7 @@ async function awaitTurn(
   const { trial, failure } = await awaitTrial(context, id, options().timeout);
   if (failure?.exitCode === exitCodes.awaitsWindow) {
     if (seenWaiting.has(id)) throw notPublished(trial, failure);
-    // The members may not have answered when the file was refused. If none has begun, their trial makes way now.
+    // The members may not have answered when the file was refused. If none has begun, the next try overtakes or joins their trial.
     seenWaiting.add(id);
     return;
   }
@@ -52,7 +52,7 @@ async function awaitTurn(
 }
 
 // i[impl ctl.green-is-published]
-/** Exit code 6 belongs to the command that began the trial. This one has values that are in no version. */
+/** Exit code 6 belongs to the command that began the trial. This command fails instead, because its values are unpublished. */
 function notPublished({ id }: TrialAnswer, waiting: CtlError): CtlError {
   const message = `nothing was published of the file's new values: ${waiting.message}. Run this again after that, when \`seedling-ctl trial\` shows that trial ${id} has ended`;
   return new CtlError(exitCodes.unfollowed, 'not_published', message, { details: { ...waiting.details } });

@@ -64,7 +64,7 @@ export const keysMethods = [
     const { fingerprint, label } = named.value;
     const revoked = call.keys.find(fingerprint) === null ? null : revokeKey(call, fingerprint);
     if (revoked?.ok === false) return revoked;
-    // The operator who asks may have got the key from the one who leaves.
+    // Spare the caller's key, which the revoked key may have authorised.
     const ended = cascade ? endLegacy(call, legacyOf(call, fingerprint, call.key)) : null;
     if (ended?.ok === false) return ended;
     const left = legacyOf(call, fingerprint);

@@ -48,7 +48,7 @@ const storedSecretsMax = 32;
 const stepWithinMs = 2_000;
 /** The command line waits for the answer. */
 const checkWithinMs = 20_000;
-/** A params file names every value of every site. Above so many, a change is not held up by a check of those that stay. */
+/** A params file names every value of every site. Above this many values, only the changed ones are checked. */
 const repeatedPlacesMax = 1_024;
 
 // i[impl check.publish]

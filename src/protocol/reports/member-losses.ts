@@ -88,7 +88,11 @@ export function lossesOf(
   return losses;
 }
 
-/** Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because its reporter has restarted and will never withdraw the loss. So does a refused join, before which no report was on its way. */
+/**
+ * Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because its reporter has
+ * restarted and will never withdraw the loss. A refused join also ends with any later report, because no earlier report can be
+ * in transit.
+ */
 function outlives(heardMs: number, { sinceMs, isForgotten, isTooOld }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten || isTooOld ? 0 : travelMsMax);
 }

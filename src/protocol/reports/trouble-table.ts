@@ -16,7 +16,7 @@ export interface TroubleMeaning {
   readonly isRoutine?: true;
   /** The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself, with another code. */
   readonly isBeforeChange?: true;
-  /** The waits for which this is the member's answer. They end at once, even before an explicit `--timeout`. */
+  /** The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even before an explicit `--timeout`. */
   readonly ends?: readonly WaitKind[];
   /** `skipped`: the member does not restart the app. `unaffected`: the trouble holds back only the grove's changes. */
   readonly restart?: 'skipped' | 'unaffected';

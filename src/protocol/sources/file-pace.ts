@@ -49,7 +49,7 @@ export class FetchWindow {
   }
 }
 
-/** Timers fire late. So much of the lost time is made up for. */
+/** Timers fire late. The rate limit makes up for a delay of at most this length. */
 const catchUpMs = 50;
 
 // g[impl transfer.rate]

@@ -146,7 +146,7 @@ export function judgeTrial(
 }
 
 // g[impl trial.frozen]
-/** A tester that was frozen after it was chosen gives no evidence. The trial waits for it only if no other member could give that either. */
+/** A tester that was frozen after it was chosen gives no evidence. The trial waits for it only if no other member can try its values. */
 function withoutFrozen(
   testers: readonly Tester[],
   { members }: GroveVerdicts,
