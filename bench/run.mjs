@@ -1,15 +1,16 @@
 /**
- * `npm run bench [-- transport node apps convergence lossy lines traffic reports start field files scale shortcuts inspector] [--quick | --long] [--record]`: runs the benches on this
- * machine and writes Markdown and JSON to bench/results/: `partial.*`, or with `--record` `latest.*`, which is thus always one run.
+ * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
+ * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
  * `--part NAME` runs only that part of `field`, `files`, `lines` or `scale`. `--released DIR` takes a built checkout of the release,
  * and `--fleet-release DIR` one of the release that a fleet's daily work and a grove without files are compared with.
  */
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildReleased, fleetRelease } from './lib/builds.mjs';
 import { cleanUpAtTheEnd } from './lib/ending.mjs';
 import { buildProgram, installBenchDependencies } from './lib/install.mjs';
 import { describeMachine } from './lib/machine.mjs';
-import { writeReport } from './lib/report.mjs';
+import { recordResult, writeResults } from './lib/results.mjs';
 import { long, quick, usual } from './settings.mjs';
 
 const benches = {
@@ -94,12 +95,24 @@ if (names.includes('scale') || (names.includes('files') && (values.part?.include
   buildReleased(values['fleet-release'], fleetRelease);
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
 delete process.env.NODE_EXTRA_CA_CERTS;
-const machine = describeMachine();
+const results = fileURLToPath(new URL('results/', import.meta.url));
 const sections = [];
-for (const name of names)
-  sections.push(await benches[name](settings, log).catch((error) => failed(name, error)));
-const markdown = writeReport(values.record ? 'latest' : 'partial', machine, settings, sections);
-process.stdout.write(`${markdown}\n`);
+let markdown = '';
+for (const name of names) {
+  const machine = describeMachine();
+  const measured = await benches[name](settings, log).catch((error) => failed(name, error));
+  const section = { name: nameOfRun(name), machine, settings: settings[name], ...measured };
+  sections.push(section);
+  markdown = writeResults(`${results}partial`, sections);
+  if (values.record) recordResult(`${results}latest`, section);
+}
+process.stdout.write(markdown);
+
+/** A quick or partial run is recorded under a name of its own, so that it never replaces a whole one. */
+function nameOfRun(bench) {
+  const parts = (values.part ?? []).map((part) => `--part ${part}`);
+  return [bench, ...(values.quick ? ['--quick'] : []), ...parts].join(' ');
+}
 
 /** A whole run takes over an hour, so a bench that fails does not discard the results of the others. */
 function failed(name, error) {

@@ -48,13 +48,11 @@ function versions(directory) {
 }
 
 function revision() {
+  const git = (...words) =>
+    execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
   try {
-    return execFileSync('git', ['rev-parse', '--short', 'HEAD'], {
-      cwd: root,
-      stdio: ['ignore', 'pipe', 'ignore'],
-    })
-      .toString()
-      .trim();
+    const changes = git('status', '--porcelain', '--untracked-files=no', '--', '.', ':!bench/results');
+    return `${git('rev-parse', '--short', 'HEAD')}${changes === '' ? '' : ' with uncommitted changes'}`;
   } catch {
     return 'not a git checkout';
   }

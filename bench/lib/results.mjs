@@ -1,0 +1,62 @@
+/**
+ * The files of results: JSON with one section for each bench, and a Markdown page that is drawn from it.
+ * Each section names its own revision and machine, so one bench can be measured again without the others.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+const root = fileURLToPath(new URL('../../', import.meta.url));
+
+/**
+ * @typedef {Record<'revision' | 'date' | 'cpu' | 'os' | 'node', string> & Record<'cores' | 'loadBefore' | 'memoryGiB', number> &
+ *   { temporaryFiles: { fileSystem: string, flushMs: number } }} Machine
+ * @typedef {{ name: string, machine: Machine, title: string, tables: string[], notes: string[], data: unknown }} Section
+ */
+
+/**
+ * Writes `PATH.json` and `PATH.md`, and returns the Markdown.
+ *
+ * @param {string} path
+ * @param {readonly Section[]} sections
+ */
+export function writeResults(path, sections) {
+  const markdown = withoutRoot(`${['# Bench results', ...sections.map(renderSection)].join('\n\n')}\n`);
+  writeFileSync(`${path}.json`, `${withoutRoot(JSON.stringify({ sections }, null, 2))}\n`);
+  writeFileSync(`${path}.md`, markdown);
+  return markdown;
+}
+
+/**
+ * Replaces the section of the same bench, and keeps all others. A bench that failed or was left out has no data, and replaces nothing.
+ *
+ * @param {string} path
+ * @param {Section} section
+ */
+export function recordResult(path, section) {
+  if (section.data === null) return;
+  const file = `${path}.json`;
+  const recorded = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).sections : [];
+  const byName = new Map([...recorded, section].map((each) => [each.name, each]));
+  writeResults(path, [...byName.values()]);
+}
+
+/** The path of the checkout differs from machine to machine. */
+const withoutRoot = (/** @type {string} */ text) => text.replaceAll(root, '');
+
+/** @param {Section} section */
+function renderSection({ name, title, machine, notes, tables }) {
+  const list = notes.map((note) => `- ${note}`).join('\n');
+  return [`## ${title}`, describeRun(name, machine), ...tables, list].filter(Boolean).join('\n\n');
+}
+
+/**
+ * @param {string} name
+ * @param {Machine} machine
+ */
+function describeRun(name, { revision, date, cpu, cores, loadBefore, memoryGiB, os, node, temporaryFiles }) {
+  return [
+    `\`npm run bench -- ${name}\` at revision ${revision}, on ${date.slice(0, 10)}.`,
+    `${cpu}, ${cores} cores (load ${loadBefore} before the run), ${memoryGiB} GiB, ${os}, Node ${node}.`,
+    `The disk (${temporaryFiles.fileSystem}) makes 4 KiB durable in ${temporaryFiles.flushMs} ms.`,
+  ].join('\n');
+}
