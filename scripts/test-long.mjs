@@ -3,16 +3,23 @@
  * `npm run test:long`: up to three hours of repeated tests, of which the other suites run a few rounds: hundreds of killed nodes,
  * thousands of random walks through the machines, every simulated scenario with many seeds. Run it before a release,
  * and after changes to storing or spreading payloads. It continues after a failed step. `npm run test:long -- kills`
- * runs the steps with that word in their title.
+ * runs the steps with that word in their title, and `--tenth` runs a tenth of each step's seeds and rounds.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const vitest = join(dirname(createRequire(import.meta.url).resolve('vitest/package.json')), 'vitest.mjs');
 const simulation = join(root, 'dist/src/simulation/program/grove-sim.js');
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { tenth: { type: 'boolean' } },
+});
+/** @param {number} count the seeds or rounds of a whole run */
+const share = (count) => String(flags.tenth ? Math.ceil(count / 10) : count);
 
 /**
  * How many seeds of each scenario of changing leaders are played, from 1 on: 10,000 runs in all.
@@ -32,19 +39,28 @@ const leaderSeeds = {
   'grove-of-two': 3_000,
 };
 
+const fileSeeds = {
+  'files-and-faults': 1_000,
+  'files-far-member': 100,
+  'files-two-hubs': 100,
+  'files-released-hub': 100,
+  'files-leader-off': 100,
+  'files-lying-peer': 100,
+};
+
 /** @type {readonly { title: string, script: string, options: readonly string[], env?: Record<string, string> }[]} */
 const steps = [
   {
     title: 'kills of a leader at every step of a publish',
     script: vitest,
     options: ['run', 'test/processes/publisher-crash'],
-    env: { CRASH_ROUNDS: '300' },
+    env: { CRASH_ROUNDS: share(300) },
   },
   {
     title: 'kills of any node at any moment',
     script: vitest,
     options: ['run', 'test/processes/kill.test.ts', 'test/processes/long/apps-kill'],
-    env: { KILL_ROUNDS: '60', APPS_KILL_ROUNDS: '60', LONG_RUN: '1' },
+    env: { KILL_ROUNDS: share(60), APPS_KILL_ROUNDS: share(60), LONG_RUN: '1' },
   },
   {
     title: 'passwords and values through every template helper',
@@ -55,74 +71,84 @@ const steps = [
       'test/daemon/reasons-hidden',
       'test/host/template-readers',
     ],
-    env: { SECRET_RUNS: '25', TEMPLATE_VALUES: '5000' },
+    env: { SECRET_RUNS: share(25), TEMPLATE_VALUES: share(5_000) },
   },
   {
     title: 'walks through the models of the machines',
     script: vitest,
     options: ['run', 'test/models', '-t', 'walks by chance'],
-    env: { MODEL_WALKS: '2000', MODEL_SEED: String(1 + Math.floor(Math.random() * 1e9)) },
+    env: { MODEL_WALKS: share(2_000), MODEL_SEED: String(1 + Math.floor(Math.random() * 1e9)) },
   },
   {
     title: 'leaks after a thousand links, connections and commands',
     script: vitest,
     options: ['run', 'test/actors/leaks', 'test/transport/limits', 'test/apps/hook-runner', '-t', 'leave'],
-    env: { LEAK_ROUNDS: '1000' },
+    env: { LEAK_ROUNDS: share(1_000) },
   },
   {
     title: 'all tests with their variations and repetitions, and the pictures of the manual',
     script: vitest,
     options: ['run'],
-    env: { LONG_RUN: '1', TREE_SEEDS: '20' },
+    env: { LONG_RUN: '1', TREE_SEEDS: share(20) },
   },
   {
     title: 'scenarios of simulated groves',
     script: simulation,
-    options: ['--scenario', 'all', '--seeds', '20', '--nodes', '6'],
+    options: ['--scenario', 'all', '--seeds', share(20), '--nodes', '6'],
   },
   {
     title: 'seeds of changes of leaders, secrets, tokens, restores and faults',
     script: simulation,
-    options: ['--scenario', 'everything-briefly', '--seeds', '3000'],
+    options: ['--scenario', 'everything-briefly', '--seeds', share(3_000)],
   },
   {
     title: 'seeds of groups and trials among faults and changes of leaders',
     script: simulation,
-    options: ['--scenario', 'groups-and-trials', '--seeds', '2000'],
+    options: ['--scenario', 'groups-and-trials', '--seeds', share(2_000)],
   },
   {
     title: 'seeds of changes of a service that meet a second fault',
     script: simulation,
-    options: ['--scenario', 'apps-second-fault', '--seeds', '2000'],
+    options: ['--scenario', 'apps-second-fault', '--seeds', share(2_000)],
   },
   {
     title: 'seeds of changes that are judged by a modelled machine',
     script: simulation,
-    options: ['--scenario', 'apps-machine', '--seeds', '2000'],
+    options: ['--scenario', 'apps-machine', '--seeds', share(2_000)],
   },
   {
     title: 'seeds of trials with flaky values, restarts and waves',
     script: simulation,
-    options: ['--scenario', 'trial-evidence', '--seeds', '2000'],
+    options: ['--scenario', 'trial-evidence', '--seeds', share(2_000)],
   },
   {
     title: 'seeds of signed apps with faults and changes of leaders',
     script: simulation,
-    options: ['--scenario', 'signed-apps', '--seeds', '2000'],
+    options: ['--scenario', 'signed-apps', '--seeds', share(2_000)],
   },
   {
     title: 'seeds of members whose store is damaged',
     script: simulation,
-    options: ['--scenario', 'damaged-stores', '--seeds', '2000'],
+    options: ['--scenario', 'damaged-stores', '--seeds', share(2_000)],
   },
+  {
+    title: 'seeds of windows with trials, restores, healings and restarts',
+    script: simulation,
+    options: ['--scenario', 'apps-windows', '--seeds', share(300)],
+  },
+  ...Object.entries(fileSeeds).map(([scenario, seeds]) => ({
+    title: `carried files: ${scenario}`,
+    script: simulation,
+    options: ['--scenario', scenario, '--seeds', share(seeds)],
+  })),
   ...Object.entries(leaderSeeds).map(([scenario, seeds]) => ({
     title: `changes of leaders: ${scenario}`,
     script: simulation,
-    options: ['--scenario', scenario, '--seeds', String(seeds)],
+    options: ['--scenario', scenario, '--seeds', share(seeds)],
   })),
 ];
 
-const [word = ''] = process.argv.slice(2);
+const [word = ''] = positionals;
 const chosen = steps.filter(({ title }) => title.includes(word));
 if (chosen.length === 0) {
   console.error(
