@@ -254,6 +254,10 @@ async function writePages(share) {
 function copyDocuments(tree, release) {
   const target = join(tree, 'share/doc/grove-node');
   for (const name of ['README.md', 'CHANGELOG.md', 'docs']) copyInto(target, name);
+  // Earlier packages installed these pages, so operators' notes may name their paths.
+  const movedPages = { 'hubs.md': 'nat.md', 'standbys.md': 'leaders.md', 'page.md': '../inspector.md' };
+  for (const [from, to] of Object.entries(movedPages))
+    write(join(target, 'docs/operating', from), `This page is now part of [${to}](${to}).\n`);
   const others =
     'The package bundles Node.js and modules of other authors. Their licences are in\nbundled-licences.txt, beside this file.';
   write(join(target, 'copyright'), `${readFileSync(join(root, 'LICENSE'), 'utf8')}\n${others}\n`);

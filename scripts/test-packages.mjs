@@ -33,6 +33,7 @@ import { fetchRolesRepository, rolesPackages, tryRoles } from './package-tests/r
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
+import { tryTwoMachines } from './package-tests/two-machines.mjs';
 import { tryUnits } from './package-tests/units.mjs';
 import { tryWindows } from './package-tests/windows.mjs';
 
@@ -42,7 +43,8 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
   install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.5.0
-  readme           the steps of the README for two machines
+  readme           the README's app, judged by nginx
+  two-machines     every command of docs/two-machines.md
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
@@ -67,6 +69,7 @@ const allParts = [
   'lint',
   'install',
   'readme',
+  'two-machines',
   'tutorial',
   'bad-days',
   'recipes',
@@ -210,6 +213,7 @@ async function test(out) {
     },
     install: () => tryInstallPage(site, { deb, archive, releasedDeb: options.released }),
     readme: () => tryReadme(site, image),
+    'two-machines': () => tryTwoMachines(site, image),
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
     'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),

@@ -1,26 +1,46 @@
-/** Runs the README's steps for two machines as they stand there, as a user without root. */
+/** Puts the README's app on a site with the README's two commands, and asks nginx there. */
+import assert from 'node:assert/strict';
 import { home, say } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
+import { save } from './tutorial.mjs';
 
 /**
  * @param {import('./machines.mjs').Site} site
  * @param {string} image
  */
 export async function tryReadme(site, image) {
-  const page = new PageBlocks('docs/two-machines.md');
-  const [first, second] = await Promise.all([site.boot('first', 1, image), site.boot('second', 2, image)]);
-  const [start, variables] = [page.take('on first and second'), page.take('on first and second')];
-  for (const machine of [first, second]) {
-    machine.write('/srv/start.sh', start);
-    await machine.run(`systemctl stop seedlingd; useradd --create-home --home-dir ${home} ana
-      systemd-run --unit=by-hand --uid=ana bash -e /srv/start.sh`);
-    await machine.shows('journalctl -u by-hand', /ready fingerprint=/);
-  }
-  const { stdout } = await first.type(variables + page.take('on first'));
-  await second.type(variables + page.take('on second').replace('TOKEN', stdout.split('\n').at(-1) ?? ''));
-  await first.type(variables + page.take('on first'));
-  await second.type(variables + page.take('on second'));
-  await second.shows(`cat ${home}/greeting.txt`, /^Good morning$/);
+  const page = new PageBlocks('README.md');
+  const [laptop, leader, shop] = await Promise.all([
+    site.boot('computer', 3, image),
+    site.boot('leader', 4, image),
+    site.boot('shop', 5, image),
+  ]);
+  await laptop.run(`systemctl stop seedlingd; useradd --create-home --home-dir ${home} ana
+    echo ${leader.address} leader.example.org >>/etc/hosts`);
+  await laptop.type(`mkdir .ssh site site/menu; printf Open >site/index.html; printf Tea >site/menu/today.txt
+    ssh-keygen -q -t ed25519 -N '' -f .ssh/grove-apps`);
+  await save(laptop, 'kiosk.yaml', page.take('kiosk.yaml'));
+
+  const { stdout: operator } = await laptop.type('seedling-ctl fingerprint --own');
+  await leader.run(`seedling-ctl init; seedling-ctl keys authorise ${operator} ana --role publish`);
+  const { invite } = await leader.ask(`invite ${await shop.run('seedling-ctl fingerprint')} shop`);
+  await shop.run(`systemctl stop nginx
+    seedling-ctl apps trust '${laptop.read(`${home}/.ssh/grove-apps.pub`).trim()}'; seedling-ctl join ${invite}`);
+  await leader.run('seedling-ctl group add sites shop; seedling-ctl rollout --wait --all --timeout 3m');
+
+  // Without a terminal, nobody can confirm the leader's fingerprint.
+  const trustLeader = `export SEEDLING_FINGERPRINT=${await leader.run('seedling-ctl fingerprint')}\n`;
+  await laptop.type(trustLeader + page.take('on your computer'));
+  const get = (/** @type {string} */ path) => shop.run(`curl -fsS http://127.0.0.1/${path}`);
+  const served = await Promise.all(['', 'menu/today.txt', 'greeting.txt'].map(get));
+  assert.deepEqual(served, ['Open', 'Tea', 'Hello']);
+  await leader.run('seedling-ctl set greeting Welcome --wait');
+  assert.equal(await get('greeting.txt'), 'Welcome');
+
+  // The tutorial's grove runs the first of these blocks, and `npm run test:npm-package` the others.
+  page.take('on the leader');
+  page.take('in a clone');
+  page.take('in a clone, after npm ci');
   page.assertAllTaken();
-  say('the steps of the README end with a file that follows the grove');
+  say("after the README's two commands, nginx on a site serves the app's directory");
 }

@@ -65,7 +65,7 @@ export async function tryTutorial(site, deb) {
 
   await office.type(new PageBlocks('README.md').take('on the leader'));
   assert.deepEqual(pagesOf(fleet), ['<h2>Hi</h2>', '<h2>Kia ora</h2>']);
-  say('the first commands of the README change the pages');
+  say('the commands of the README for params change the pages');
   return fleet;
 }
 

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { PageBlocks } from '../../scripts/package-tests/page-blocks.mjs';
 import { readSignableApp } from '../../src/apps/index.ts';
 import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
@@ -45,6 +46,15 @@ describe('apps sign', () => {
     expect((await sign('--dry-run')).stdout.match(/^[+-].*/gm)).toEqual(['+      debug: on']);
     await sign('--key', makeSigningKey(laptop.path, 'other').file);
     expect((await sign()).stdout).toMatch(/\+app: shop\n.*\+ +debug: on/s);
+  });
+
+  it("signs the README's app with its directory, and check has no remark on it", async () => {
+    write('kiosk.yaml', new PageBlocks('README.md').take('kiosk.yaml'));
+    mkdirSync(at('site'));
+    write('site/index.html', 'Open');
+    expect(await ctl(['apps', 'sign', at('kiosk.yaml'), '--key', key.file])).toMatchObject({ exitCode: 0 });
+    expect(read('kiosk.yaml.signed')).toMatch(/^sources:\n +"site\/": /m);
+    expect(await ctl(['check', at('kiosk.yaml')])).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
   // i[verify signing.effect]
