@@ -1,6 +1,6 @@
 /** One SQLite connection: opened with the pragmas the store relies on, its errors wrapped. The only file that runs SQL. */
 import { chmodSync } from 'node:fs';
-import SqliteDatabase from 'better-sqlite3';
+import type SqliteDatabase from 'better-sqlite3';
 import {
   busyTimeoutMs,
   cacheKibibytes,
@@ -9,6 +9,7 @@ import {
   rewindAfterWrites,
   writeAheadLogBytesMax,
 } from './limits.ts';
+import { openSqlite } from './open-sqlite.ts';
 import { checkError, StoreError, toStoreError, wrapErrors } from './store-error.ts';
 
 export type SqlValue = string | number | Uint8Array | null;
@@ -56,7 +57,7 @@ export class Connection {
     const content =
       image === undefined ? this.path : Buffer.from(image.buffer, image.byteOffset, image.length);
     const settings = { timeout: busyTimeoutMs, readonly: options.isReadOnly ?? false };
-    this.#database = wrapErrors(this.path, () => new SqliteDatabase(content, settings));
+    this.#database = wrapErrors(this.path, () => openSqlite(content, settings));
     this.#transaction = this.#database.transaction((body: () => unknown) => body());
     if (settings.readonly) return;
     try {

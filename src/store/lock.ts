@@ -17,6 +17,7 @@ import {
 } from '../files/index.ts';
 import { lockAttemptsMax, lockAttemptTimeoutMs } from './limits.ts';
 import type { StoreLog } from './log.ts';
+import { openSqlite } from './open-sqlite.ts';
 import { StoreError, wrapErrors } from './store-error.ts';
 
 const newPidFileName = `${pidFileName}.new`;
@@ -57,7 +58,7 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
 function openLock(directory: string, mayRecreate = true): SqliteDatabase.Database {
   const path = join(directory, 'lock.db');
   // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of this process.
-  const database = new SqliteDatabase(path, { timeout: lockAttemptTimeoutMs });
+  const database = openSqlite(path, { timeout: lockAttemptTimeoutMs });
   try {
     chmodSync(path, 0o600);
     takeExclusively(database, directory);
