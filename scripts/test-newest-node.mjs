@@ -10,9 +10,8 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { newestNodeCommand } from './newest-node.mjs';
 
-const newestNode = 'nodejs=26';
-const install = ['micromamba', 'create', '--yes', '--quiet', '--override-channels', '--channel=conda-forge'];
 const commandMinutesMax = 25;
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -37,7 +36,7 @@ function main() {
     };
     copyProject(project);
     const commands = [
-      { cwd: folder, command: [...install, '--prefix', node, newestNode] },
+      { cwd: folder, command: newestNodeCommand(node) },
       { cwd: project, command: ['npm', 'rebuild', 'better-sqlite3'] },
       { cwd: project, command: ['node', '--version'] },
       { cwd: project, command: ['node', 'scripts/test.mjs', 'newest-node'] },

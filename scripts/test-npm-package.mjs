@@ -1,110 +1,183 @@
 #!/usr/bin/env node
 /**
- * `npm run test:npm-package`: installs this commit from the file that `npm pack` makes, and from a git URL, each time as a plain
- * user in an empty home. The programs run, and `import { startNode } from 'grove-node'` starts a node. Run as root it becomes
- * the user nobody. Where no prebuilt better-sqlite3 can be fetched, npm compiles it. Then the same user runs the README's
- * commands for a fresh clone.
+ * `npm run test:npm-package`: installs this commit with the commands of docs/embedding.md under each supported npm, each time as a
+ * plain user in an empty home. Run as root it becomes the user nobody. Then that user runs the README's commands for a fresh clone.
+ *
+ * Where no prebuilt better-sqlite3 can be fetched, npm compiles it for each installation. To compile it once for each Node, set
+ * `CC='ccache gcc' CXX='ccache g++'`, and `CCACHE_DIR` to a directory that the user can write.
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { newestNodeCommand } from './newest-node.mjs';
 import { PageBlocks } from './package-tests/page-blocks.mjs';
+
+/** @typedef {{ readonly [name: string]: string }} Variables */
+
+const usage = `npm run test:npm-package -- [--npm 12]... [--node DIR] [PART...]
+  --npm 12     the release of npm for the installations (default: 10, 11 and 12)
+  --node DIR   for npm 12, a Node 22 or newer in DIR/bin (default: this Node if it is new enough, else one that micromamba fetches)
+  file         installs the file of npm pack into a project
+  git          installs a git URL into a project
+  global       installs the programs alone
+  cure         installs without SQLite's binary, and runs the command that the error names
+  clone        the README's commands in a fresh clone, with this machine's npm`;
+const example = `import { startNode } from 'grove-node';
+const node = await startNode({ dataDir: './node', listen: ['127.0.0.1:0'] });
+console.log(node.fingerprint);
+await node.close();
+`;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const nobody = 65_534;
 const isRoot = process.getuid?.() === 0;
 
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { npm: { type: 'string', multiple: true, default: ['10', '11', '12'] }, node: { type: 'string' } },
+});
+const installations = { file: tryFile, git: tryGit, global: tryGlobal, cure: tryCure };
+if (positionals.some((part) => part !== 'clone' && !Object.hasOwn(installations, part))) {
+  console.error(usage);
+  process.exit(1);
+}
+const isChosen = (/** @type {string} */ part) => positionals.length === 0 || positionals.includes(part);
+
 const place = mkdtempSync(join(tmpdir(), 'grove-npm-'));
+const packed = join(place, 'packed');
+const repository = join(place, 'grove.git');
+const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim();
 try {
   chmodSync(place, 0o755);
-  tryInstallation('the file of npm pack', packed());
-  const url = committed();
-  tryInstallation('a git URL', url);
-  await tryClone(url);
+  // Git reads no other user's repository.
+  execFileSync('git', ['clone', '--quiet', '--bare', '--no-hardlinks', root, repository]);
+  giveToUser(repository);
+  tryInstallations();
+  if (isChosen('clone')) await tryClone();
 } finally {
   rmSync(place, { recursive: true, force: true });
 }
 
-function packed() {
-  const target = join(place, 'packed');
-  mkdirSync(target);
-  execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', target], {
-    cwd: root,
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  return join(target, readdirSync(target)[0] ?? '');
+function tryInstallations() {
+  const chosen = Object.entries(installations).filter(([part]) => isChosen(part));
+  if (chosen.length === 0) return;
+  mkdirSync(packed);
+  prepare('npm', 'pack', '--loglevel=error', '--pack-destination', packed);
+  for (const release of options.npm) {
+    const tools = fetchNpm(release);
+    for (const [part, tryPart] of chosen) {
+      const user = newUser(tools);
+      cpSync(packed, user.cwd, { recursive: true });
+      writeFileSync(join(user.cwd, 'example.mjs'), example);
+      const version = run(user, 'npm --version');
+      assert.ok(`${version}.`.startsWith(`${release}.`), `npm ${version} is of release ${release}`);
+      tryPart(user);
+      console.log(`ok: ${part}, with npm ${version} on Node ${run(user, 'node --version')}`);
+      rmSync(user.cwd, { recursive: true });
+    }
+  }
 }
 
-/** The URL of a repository of the user's own, because git reads no other user's. */
-function committed() {
-  const repository = join(place, 'grove.git');
-  execFileSync('git', ['clone', '--quiet', '--bare', root, repository]);
-  giveToUser(repository);
-  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim();
-  return `git+file://${repository}#${commit}`;
+/** @typedef {ReturnType<typeof newUser>} User */
+
+/** @param {User} user */
+function tryFile(user) {
+  run(user, documented('in your project, from a packed file'));
+  checkPrograms(user);
+  checkImport(user);
+}
+
+/** @param {User} user */
+function tryGit(user) {
+  run(
+    user,
+    documented('in your project, from a git URL').replace(/git\+\S+/, `git+file://${repository}#${commit}`),
+  );
+  checkPrograms(user);
+  checkImport(user);
+}
+
+/** @param {User} user */
+function tryGlobal(user) {
+  run(user, `export npm_config_prefix=$HOME\n${documented('the programs alone')}`);
+  checkPrograms(user);
+  run(user, 'rm -r lib/node_modules/grove-node/node_modules/better-sqlite3/build');
+  run(user, cureOf(user, 'seedlingd --data-dir node --listen 127.0.0.1:0'));
+  checkPrograms(user);
+}
+
+/** @param {User} user */
+function tryCure(user) {
+  const blocksScripts = Number.parseInt(run(user, 'npm --version'), 10) >= 12;
+  run(user, `npm init --yes; npm install ${blocksScripts ? '' : '--ignore-scripts'} ./grove-node-*.tgz`);
+  run(user, cureOf(user, 'node example.mjs'));
+  checkImport(user);
+}
+
+/** @param {string} comment */
+function documented(comment) {
+  return new PageBlocks('docs/embedding.md').take(comment);
 }
 
 /**
- * @param {string} title
- * @param {string} source
+ * The command that the error of a failing command advises.
+ *
+ * @param {User} user
+ * @param {string} command
  */
-function tryInstallation(title, source) {
-  const home = mkdtempSync(join(place, 'home-'));
-  giveToUser(home);
-
-  /**
-   * Runs a command as the user, who has nothing but a PATH and an empty home.
-   *
-   * @param {readonly string[]} words
-   */
-  const run = (...words) => {
-    const [program = '', ...argv] = words;
-    return execFileSync(program, argv, {
-      cwd: home,
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'inherit'],
-      env: environment(home),
-      ...(isRoot ? { uid: nobody, gid: nobody } : {}),
-    }).trim();
-  };
-
-  run('npm', 'install', source);
-  const version = run('seedling-ctl', '--version');
-  assert.match(version, /^\d+\.\d+\.\d+/);
-  assert.equal(run('seedlingd', '--version'), version);
-  run('grove-sim', '--nodes', '3', '--publishes', '1');
-
-  const example = `import { startNode } from 'grove-node';
-const node = await startNode({ dataDir: './node', listen: ['127.0.0.1:0'] });
-console.log(node.fingerprint);
-await node.close();
-`;
-  writeFileSync(join(home, 'example.mjs'), example);
-  assert.match(run(process.execPath, 'example.mjs'), /^[0-9a-f]{64}$/);
-  console.log(
-    `ok: installed from ${title}: the programs run, and a program that imports grove-node runs a node`,
-  );
+function cureOf(user, command) {
+  const { stderr } = spawnSync('sh', ['-c', `exec ${command}`], {
+    ...user,
+    encoding: 'utf8',
+    timeout: 60_000,
+  });
+  return /build it with `(.*?)`/.exec(stderr)?.[1] ?? assert.fail(`${command} names no cure: ${stderr}`);
 }
 
-/** @param {string} url of the repository, with the commit after `#` */
-async function tryClone(url) {
+/** @param {User} user */
+function checkPrograms(user) {
+  const version = run(user, 'seedling-ctl --version');
+  assert.match(version, /^\d+\.\d+\.\d+/);
+  assert.equal(run(user, 'seedlingd --version'), version);
+  run(user, 'grove-sim --nodes 3 --publishes 1');
+}
+
+/** @param {User} user */
+function checkImport(user) {
+  assert.match(run(user, 'node example.mjs'), /^[0-9a-f]{64}$/);
+}
+
+/**
+ * Returns the variables that select this release of npm, and a Node on which it runs.
+ *
+ * @param {string} release
+ * @returns {Variables}
+ */
+function fetchNpm(release) {
+  const prefix = join(place, `npm-${release}`);
+  prepare('npm', 'install', '--loglevel=error', '--no-audit', '--prefix', prefix, `npm@${release}`);
+  const npm = join(prefix, 'node_modules/.bin');
+  const isNodeNewEnough = options.node === undefined && Number.parseInt(process.versions.node, 10) >= 22;
+  if (Number.parseInt(release, 10) < 12 || isNodeNewEnough) return { PATH: npm };
+  const node = resolve(options.node ?? join(prefix, 'node'));
+  if (options.node === undefined) prepare(...newestNodeCommand(node));
+  return { PATH: `${npm}:${node}/bin`, npm_config_nodedir: node };
+}
+
+async function tryClone() {
   const readme = new PageBlocks('README.md');
   const [start = '', ...others] = readme.take('in a clone').trim().split('\n');
   assert.match(others.join('\n'), /^npm ci && npm test +#.*$/, 'the only other command is the test suite');
-  const home = mkdtempSync(join(place, 'home-'));
-  giveToUser(home);
-  const user = {
-    env: environment(home),
-    ...(isRoot ? { uid: nobody, gid: nobody } : {}),
-  };
+  const user = newUser();
   const clone = 'git clone --quiet --no-checkout "$0" grove; git -C grove checkout --quiet "$1"';
-  execFileSync('sh', ['-ec', clone, ...url.replace('git+', '').split('#')], { ...user, cwd: home });
-  const inClone = { ...user, cwd: join(home, 'grove') };
+  execFileSync('sh', ['-ec', clone, `file://${repository}`, commit], user);
+  const inClone = { ...user, cwd: join(user.cwd, 'grove') };
   await interruptAfter(start, inClone, /http:\/\/127\.0\.0\.1:\S+/, async (address) => {
     const { status } = await fetch(address, { redirect: 'manual' });
     assert.ok(status < 400, `the page of npm start answers with ${status}`);
@@ -152,17 +225,50 @@ function giveToUser(path) {
   if (isRoot) execFileSync('chown', ['--recursive', `${nobody}:${nobody}`, path]);
 }
 
-/** @param {string} home */
-function environment(home) {
-  const own = Object.entries(process.env).filter(([name]) =>
-    /^(?:https?_proxy|no_proxy|npm_config_nodedir)$/i.test(name),
+/**
+ * The options for processes of a plain user with an empty home.
+ *
+ * @param {Variables} tools their `PATH` comes before this machine's programs
+ */
+function newUser(tools = {}) {
+  const home = mkdtempSync(join(place, 'home-'));
+  giveToUser(home);
+  const passedOn = Object.entries(process.env).filter(([name]) =>
+    /^(?:https?_proxy|no_proxy|npm_config_nodedir|CC|CXX|CFLAGS|CXXFLAGS|CCACHE_\w+)$/i.test(name),
   );
-  return {
-    ...Object.fromEntries(own),
-    HOME: home,
-    PATH: [join(home, 'node_modules/.bin'), dirname(process.execPath), '/usr/bin:/bin'].join(':'),
-    // A tenth of the time to compile, and it is only tried here.
+  const path = [
+    `${home}/node_modules/.bin`,
+    `${home}/bin`,
+    tools.PATH ?? [],
+    dirname(process.execPath),
+    '/usr/bin:/bin',
+  ];
+  const env = {
+    // Unoptimised, SQLite compiles in a tenth of the time.
     CFLAGS: '-O0',
     CXXFLAGS: '-O0',
+    ...Object.fromEntries(passedOn),
+    ...tools,
+    HOME: home,
+    PATH: path.flat().join(':'),
   };
+  return { cwd: home, env, ...(isRoot ? { uid: nobody, gid: nobody } : {}) };
+}
+
+/**
+ * @param {User} user
+ * @param {string} script
+ */
+function run(user, script) {
+  return execFileSync('sh', ['-ec', script], { ...user, encoding: 'utf8', stdio: 'pipe' }).trim();
+}
+
+/**
+ * Runs a command with the rights and the environment of this script.
+ *
+ * @param {readonly string[]} words
+ */
+function prepare(...words) {
+  const [program = '', ...argv] = words;
+  execFileSync(program, argv, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
 }
