@@ -1,6 +1,7 @@
 /** Likely mistakes in a valid definition, for `check`. Each may be intended, so unlike a doubt it fails no job. */
 import { constants } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Manifest } from '../protocol/index.ts';
 import { commandsOf } from './definition-doubts.ts';
 import { type AppDefinition, isCarriedPackage, readPackage } from './rules/index.ts';
 import { readableSecretNotes, templateIfHere } from './template-files.ts';
@@ -50,18 +51,47 @@ function commandMistake(command: readonly string[]): string | null {
 }
 
 function modeNotes(definition: AppDefinition): readonly string[] {
-  const programs = programsOf(definition);
-  const isRun = (target: string) =>
-    programs.includes(target) ||
-    hookDirectory.test(dirname(target)) ||
-    (programDirectory.test(dirname(target)) && programs.includes(basename(target)));
+  const isRun = isRunBy(definition);
   return definition.render.flatMap(({ target, mode, source }) => {
     // Such a copy has the executable bit of its source.
     if (source !== undefined && mode === null) return [];
-    if ((Number.parseInt(mode ?? '0', 8) & constants.S_IXUSR) !== 0 || !isRun(target)) return [];
+    if (isExecutableMode(mode) || !isRun(target)) return [];
     const cause = mode === null ? 'has no mode, and a new file' : `its mode ${mode}`;
     return `${target} is run as a program, but ${cause} is not executable: write mode: "0755", or "0700" if it has a secret`;
   });
+}
+
+// i[impl check.notes]
+/** The programs that would be copied without an executable bit from the source at `path`. */
+export function sourceModeNotes(
+  definition: AppDefinition,
+  path: string,
+  { kind, files }: Manifest,
+): readonly string[] {
+  const isRun = isRunBy(definition);
+  return definition.render.flatMap(({ source = {}, target, mode }) => {
+    const isCopied = typeof source === 'string' ? source === path : Object.values(source).includes(path);
+    // The mode of a single file replaces the bits of its source.
+    if (!isCopied || isExecutableMode(mode) || (kind === 'file' && mode !== null)) return [];
+    return files.flatMap((file) => {
+      const [from, to] = kind === 'file' ? [path, target] : [join(path, file.path), target + file.path];
+      return file.isExecutable || !isRun(to)
+        ? []
+        : `${definition.name}: ${to} is run as a program, but its source ${from} is not executable: run \`chmod +x\` on it, and sign again`;
+    });
+  });
+}
+
+function isExecutableMode(mode: string | null): boolean {
+  return (Number.parseInt(mode ?? '0', 8) & constants.S_IXUSR) !== 0;
+}
+
+function isRunBy(definition: AppDefinition): (target: string) => boolean {
+  const programs = programsOf(definition);
+  return (target) =>
+    programs.includes(target) ||
+    hookDirectory.test(dirname(target)) ||
+    (programDirectory.test(dirname(target)) && programs.includes(basename(target)));
 }
 
 /** The programs that the app's commands, units and cron jobs start. */

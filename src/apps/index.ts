@@ -25,7 +25,7 @@ export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
-export { definitionNotes, mergeMarker } from './definition-notes.ts';
+export { definitionNotes, mergeMarker, sourceModeNotes } from './definition-notes.ts';
 export {
   appDefinitionSchema,
   appStateFields,

@@ -92,6 +92,17 @@ describe('apps sign', () => {
   });
 });
 
+// i[verify check.notes]
+it.each([
+  ['menu.json', '/etc/menu.json'],
+  ['web/site/pem.js', '/var/www/kiosk/pem.js'],
+])('check notes that the source %s is run without its executable bit', async (path, target) => {
+  write('kiosk.yaml', `${definition}on_change: [${target}]\n`);
+  expect((await check()).stderr).toContain(`${target} is run as a program, but its source ${path} is not`);
+  chmodSync(at(path), 0o755);
+  expect((await check()).stderr).not.toContain('is run as a program');
+});
+
 describe('publishing sources', () => {
   let node: OperatorNode;
   let blocks: SimulatedBlocks;

@@ -10,6 +10,7 @@ import {
   nameProblem,
   parseDefinitionFile,
   readSignableApp,
+  sourceModeNotes,
   templateFileDoubts,
   withPins,
 } from '../../apps/index.ts';
@@ -91,6 +92,9 @@ export class Definitions {
         this.notes.add(
           `${path}: the source ${absent.path} is not here, so \`apply\` needs a leader that holds it: \`seedling-ctl apps upload\` sends it`,
         );
+      for (const { path: source, here } of sources)
+        for (const note of here ? sourceModeNotes(definition, source, here.manifest) : [])
+          this.notes.add(note);
       const signed = sources.length > 0 ? await this.#signedBeside(path) : null;
       if (signed !== null)
         for (const note of changedSources(path, withSignedPins(sources, signed.definition)))
