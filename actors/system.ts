@@ -194,7 +194,10 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
   const given = completePorts(options.ports);
   const ports: typeof given = {
     ...given,
-    changes: readingSources(given.changes, { read: (sha256) => sources.read(sha256) }),
+    changes: readingSources(given.changes, {
+      read: (sha256) => sources.read(sha256),
+      isPinned: () => given.blocks.isPinned(),
+    }),
   };
   const work = options.work ?? plainWork;
   const cache = createPayloadCache(ports.store, ports.signer, work);

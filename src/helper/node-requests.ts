@@ -53,6 +53,7 @@ export function nodeRequestSchema() {
       .array(z.string().max(pathBytesMax))
       .max(appsMax * rendersMax)
       .optional(),
+    keepsObjects: z.boolean().optional(),
   };
   const values = z.record(nameField, z.string().nullable());
   const digest = z
@@ -125,13 +126,14 @@ export function digestOf(definition: AppDefinition): string {
 // g[impl signed.restore]
 /** In the node: leaves out what the helper does not take. */
 export function requestOf(call: Call): AppRequest {
-  const { id, definition, knownSecrets = [], filesOfOthers } = call.request;
+  const { id, definition, knownSecrets = [], filesOfOthers, keepsObjects } = call.request;
   const task = {
     id,
     app: definition.name,
     knownSecrets: [...knownSecrets],
     ...(definition.signed && { signed: definition.signed.value }),
     ...(filesOfOthers && { filesOfOthers: [...filesOfOthers] }),
+    ...(keepsObjects && { keepsObjects }),
   };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
   const newsOf = ({ reason, groveSeq, changes, isCommandDone, skipsSteps, window }: ChangeNews) => ({
@@ -187,9 +189,9 @@ export function requestOf(call: Call): AppRequest {
 /** In the helper. A text says why the request is refused, and shows no value. */
 export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
   const earlier = 'digest' in request ? { isEarlierDefinition: true } : {};
-  const { id, knownSecrets, filesOfOthers } = request;
+  const { id, knownSecrets, filesOfOthers, keepsObjects } = request;
   const others = request.signed !== undefined && filesOfOthers !== undefined ? { filesOfOthers } : {};
-  const task = { id, definition, knownSecrets, ...others, ...earlier };
+  const task = { id, definition, knownSecrets, ...others, ...earlier, ...(keepsObjects && { keepsObjects }) };
   if (!('values' in request)) return { method: request.method, request: task };
   const given = request.values ?? {};
   const values = Object.fromEntries(

@@ -32,6 +32,8 @@ export interface AppTask {
   readonly filesOfOthers?: readonly string[];
   /** Where the objects of the definition's sources come from. They are verified, whoever gives them. */
   readonly readObject?: ReadObject | undefined;
+  /** An upgrade may bring an earlier journal back, so no object of the app's store is collected. */
+  readonly keepsObjects?: boolean;
 }
 
 /** What the commands of a change receive besides the values. */

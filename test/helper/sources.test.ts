@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { readingSources } from '../../actors/apps/source-objects.ts';
 import { definitionNotes, definitionSchemas, parseDefinitionFile } from '../../src/apps/index.ts';
 import { isTemporary, nestedTargets } from '../../src/apps/rules/index.ts';
 import { createHelperClient, portOf } from '../../src/helper/index.ts';
@@ -31,14 +32,18 @@ const failing = (words: string) => ({
   failure: { message: expect.stringContaining(words) },
 });
 
-function machine() {
+function machine(isPinned = () => false) {
   const place = helperPlace();
   const key = makeSigningKey(place.work);
   writeFileSync(place.signers, key.publicKey, { mode: 0o644 });
   const client = createHelperClient(place.start());
   onTestFinished(client.close);
+  const read = (sha256: string): Uint8Array | null => {
+    tasks.asked.push(sha256);
+    return tasks.objects.get(sha256) ?? null;
+  };
   const tasks = sourceTasks(
-    () => portOf(client.perform),
+    () => readingSources(portOf(client.perform), { read, isPinned }),
     (text) => key.sign(text),
   );
   const at = (name: string) => join(place.work, 'www', name);
@@ -149,6 +154,25 @@ describe('the helper', () => {
     expect(statSync(state('journal/kiosk.json')).size).toBeLessThan(4_096);
     await undo(tried, null);
     expect(found()).toEqual([refOf(original), 0o700]);
+  });
+
+  // g[verify copies.kept]
+  it('keeps the blocks of earlier files for as long as an upgrade may bring their journal back', async () => {
+    let mayGoBack = false;
+    const { at, site, change, accept, undo, tree, state } = machine(() => mayGoBack);
+    const [one, two] = [site({ index: '1' }), site({ index: '2' })];
+    mkdirSync(at(''), { mode: 0o755 });
+    writeFileSync(at('index'), 'original', { mode: 0o644 });
+    await change(one);
+    const saved = readFileSync(state('journal/kiosk.json'));
+    mayGoBack = true;
+    await accept(one);
+    writeFileSync(state('journal/kiosk.json'), saved);
+    mayGoBack = false;
+    expect([await undo(one, null), tree()]).toMatchObject([succeeds, { index: 'original' }]);
+    await change(two);
+    await accept(two);
+    expect(readdirSync(state('copies/kiosk'))).toHaveLength(3);
   });
 
   // g[verify copies.compared]

@@ -134,8 +134,9 @@ export function* collect(
     kept.add(source.sha256);
     for (const block of read?.ok ? read.value.files.flatMap(({ blocks }) => blocks) : []) kept.add(block);
   }
+  const uncollected = run.keepsObjects ? null : yield* keepOnly(run, kept);
   // The record comes second, because a full disk may have room for it only then.
-  const failure = (yield* keepOnly(run, kept)) ?? (role === 'good' ? noteInRecord(run, { good: own }) : null);
+  const failure = uncollected ?? (role === 'good' ? noteInRecord(run, { good: own }) : null);
   if (failure !== null) run.remarks.push(failure.message);
 }
 

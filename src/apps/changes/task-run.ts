@@ -111,6 +111,7 @@ export class TaskRun {
   readonly parts: CompleteParts;
   readonly definition: AppDefinition;
   readonly filesOfOthers: readonly string[];
+  readonly keepsObjects: boolean;
   readonly ledger: TaskLedger;
   /** By target: the files of the definition's sources. Null until their manifests are read. */
   copied: ReadonlyMap<string, Copy> | null = null;
@@ -150,6 +151,7 @@ export class TaskRun {
     this.parts = parts;
     this.definition = definition;
     this.filesOfOthers = task.filesOfOthers ?? [];
+    this.keepsObjects = task.keepsObjects === true;
     this.secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
     this.#id = id;
     this.#knownSecrets = knownSecrets;
