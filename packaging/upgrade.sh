@@ -11,7 +11,7 @@ state=/var/lib/grove-upgrade
 hold=/var/lib/seedling/may-go-back
 # The log is in memory, so a full disk does not cut it, and it is gone after a power cut.
 log=/run/grove-upgrade.log
-# After this exit code, an app does not try its change again by itself.
+# After this exit code, an app that carries files does not try its change again by itself.
 exit_final=79
 export DEBIAN_FRONTEND=noninteractive
 

@@ -9,10 +9,10 @@ import {
   hasGoodStateInPlace,
   isFirstRollback,
   isPutOff,
+  isTriedAgain,
   missingValues,
   putBackIn,
   storedSigns,
-  triesLater,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
@@ -186,11 +186,7 @@ export function failedApps(
 // g[impl report.undone]
 /** The number of tries of a change that is retried after a back-off. Each try is two operations, a change and its undo. */
 function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
-  if (row === null) return {};
-  const { phase, hasGoodValues } = row;
-  const isTriedAgain =
-    triesLater(phase) || (phase.is === 'undone' && phase.retry !== 'never' && !hasGoodValues);
-  return isTriedAgain ? { count: Math.ceil(row.attempts / 2) } : {};
+  return row !== null && isTriedAgain(row) ? { count: Math.ceil(row.attempts / 2) } : {};
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */

@@ -222,7 +222,7 @@ on_change:
       fi
       is_installed || echo "the upgrade to $version failed $(cat ended/step): $(cat ended/cause)" >&2
       rm -rf ended
-      is_installed || exit 79
+      is_installed
   timeout_ms: 3600000
 confirm:
   command: [sh, -ec, '. /var/lib/grove-upgrade/wanted; is_installed']

@@ -40,7 +40,7 @@ export const cancelledDetail = 'cancelled by an operator';
 export const unknownsMax = 3;
 /** Starts of the node within one probation, or within one change, that make the change bad. */
 const startsMax = 2;
-/** With this, `on_change` says that a further try would do harm. It is the first number that `sysexits.h` leaves free. */
+/** The first number that `sysexits.h` leaves free. */
 const finalExitCode = 79;
 const failureCharactersMax = 1_024;
 
@@ -216,14 +216,22 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
   if (!isJudged && phase.is !== 'probation' && (isTouched || !isRollingBack(phase)))
     return phase.is === 'baking' ? { phase, failure } : harmless;
   if (!isTouched && !hasUnconfirmed(phase)) return phase.is === 'undone' ? { phase, failure } : harmless;
-  // g[impl change.first-retried]
-  const isFinal = isCancelled || (failure.step === 'on_change' && failure.exitCode === finalExitCode);
+  const isFinal = isCancelled || forbidsRetry(app, failure);
   const cause = { ...failure, ...(isFinal && { isFinal: true as const }) };
   return {
     events: [{ type: 'change.failed', needsUndo: true }],
     phase: undoing(app, cause, isTouched || isCancelled),
     ...cleared,
   };
+}
+
+// g[impl change.first-retried]
+/**
+ * `on_change` says that a further try would do harm. Only an app that carries files can say so: up to 0.5.0, which refuses such an app,
+ * this exit code was a failure like any other, and the definitions of those releases may rely on its retry.
+ */
+function forbidsRetry({ definition }: AppFacts, { step, exitCode }: AppFailure): boolean {
+  return step === 'on_change' && exitCode === finalExitCode && definition.sources !== undefined;
 }
 
 /** Something other than the last good state may be in force already, so even a refused change calls for an undo. */

@@ -211,6 +211,11 @@ export function triesLater(phase: AppPhase): boolean {
   return isTemporary(cause) && cause?.isFinal !== true && undoneIn(phase)?.retry !== 'never';
 }
 
+/** The undone change gets another try without an operator: it has asked for one, or the app has never worked. */
+export function isTriedAgain({ phase, hasGoodValues }: Pick<AppFacts, 'phase' | 'hasGoodValues'>): boolean {
+  return triesLater(phase) || (phase.is === 'undone' && phase.retry !== 'never' && !hasGoodValues);
+}
+
 // g[impl window.told]
 /** The change has not failed: its command has put it off until the window opens. */
 export function isPutOff(phase: AppPhase): boolean {

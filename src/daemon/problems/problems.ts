@@ -1,7 +1,7 @@
 /** Lists the current problems of a node with advice, for `grove status` and the page. */
 
 import { noticesOf } from '../../../actors/index.ts';
-import { failureCode, isPutOff, triesLater } from '../../apps/rules/index.ts';
+import { failureCode, isPutOff, isTriedAgain } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
 import {
@@ -96,7 +96,12 @@ function appProblems(parts: ControlSources): readonly Problem[] {
     const code = failureCode({ isStopped: held, isUndone: undone.has(app), installed, step });
     const row = code === 'app-rolled-back' ? apps.app(app) : null;
     if (row !== null && isPutOff(row.phase)) return [];
-    if (row !== null) return problemOf('app-rolled-back', { ...failure, triesLater: triesLater(row.phase) });
+    if (row !== null)
+      return problemOf('app-rolled-back', {
+        ...failure,
+        triesLater: isTriedAgain(row),
+        hasWorked: row.hasGoodValues,
+      });
     return code === 'app-failing' ? problemOf(code, failure, attempts) : problemOf(code, failure);
   });
   const misfits = apps

@@ -321,8 +321,13 @@ export const problemTable = {
   'app-rolled-back': {
     gravity: 'warning',
     title: 'An app undid a change',
-    words: ({ app, error, triesLater }: AppFailure & { readonly triesLater?: boolean }) =>
-      say`${app} undid a change: ${error}. It has its last good values${triesLater ? ', and tries again by itself: wait' : ': set another value'}, or ${run(step('apps retry', app))}`,
+    words: ({
+      app,
+      error,
+      triesLater,
+      hasWorked = true,
+    }: AppFailure & { readonly triesLater?: boolean; readonly hasWorked?: boolean }) =>
+      say`${app} undid a change: ${error}. It has ${hasWorked ? 'its last good values' : 'never worked here'}${triesLater ? ', and tries again by itself: wait' : ': set another value'}, or ${run(step('apps retry', app))}`,
     memberIs: 'failing',
     ofApp: ({ app, names, failure }, member) => ({
       reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':', failure)}`,

@@ -296,7 +296,7 @@ describe('an app that has never worked', () => {
     expect([member.hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
   });
 
-  it('is not tried again after exit code 79, over a reboot too', async () => {
+  it('is tried again after exit code 79 if it carries no files, and claims no last good values', async () => {
     const { hooks } = member;
     const { manner: behaviour } = hooks;
     hooks.manner = (run) => ({
@@ -304,9 +304,10 @@ describe('an app that has never worked', () => {
       ...(hooks.files.text(target) === 'good' && { exitCode: 79 }),
     });
     await apply({}, 10_000);
-    await reboot();
-    grove.advance(6 * minuteMs);
-    expect([tries(), phase()]).toEqual([1, 'undone']);
+    expect([tries(), phase()]).toEqual([2, 'undone']);
+    expect(JSON.stringify(problemsOf(member))).toContain(
+      'It has never worked here, and tries again by itself',
+    );
   });
 
   it('is tried again although its undo fails, because its command needs the file', async () => {
