@@ -9,8 +9,10 @@
 import {
   type AppDefinition,
   hasSameSignedContent,
+  isCarriedPackage,
   isDirectoryTarget,
   isRollingBack,
+  lastGoodDefinition,
   neededSources,
   pinnedSource,
   sourcePathOn,
@@ -19,6 +21,7 @@ import type { AppRow, Assignment } from '../../src/ports/index.ts';
 import { holdsField, type ObjectRef } from '../../src/protocol/index.ts';
 import { type FetchTrouble, fetchTroubleOf } from '../files/fetch-progress.ts';
 import type { NodeSources } from '../files/node-sources.ts';
+import type { SourceTarget } from '../files/placing.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { assignmentOf } from './assigned-change.ts';
 
@@ -42,6 +45,7 @@ export class AppFetches {
   /** Tells the node which sources this app wants now. Those of its earlier definitions are kept, and not fetched. */
   review(app: string, row: AppRow | null = this.#ports.store.apps.app(app)): void {
     if (row?.definition.signed === undefined) {
+      this.#sources.placings.delete(app);
       if (this.#awaited.delete(app)) this.#sources.want(app, []);
       return;
     }
@@ -59,10 +63,13 @@ export class AppFetches {
       // On a restored machine, the root helper may lack them.
       ...(isRollingBack(row.phase) ? good : good.filter(this.#isWhole)),
     ];
-    const ofRun = holdsRun && !isReplaced ? present : [];
+    const ofRun = holdsRun && !isReplaced ? row.definition : undefined;
+    const awaited =
+      assignment?.is === 'accepted' && this.holdsDefinition(row, assignment) ? assignment.definition : ofRun;
+    this.#notePlacing(row, awaited);
     this.#sources.want(app, [...new Map(wanted.map((source) => [source.sha256, source])).values()]);
     if (wanted.length === 0) this.#awaited.delete(app);
-    else this.#awaited.set(app, next !== null && this.holdsDefinition(row, assignment) ? next : ofRun);
+    else this.#awaited.set(app, this.#sourcesOf(awaited));
   }
 
   /** Reviews the apps that want sources, and returns those whose files have arrived. */
@@ -119,6 +126,34 @@ export class AppFetches {
         const manifest = source && this.#sources.stateOf(source).manifest;
         return manifest?.files.map(({ path }) => render.target + path) ?? [];
       });
+  }
+
+  #notePlacing(row: AppRow, awaited: AppDefinition | undefined): void {
+    const { placings } = this.#sources;
+    const { definition, hasGoodValues, owed: pendingRun } = row;
+    // A restored app has a last good state, and perhaps an empty disk.
+    const isInPlace = hasGoodValues && pendingRun !== 'run';
+    if (awaited === undefined) placings.delete(definition.name);
+    else
+      placings.set(definition.name, {
+        coming: this.#targetsOf(awaited),
+        inPlace: isInPlace ? this.#targetsOf(lastGoodDefinition(row)) : [],
+      });
+  }
+
+  #targetsOf(definition: AppDefinition): readonly SourceTarget[] {
+    const packages = (definition.packages ?? [])
+      .filter(isCarriedPackage)
+      .map((path) => ({ path, target: null, isStaged: true }));
+    const files = definition.render.map((render) => ({
+      path: sourcePathOn(render, this.#ports.host.architecture()) ?? '',
+      target: render.target,
+      isStaged: render.check !== undefined,
+    }));
+    return [...packages, ...files].flatMap(({ path, ...use }) => {
+      const source = pinnedSource(definition, path);
+      return source === null ? [] : [{ source, ...use }];
+    });
   }
 
   #lacks(definition: AppDefinition): boolean {

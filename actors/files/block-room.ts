@@ -7,13 +7,12 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { type Holding, sumOfSizes } from './holding.ts';
+import { placingBytes } from './placing.ts';
 
 type RoomNeeds = Needs<'sources', 'blocks' | 'store'>;
 
 /** What the node's database may need. Files leave it free. */
 export const nodeBytes = 200 * 1_048_576;
-/** An installed file lies in the block store, among the copies for undo and repair, and at its target. */
-const installedCopies = 3;
 
 export function checkRoomActor(needs: RoomNeeds) {
   const { sources } = needs;
@@ -35,20 +34,29 @@ export function checkRoomActor(needs: RoomNeeds) {
 // g[impl blocks.room]
 /** The bytes by which the disk is too small for this source beside the running fetches, after unneeded blocks have gone. */
 export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding): number {
-  const { sources, ports } = needs;
+  const { ports } = needs;
   // The manifest may take of the node's room: without it, nobody could say how much is missing.
   if (holding.manifest === null) return Math.max(0, holding.lackingBytes - ports.blocks.freeBytes());
-  const wanted = sources.wanted();
-  const neededBytes = [...sources.holdings.values()]
-    .filter((other) => other === holding || (other.progressMs !== null && other.obstacle?.kind !== 'no-room'))
-    .reduce(
-      (sum, { source, lackingBytes }) =>
-        sum + lackingBytes * (wanted.has(source.sha256) ? installedCopies : 1),
-      0,
-    );
+  const neededBytes = bytesToCome(needs, holding);
   const missing = () => Math.max(0, neededBytes + nodeBytes - ports.blocks.freeBytes());
   if (missing() > 0) collectBlocks(needs, life, neededBytes);
   return missing();
+}
+
+/** The lacking blocks of this and the running fetches, and all that the apps which wait for one of them will fetch and place. */
+function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Holding): number {
+  const running = [...holdings.values()].filter(
+    (other) => other === holding || (other.progressMs !== null && other.obstacle?.kind !== 'no-room'),
+  );
+  const fetched = new Set(running);
+  let bytes = 0;
+  for (const placing of placings.values()) {
+    const awaited = placing.coming.flatMap(({ source }) => holdings.get(source.sha256) ?? []);
+    if (!awaited.some((one) => running.includes(one))) continue;
+    for (const one of awaited) fetched.add(one);
+    bytes += placingBytes(placing, ({ sha256 }) => holdings.get(sha256)?.manifest ?? null);
+  }
+  return [...fetched].reduce((sum, { lackingBytes }) => sum + lackingBytes, bytes);
 }
 
 // g[impl blocks.collected]

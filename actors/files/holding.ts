@@ -113,6 +113,6 @@ export class Holding {
   }
 }
 
-export function sumOfSizes(objects: readonly ObjectRef[]): number {
+export function sumOfSizes(objects: readonly Pick<ObjectRef, 'size'>[]): number {
   return objects.reduce((sum, { size }) => sum + size, 0);
 }

@@ -6,6 +6,7 @@ import type { BlockStore, Clock, PutRefusal } from '../../src/ports/index.ts';
 import { assert, type Manifest, namedSourcesMax, type ObjectRef } from '../../src/protocol/index.ts';
 import { type FetchObstacle, Holding } from './holding.ts';
 import { Listeners } from './listeners.ts';
+import type { Placing } from './placing.ts';
 
 export interface FilesOptions {
   /** Above this size of the block store, blocks that nothing needs are removed. Default: 2 GiB. */
@@ -36,6 +37,8 @@ export class NodeSources {
   named: ReadonlySet<string> = new Set();
   /** By the hash of the source: until when its upload is kept, by the monotonic clock. */
   readonly uploads = new Map<string, number>();
+  /** For each app that waits for files: what it will do with them. */
+  readonly placings = new Map<string, Placing>();
   /** Called when the node may need other sources than before. */
   readonly needsChanged = new Listeners();
   /** Called when a source has got its manifest, is a tenth further, whole, no longer whole, or has another obstacle; and every ten minutes of a fetch. */

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { nodeBytes } from '../../../actors/files/block-room.ts';
 import { type AppDefinition, debianArchitecture } from '../../../src/apps/rules/index.ts';
 import { stillFetching } from '../../../src/cli/fetch-wait.ts';
 import { Patience } from '../../../src/cli/patience.ts';
@@ -23,10 +24,14 @@ import {
 } from '../test-grove.ts';
 
 const minute = 60_000;
-const made = (seed: string) =>
-  madeSource(Object.fromEntries([...'abcd'].map((name) => [name, noise(seed + name, 5_000)])));
+const made = (seed: string, further = {}) =>
+  madeSource({
+    ...Object.fromEntries([...'abcd'].map((name) => [name, noise(seed + name, 5_000)])),
+    ...further,
+  });
 const [first, second, third, foreign] = [made('1'), made('2'), made('3'), made('foreign')];
-const releases = [first, second, third];
+const extended = made('1', { e: noise('icon', 100), f: noise('icon', 100) });
+const releases = [first, second, third, extended];
 const command = { command: ['health'], timeout_ms: 5_000, working_directory: null };
 const confirm = { command, link: false, for_ms: 3_000, within_ms: 8_000 };
 
@@ -236,6 +241,48 @@ it('the leader says how much room a member lacks, and that it has the only copy'
   grove.advance(minute);
   expect(running()).toBe('1 hello');
   expect(adviceOf(leader).join()).not.toMatch(/only the leader holds/);
+});
+
+// g[verify blocks.room]
+it('a resumed fetch asks for the room to place the blocks that it has already', async () => {
+  await assign(first);
+  upload(first, 4);
+  await site.crash();
+  blocks.diskBytes = nodeBytes + first.totalBytes;
+  site = grove.node(2, options);
+  grove.advance(10_000);
+  expect(site.system.sources.stateOf(first.ref).obstacle).toEqual({
+    kind: 'no-room',
+    missingBytes: 2 * 20_000,
+  });
+});
+
+// g[verify blocks.room]
+it('a new release needs room for each file that differs, and none for those in place', async () => {
+  await install();
+  blocks.diskBytes = nodeBytes + first.totalBytes + extended.ref.size;
+  await assign(extended);
+  upload(extended, 1);
+  // One new block in both stores, and at two targets.
+  expect(site.system.sources.stateOf(extended.ref).obstacle).toEqual({
+    kind: 'no-room',
+    missingBytes: 4 * 100,
+  });
+});
+
+// g[verify change.first-retried]
+it('an app that carries files is not tried again after exit code 79, over a reboot too', async () => {
+  more = { confirm, on_change: { ...command, command: ['upgrade'] } };
+  site.hooks.manner = ({ command: [program] }) => ({
+    exitCode: program === 'upgrade' && running() !== null ? 79 : 0,
+  });
+  await assign(first);
+  upload(first);
+  await site.crash();
+  site = grove.node(2, options);
+  grove.advance(6 * minute);
+  expect([site.hooks.runs, running()]).toEqual([[], null]);
+  expect(JSON.stringify(problemsOf(site))).toContain('It has never worked here: set another value');
 });
 
 // g[verify fetch.trial]

@@ -222,9 +222,9 @@ it('a leader fetches a block again that it finds damaged when a peer asks for it
 });
 
 // g[verify blocks.room]
-it('a member without room for three copies fetches only the manifest, and says how much is missing', async () => {
+it('a member without room for the blocks fetches only the manifest, and says how much is missing', async () => {
   const [, kiosk] = await published('mesh', 2);
-  kiosk.blocks.diskBytes = 200 * 2 ** 20 + first.ref.size + 3 * 605_000 - 1;
+  kiosk.blocks.diskBytes = 200 * 2 ** 20 + first.ref.size + 605_000 - 1;
   kiosk.want(first);
   grove.advance(1_000);
   expect([kiosk.blocks.objects.size, kiosk.obstacle(first)]).toEqual([
