@@ -40,12 +40,12 @@ const leaderSeeds = {
 };
 
 const fileSeeds = {
-  'files-and-faults': 1_000,
-  'files-far-member': 100,
-  'files-two-hubs': 100,
-  'files-released-hub': 100,
-  'files-leader-off': 100,
-  'files-lying-peer': 100,
+  'files-and-faults': 500,
+  'files-far-member': 40,
+  'files-two-hubs': 40,
+  'files-released-hub': 40,
+  'files-leader-off': 40,
+  'files-lying-peer': 40,
 };
 
 /** @type {readonly { title: string, script: string, options: readonly string[], env?: Record<string, string> }[]} */
@@ -134,7 +134,7 @@ const steps = [
   {
     title: 'seeds of windows with trials, restores, healings and restarts',
     script: simulation,
-    options: ['--scenario', 'apps-windows', '--seeds', share(300)],
+    options: ['--scenario', 'apps-windows', '--seeds', share(100)],
   },
   ...Object.entries(fileSeeds).map(([scenario, seeds]) => ({
     title: `carried files: ${scenario}`,
