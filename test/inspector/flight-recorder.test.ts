@@ -18,6 +18,12 @@ const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine(
   on: { ask: { actions: sendParent({ type: 'answered' }) } },
 });
 
+const guest = setup({}).createMachine({
+  id: 'guest',
+  initial: 'arriving',
+  states: { arriving: { always: 'greeting' }, greeting: { entry: sendParent({ type: 'answered' }) } },
+});
+
 const parent = setup({
   types: {
     events: {} as
@@ -25,7 +31,7 @@ const parent = setup({
       | { type: 'answered' }
       | { type: 'count'; seq: number; secret: string },
   },
-  actors: { child },
+  actors: { child, guest },
   guards: { never: () => false },
 }).createMachine({
   id: 'parent',
@@ -43,7 +49,8 @@ const parent = setup({
       on: { answered: 'done' },
     },
     done: { always: 'resting' },
-    resting: {},
+    resting: { on: { go: 'hosting' } },
+    hosting: { invoke: { src: 'guest', id: 'guest' } },
   },
 });
 
@@ -82,6 +89,20 @@ describe('the flight recorder', () => {
     const events = records().flatMap((one) => (one.kind === 'event' ? [one] : []));
     expect(events.map(({ event }) => event.type)).toEqual(['go', 'ask', 'answered']);
     expect(events[2]?.from).toBe(events[1]?.to);
+  });
+
+  // w[verify view.sequence]
+  it('notes a state after the event that led to it, and before all that its actions cause', () => {
+    const { actor, records } = record();
+    actor.send({ type: 'go' });
+    actor.send({ type: 'go' });
+    const story = records().flatMap((one) => {
+      if (one.kind === 'step') return typeof one.value === 'string' ? `(${one.value})` : [];
+      return one.kind === 'event' ? one.event.type : one.kind;
+    });
+    expect(story.join(' ')).toBe(
+      'go (asking) ask answered (resting) go (hosting) started (greeting) answered (hosting)',
+    );
   });
 
   it('notes that an actor ended', () => {

@@ -76,6 +76,17 @@ describe('the result of a run', () => {
 describe('a trace', () => {
   const { records } = played.world.trace;
 
+  // w[verify view.sequence]
+  it('has a change of state before the lines that its actions send', () => {
+    const own = records.filter(({ node }) => node === 'n1');
+    const greets = own.findIndex(
+      ({ actor, after }) => actor?.startsWith('peer.') && after?.includes('greeting'),
+    );
+    const hello = own.findIndex(({ event, detail }) => event === 'sent' && detail.startsWith('hello'));
+    expect(greets).toBeGreaterThan(0);
+    expect(hello).toBeGreaterThan(greets);
+  });
+
   it('prints each transition of an actor with its previous state, next state and event', () => {
     const line = records.filter(({ event }) => event === 'state').map(traceLine);
     expect(line).toContainEqual(

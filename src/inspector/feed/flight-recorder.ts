@@ -1,6 +1,10 @@
 /**
  * Records XState's inspection events in a ring buffer of fixed size, and formats them only on request. Without an
  * open page it keeps no content of events, so that payloads are not kept in memory.
+ *
+ * A cause is recorded before its effects. XState reports a step's snapshot last, after its actions and after all that other actors
+ * did in answer. So a step takes its place in the ring at its first sign, and the snapshot completes that entry. Steps are
+ * synchronous, so readers find only finished ones.
  */
 
 import type { InspectionEvent } from 'xstate';
@@ -8,7 +12,7 @@ import { withSender } from '../../../machines/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import type { MachineRecord } from '../contract.ts';
 import { publishLeadRecordsMax, publishMs, publishRecordsMax, recordsKept } from '../limits.ts';
-import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
+import { type InspectedActor, machineOf, type ShownSnapshot, snapshotOf } from './actors.ts';
 import { type Entry, entryJson } from './records.ts';
 import type { InspectedTransition } from './transitions.ts';
 
@@ -29,8 +33,10 @@ export class FlightRecorder {
   readonly #noted: () => void;
   readonly #observer: InspectionObserver;
   readonly #subscription: { unsubscribe(): void };
-  /** The transitions of unfinished steps. Other actors may take steps before the snapshot that ends one. */
-  readonly #stepping = new WeakMap<object, InspectedTransition[]>();
+  /** The entries of unfinished steps, by actor. */
+  readonly #stepping = new WeakMap<object, Entry>();
+  /** The transitions that an actor took when it was created. They belong to the step of its start. */
+  readonly #unstarted = new WeakMap<object, InspectedTransition[]>();
   /** The number of the newest event that brought a change to this node: a request, or a peer's message. */
   #brought = Number.NEGATIVE_INFINITY;
   /** The first entry of the last publish, and a copy of its entries from the moment that the ring would overwrite them. */
@@ -109,6 +115,12 @@ export class FlightRecorder {
     const actor = inspected.actorRef as unknown as InspectedActor;
     this.#observer(actor, inspected);
     switch (inspected.type) {
+      case '@xstate.actor':
+        this.#unstarted.set(actor, []);
+        return;
+      case '@xstate.action':
+        this.#stepOf(actor);
+        return;
       case '@xstate.event':
         this.#takeEvent(actor, inspected);
         return;
@@ -129,6 +141,8 @@ export class FlightRecorder {
     if (event.type === 'xstate.init') {
       const ref = { actor, parent: source ?? null };
       this.#note('started', actor, { from: source?.sessionId ?? null, type: machineOf(actor) ?? '', ref });
+      this.#stepOf(actor)?.transitions.push(...(this.#unstarted.get(actor) ?? []));
+      this.#unstarted.delete(actor);
       return;
     }
     // An actor that throws ends without a snapshot; its parent hears of it.
@@ -140,24 +154,33 @@ export class FlightRecorder {
   }
 
   #takeMicrostep(actor: InspectedActor, taken: readonly InspectedTransition[]): void {
-    const earlier = this.#stepping.get(actor);
-    if (earlier === undefined) this.#stepping.set(actor, [...taken]);
-    else earlier.push(...taken);
+    (this.#unstarted.get(actor) ?? this.#stepOf(actor)?.transitions)?.push(...taken);
   }
 
   #takeSnapshot(actor: InspectedActor, { status = 'active', value }: ShownSnapshot, type: string): void {
-    const transitions = this.#stepping.get(actor) ?? [];
+    const step = this.#stepOf(actor);
     this.#stepping.delete(actor);
-    if (machineOf(actor) !== null && status !== 'stopped') {
-      this.#note('step', actor, { type, value: value ?? {}, transitions });
+    if (step !== null) {
+      step.type = type;
+      step.value = value ?? {};
     }
     if (status !== 'active') this.#note('ended', actor, { type: status });
   }
 
-  #note(kind: Entry['kind'], actor: InspectedActor, more: Partial<Entry>): void {
+  // w[impl view.sequence]
+  /** The entry of the actor's current step; null for a callback actor. A step that throws keeps the state in which it began. */
+  #stepOf(actor: InspectedActor): Entry | null {
+    if (machineOf(actor) === null) return null;
+    const step =
+      this.#stepping.get(actor) ?? this.#note('step', actor, { value: snapshotOf(actor).value ?? {} });
+    this.#stepping.set(actor, step);
+    return step;
+  }
+
+  #note(kind: Entry['kind'], actor: InspectedActor, more: Partial<Entry>): Entry {
     if (this.#publish?.first === this.next - recordsKept)
       this.#publish.saved = this.#publishEntries(this.#publish.first);
-    this.#ring[this.next % recordsKept] = {
+    const entry: Entry = {
       kind,
       at: this.#clock.now(),
       actor: actor.sessionId,
@@ -165,12 +188,14 @@ export class FlightRecorder {
       from: more.from ?? null,
       type: more.type ?? '',
       value: more.value ?? null,
-      transitions: more.transitions ?? [],
+      transitions: [],
       event: this.detailed ? (more.event ?? null) : null,
       ref: this.detailed ? (more.ref ?? null) : null,
       json: null,
     };
+    this.#ring[this.next % recordsKept] = entry;
     this.next += 1;
     this.#noted();
+    return entry;
   }
 }

@@ -24,9 +24,9 @@ export interface Entry {
   /** The sender of an event; the parent of an actor that started. */
   readonly from: string | null;
   /** Of the event; the machine of an actor that started, the status of one that ended. */
-  readonly type: string;
-  readonly value: StateValue | null;
-  readonly transitions: readonly InspectedTransition[];
+  type: string;
+  value: StateValue | null;
+  readonly transitions: InspectedTransition[];
   /** Only while somebody reads along. */
   event: object | null;
   ref: PlacedActor | null;

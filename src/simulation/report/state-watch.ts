@@ -7,24 +7,34 @@ import type { World } from '../world/world.ts';
 
 export function watchStates(world: World): WorldInspector {
   const states = new WeakMap<AnyActorRef, string>();
+  // XState reports a snapshot after all that the step has caused, so the state is written where its step began.
+  const beginnings = new WeakMap<AnyActorRef, number>();
   return {
     of: (node) => (inspected) => {
-      if (inspected.type !== '@xstate.snapshot') return;
       const ref = inspected.actorRef as AnyActorRef;
+      const starts = inspected.type === '@xstate.event' && inspected.event.type === 'xstate.init';
+      const steps = inspected.type === '@xstate.action' || inspected.type === '@xstate.microstep';
+      if (starts || (steps && !beginnings.has(ref))) beginnings.set(ref, world.trace.position);
+      if (inspected.type !== '@xstate.snapshot') return;
+      const position = beginnings.get(ref);
+      beginnings.delete(ref);
       const after = stateText(inspected);
       if (after === null) return;
       const before = states.get(ref) ?? '';
       states.set(ref, after);
       if (after === before) return;
-      world.trace.note({
-        at: world.time.now,
-        node: node.name,
-        event: 'state',
-        actor: nameOf(ref, world),
-        detail: inspected.event.type,
-        before,
-        after,
-      });
+      world.trace.note(
+        {
+          at: world.time.now,
+          node: node.name,
+          event: 'state',
+          actor: nameOf(ref, world),
+          detail: inspected.event.type,
+          before,
+          after,
+        },
+        position,
+      );
     },
   };
 }

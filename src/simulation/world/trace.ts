@@ -51,8 +51,13 @@ export class Trace {
   }
 
   /** A change of state: for readers, not for the hash, which must not depend on whether anybody reads. */
-  note(record: TraceRecord): void {
-    if (this.keeps) this.#records.push(record);
+  note(record: TraceRecord, position = this.position): void {
+    if (this.keeps) this.#records.splice(Math.max(0, position - this.dropped), 0, record);
+  }
+
+  /** The place of the next record, at which `note` can insert one later. */
+  get position(): number {
+    return this.dropped + this.#records.length;
   }
 
   get records(): readonly TraceRecord[] {
