@@ -7,15 +7,22 @@ const states: { readonly [State in App['state']]: { readonly word: string; reado
   idle: { word: 'ready', tone: 'good' },
   operating: { word: 'runs a command', tone: 'busy' },
   retrying: { word: 'failed, tries again', tone: 'bad' },
-  waiting: { word: 'waits for its window', tone: 'quiet' },
+  waiting: { word: 'waits', tone: 'quiet' },
   held: { word: 'on hold', tone: 'bad' },
   probation: { word: 'on probation', tone: 'busy' },
   undoing: { word: 'undoes a change', tone: 'busy' },
   'rolled-back': { word: 'undid a change', tone: 'bad' },
 };
 
-export function appState(app: App | ShownApp): { readonly word: string; readonly tone: string } {
-  return states[app.state];
+/** Only the details say what an app waits for. They are null until the page has read them. */
+export function appState(
+  { state }: Pick<App, 'state'>,
+  details: Pick<ShownApp, 'fetch_progress'> | null,
+): { readonly word: string; readonly tone: string } {
+  if (state !== 'waiting' || details === null) return states[state];
+  return details.fetch_progress === undefined
+    ? { word: 'waits for its window', tone: 'quiet' }
+    : { word: 'waits for its files', tone: 'busy' };
 }
 
 export interface AppRun {

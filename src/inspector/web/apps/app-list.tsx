@@ -1,6 +1,7 @@
 /** Local apps of this node, their values, and whether their last run went well. */
 
 import { useState } from 'preact/hooks';
+import { fetchText } from '../../../protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { type App, appsQuery, can, type ShownApp } from '../data/node.ts';
@@ -64,14 +65,16 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
   const problem = app.last_error;
   const [isOpen, open] = useState(false);
   const details = isFew || isOpen ? shownApp(name) : null;
+  const { word, tone } = appState(app, details);
   return (
     <li>
       <div class="app">
         <h3>{name}</h3>
-        <span class={`chip ${appState(app).tone}`}>{appState(app).word}</span>
+        <span class={`chip ${tone}`}>{word}</span>
         {app.health === 'unhealthy' && <span class="chip bad">unhealthy</span>}
         <AppActions app={app} details={details} />
       </div>
+      {details?.fetch_progress && <p class="faint">Fetched {fetchText(details.fetch_progress)}.</p>}
       {problem !== null && <p class="refusal">{sentence(problem)}</p>}
       {!isFew && (
         <button type="button" class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
