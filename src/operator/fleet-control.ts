@@ -59,7 +59,7 @@ export interface FleetApp {
   readonly members_count: number;
   /** How many members are in each state, worst first. */
   readonly states: { readonly [State in FleetState]?: number };
-  /** The ten most common texts of `runs`. Where other params differ too, those with another value on most members are left out. */
+  /** The ten most common texts of `runs`. Values that differ from site to site are left out, or read `(per site)`. */
   readonly running: readonly { readonly runs: string; readonly members_count: number }[];
   readonly definitions: readonly (SignedDefinition & { readonly members_count: number })[];
   /** Worst first, from `members_offset` on and at most `members_limit`. */

@@ -22,24 +22,21 @@ interface Spread {
   readonly variants: number;
   /** All values of the param are set on single members. */
   readonly isOwn: boolean;
+  /** Members with a value of their own that no other member has. */
+  readonly singles: number;
 }
 
 // i[impl fleet.differing]
 /** The words for the values of one app. */
 export class RunningWords {
   readonly #spreads: ReadonlyMap<string, Spread>;
-  /** The params that differ on most sites. Grouping members by them would hide the other differences. */
   readonly #uncounted: ReadonlySet<string>;
   readonly #counted = new Map<FollowedValues, string>();
 
   /** `fleet` has the app's values on each of its members. */
   constructor(fleet: readonly FollowedValues[]) {
     this.#spreads = spreadsOf(fleet);
-    const differing = [...this.#spreads].filter(([, { variants }]) => variants > 1);
-    const individual = differing.filter(
-      ([, { variants }]) => variants > Math.max(variantsCountedMin, fleet.length / 2),
-    );
-    this.#uncounted = new Set(individual.length < differing.length ? individual.map(([name]) => name) : []);
+    this.#uncounted = uncountedOf(this.#spreads, fleet.filter((values) => values.length > 0).length);
   }
 
   ofMember(all: FollowedValues, app: Version): Running {
@@ -56,15 +53,22 @@ export class RunningWords {
 
   /** The text by which the members are counted. */
   counted(all: FollowedValues, app: Version): string {
-    const text =
-      this.#counted.get(all) ??
-      this.#textOf(this.#choose(all.filter(({ name }) => !this.#uncounted.has(name))));
+    const text = this.#counted.get(all) ?? this.#textOf(this.#choose(this.#countable(all)));
     this.#counted.set(all, text);
     return text || versionText(app);
   }
 
+  // i[impl fleet.counted]
+  /** Leaves out or masks the values that would make a group of each site. */
+  #countable(all: FollowedValues): FollowedValues {
+    const masked = (one: FollowedValue) => (one.source === 'own' ? { ...one, value: '(per site)' } : one);
+    const kept = all.filter(({ name }) => !this.#uncounted.has(name));
+    if (kept.length === 0) return all.map(masked);
+    return kept.map((one) => (this.#spreadOf(one).singles > variantsCountedMin ? masked(one) : one));
+  }
+
   #spreadOf({ name }: FollowedValue): Spread {
-    return this.#spreads.get(name) ?? { variants: 1, isOwn: false };
+    return this.#spreads.get(name) ?? { variants: 1, isOwn: false, singles: 0 };
   }
 
   #choose(all: FollowedValues): FollowedValues {
@@ -93,6 +97,27 @@ export class RunningWords {
   }
 }
 
+/** The params that differ on most sites. Grouping members by them would hide how many run each release. */
+function uncountedOf(spreads: ReadonlyMap<string, Spread>, sites: number): ReadonlySet<string> {
+  const isPerSite = ({ singles }: Spread) => singles > sites / 2;
+  const isScattered = ({ variants }: Spread) => variants > Math.max(variantsCountedMin, sites / 2);
+  const differing = [...spreads].filter(([, { variants }]) => variants > 1);
+  const dividing = differing.filter(([, spread]) => !isPerSite(spread) && !isScattered(spread));
+  // Each site of a small fleet runs another release, so leaving values out would join no groups.
+  if (dividing.some(([, { variants }]) => variants === sites)) return new Set();
+  // Where nothing else divides the fleet, a scattered param may be the release itself.
+  const uncounted = differing.filter(
+    ([, spread]) => isPerSite(spread) || (isScattered(spread) && dividing.length > 0),
+  );
+  return new Set(uncounted.map(([name]) => name));
+}
+
+function singlesAmong(values: FollowedValues): number {
+  const isSingle = new Map<string | null, boolean>();
+  for (const { value, source } of values) isSingle.set(value, source === 'own' && !isSingle.has(value));
+  return [...isSingle.values()].filter(Boolean).length;
+}
+
 function spreadsOf(fleet: readonly FollowedValues[]): ReadonlyMap<string, Spread> {
   const lists = [...new Set(fleet)].filter((values) => values.length > 0);
   const byName = new Map<string, FollowedValue[]>();
@@ -104,6 +129,7 @@ function spreadsOf(fleet: readonly FollowedValues[]): ReadonlyMap<string, Spread
   const spreadOf = (values: FollowedValues) => ({
     variants: new Set(values.map(({ value }) => value)).size + Number(values.length < lists.length),
     isOwn: values.every(({ source }) => source === 'own'),
+    singles: singlesAmong(values),
   });
   return new Map([...byName].map(([name, values]) => [name, spreadOf(values)]));
 }
