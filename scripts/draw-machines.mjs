@@ -37,7 +37,10 @@ Drawn from \`machines/\` by \`npm run docs\`; a test fails when this page is sta
 
 On an arrow stand the event and, in brackets, the guard that lets it pass; *else* applies when no earlier guard holds.
 An arrow that shows only a guard is taken as soon as the guard holds. An arrow from *any state* or *anywhere* starts wherever the
-machine is, unless that state hears the event itself. The table below a machine lists what its states hear, or ignore
+machine is, unless that state hears the event itself. An arrow to *anywhere* stands for one to each state. Bold states and
+arrows are the main way, which the machine takes when all goes well.
+
+The table below a machine lists what its states hear, or ignore
 on purpose, without leaving, and the actors that run while a state lasts and stop with it. Delays are defaults; whoever
 creates the actor system may provide others.
 `;

@@ -7,6 +7,7 @@ import {
   type Box,
   type Chart,
   type Drawing,
+  type DrawnEdge,
   describeMachine,
   drawSvg,
   laptopScale,
@@ -100,7 +101,7 @@ describe('the chart of each machine', () => {
   });
 
   // w[verify view.readable]
-  it.each(['supervisor', 'dialLoop', 'app'])(
+  it.each(['supervisor', 'dialLoop', 'app', 'applier', 'fetch'])(
     'of the %s fits a laptop’s screen, and no words of an arrow are covered',
     (name) => {
       const outline = drawn.find(({ chart }) => chart.name === name)?.chart.outline as Drawing;
@@ -115,6 +116,42 @@ describe('the chart of each machine', () => {
       );
     },
   );
+
+  // w[verify view.main-way]
+  it('of the app has its main way on top, and one arrow for resuming any phase', () => {
+    const outline = drawn.find(({ chart }) => chart.name === 'app')?.chart.outline as Drawing;
+    const { states, edges, marks } = outline;
+    const words = ({ from, lines, to }: DrawnEdge) => `${from}: ${lines.map(({ text }) => text)} → ${to}`;
+    expect(
+      edges
+        .filter(({ isMain }) => isMain)
+        .map(words)
+        .toSorted(),
+    ).toEqual([
+      'changing: steps.succeeded → probation',
+      'probation: probation.passed [else] → settled',
+      'settled: change.began → changing',
+    ]);
+    const fromTop = [...states.slice(1), ...marks].toSorted((a, b) => a.y - b.y);
+    expect(
+      fromTop
+        .slice(0, 3)
+        .map(({ path }) => path)
+        .toSorted(),
+    ).toEqual(['changing', 'probation', 'settled']);
+    expect(edges.filter(({ from }) => from === 'resuming').map(words)).toEqual([
+      'resuming: [wasThere] → any:',
+    ]);
+  });
+
+  it('has an arrow in its outline for each transition to a state', () => {
+    for (const { chart } of drawn) {
+      const shown = new Set(chart.outline.edges.flatMap(({ transitions }) => transitions));
+      expect(
+        chart.transitions.filter(({ targets }, index) => targets.length > 0 && !shown.has(index)),
+      ).toEqual([]);
+    }
+  });
 
   it('is one SVG document, with markup of the definition as text', () => {
     for (const { chart } of drawn) {

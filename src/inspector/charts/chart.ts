@@ -77,6 +77,8 @@ export interface DrawnState extends Box {
   readonly lines: readonly ChartLine[];
   /** The upper left corner of the lines in a state that has inner ones, among which they stand. */
   readonly corner?: Point;
+  /** On the machine's main way. */
+  readonly isMain?: true;
 }
 
 /** Where a level begins (`initial`), or where a transition of the level itself starts (`any`). */
@@ -94,6 +96,8 @@ export interface DrawnEdge {
   readonly lines: readonly ChartLine[];
   /** Indexes in `transitions`. */
   readonly transitions: readonly number[];
+  /** On the machine's main way. */
+  readonly isMain?: true;
 }
 
 export interface Drawing {

@@ -41,9 +41,9 @@ export async function layOut(description: MachineDescription, elk: Pick<ELK, 'la
 // w[impl view.readable]
 /** The outline by the machine's table of places; null without a table that has every state and arrow. */
 export function arranged({ name, root, transitions }: MachineDescription): Drawing | null {
-  const { states = {}, marks = {}, arrows = {} } = arrangements[name] ?? {};
+  const { states = {}, marks = {}, arrows = {}, mainWay = [] } = arrangements[name] ?? {};
   const isPlaced = (state: ChartState): boolean => state.path in states && state.states.every(isPlaced);
-  const bundles = bundlesOf(transitions, 'outline');
+  const bundles = withMainWay(withFansFolded(bundlesOf(transitions, 'outline'), root), mainWay);
   const edges = [...bundles.map(edgeOf), ...initialEdges(root)];
   const routed = edges.flatMap((edge) => {
     const route = arrows[`${edge.sources} → ${edge.targets}`.replaceAll('state:', '')];
@@ -61,10 +61,39 @@ export function arranged({ name, root, transitions }: MachineDescription): Drawi
   return {
     width,
     height,
-    states: statesOf(root, boxes, new Map(), 0),
+    states: statesOf(root, boxes, new Map(), 0).map((state) =>
+      mainWay.includes(state.path) ? { ...state, isMain: true } : state,
+    ),
     marks: marksOf(boxes),
     edges: edgesOf(routed, bundles),
   };
+}
+
+/** A state that leads to every other state with the same words gets one arrow, to "anywhere". */
+function withFansFolded(bundles: readonly Bundle[], { states }: ChartState): readonly Bundle[] {
+  const wordsOf = ({ lines }: Bundle) => lines.map(({ text }) => text).join();
+  return bundles.flatMap((bundle) => {
+    const fan = bundles.filter((one) => one.from === bundle.from && wordsOf(one) === wordsOf(bundle));
+    if (!states.every(({ path }) => path === bundle.from || fan.some(({ to }) => to === path))) return bundle;
+    return bundle === fan[0]
+      ? { ...bundle, to: 'any:', transitions: fan.flatMap((one) => one.transitions) }
+      : [];
+  });
+}
+
+// w[impl view.main-way]
+/** Marks the arrows along `way`. Where the way takes a transition that every state has, that one is also drawn from the way's state. */
+function withMainWay(bundles: readonly Bundle[], way: readonly string[]): readonly Bundle[] {
+  const between = (among: readonly Bundle[], from: string, to: string) =>
+    among.find((one) => one.from === from && one.to === to);
+  const main = way.slice(1).map((to, index): Bundle => {
+    const from = way[index] ?? '';
+    const bundle = between(bundles, from, to) ?? between(bundles, 'any:', to);
+    if (bundle === undefined)
+      throw new Error(`the main way in arrangements.ts needs a transition from ${from} to ${to}`);
+    return { ...bundle, from, isMain: true };
+  });
+  return [...bundles.filter(({ from, to }) => between(main, from, to) === undefined), ...main];
 }
 
 /** The edge as ELK would return it with this route. */
@@ -106,6 +135,7 @@ interface Bundle {
   readonly to: string;
   readonly transitions: readonly number[];
   readonly lines: readonly ChartLine[];
+  readonly isMain?: true;
 }
 
 const levelOptions = {
@@ -392,6 +422,7 @@ function edgesOf(placed: readonly ElkExtendedEdge[], bundles: readonly Bundle[])
       label: box,
       lines: bundle?.lines ?? [],
       transitions: bundle?.transitions ?? [],
+      ...(bundle?.isMain && { isMain: true }),
     };
   });
 }

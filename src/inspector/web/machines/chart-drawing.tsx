@@ -45,7 +45,10 @@ export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly d
 function State({ state }: { readonly state: DrawnState }) {
   const { path, kind, depth, x, y, width, height, name } = state;
   return (
-    <g class={`state ${kind} ${depth % 2 === 0 ? 'even' : 'odd'}`} data-state={path}>
+    <g
+      class={`state ${kind} ${depth % 2 === 0 ? 'even' : 'odd'}${state.isMain ? ' main-way' : ''}`}
+      data-state={path}
+    >
       <rect x={x} y={y} width={width} height={height} rx="7" />
       {kind === 'final' && (
         <rect class="inner" x={x + 3} y={y + 3} width={width - 6} height={height - 6} rx="5" />
@@ -59,10 +62,10 @@ function State({ state }: { readonly state: DrawnState }) {
 }
 
 function Edge({ edge }: { readonly edge: PageEdge }) {
-  const { label, lines, transitions } = edge;
+  const { label, lines, transitions, isMain } = edge;
   return (
-    <g class="edge" data-transitions={` ${transitions.join(' ')} `}>
-      <path d={pathData(edge)} marker-end="url(#tip)" />
+    <g class={isMain ? 'edge main-way' : 'edge'} data-transitions={` ${transitions.join(' ')} `}>
+      <path d={pathData(edge)} marker-end={isMain ? 'url(#main-tip)' : 'url(#tip)'} />
       {label !== null && lines.length > 0 && (
         <rect class="label" x={label.x} y={label.y} width={label.width} height={label.height} rx="3" />
       )}

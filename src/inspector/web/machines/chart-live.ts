@@ -60,7 +60,9 @@ export class LiveChart {
     for (const part of this.outgoing) part.classList.remove('outgoing');
     const from = path ?? this.leaves()[0];
     const ways = from === undefined ? [] : waysOut(this.chart, from);
-    this.outgoing = ways.flatMap((index) => this.parts.get(index) ?? []);
+    // Arrows from "anywhere" leave every state, and would always be bold.
+    const marked = ways.filter((index) => path !== null || this.chart.transitions[index]?.source !== '');
+    this.outgoing = marked.flatMap((index) => this.parts.get(index) ?? []);
     for (const part of this.outgoing) part.classList.add('outgoing');
   }
 

@@ -79,24 +79,31 @@ export function ChartView({ chart }: { readonly chart: PageChart }) {
         aria-label={`Statechart of the machine ${chart.name}. Arrow keys move it, plus and minus scale it, zero fits it.`}
       >
         <defs>
-          <marker
-            id="tip"
-            viewBox="0 0 8 8"
-            refX="7"
-            refY="4"
-            markerWidth="8"
-            markerHeight="8"
-            markerUnits="userSpaceOnUse"
-            orient="auto"
-          >
-            <path d="M0 0 8 4 0 8Z" />
-          </marker>
+          <Tip id="tip" size={8} />
+          <Tip id="main-tip" size={15} />
         </defs>
         <g ref={layer}>
           <ChartDrawing drawing={drawing} />
         </g>
       </svg>
     </div>
+  );
+}
+
+function Tip({ id, size }: { readonly id: string; readonly size: number }) {
+  return (
+    <marker
+      id={id}
+      viewBox="0 0 8 8"
+      refX="7"
+      refY="4"
+      markerWidth={size}
+      markerHeight={size}
+      markerUnits="userSpaceOnUse"
+      orient="auto"
+    >
+      <path d="M0 0 8 4 0 8Z" />
+    </marker>
   );
 }
 

@@ -55,11 +55,12 @@ function triggersByTarget(
   chart: PageChart,
   paths: readonly string[],
 ): ReadonlyMap<string, readonly string[]> {
-  const lines = chart.outline.edges.flatMap((edge) => edge.lines);
   const found = new Map<string, readonly string[]>();
   for (const index of paths.flatMap((path) => waysOut(chart, path))) {
     const target = chart.transitions[index]?.targets.join(', ') ?? '';
-    const text = lines.find(({ transition }) => transition === index)?.text ?? '';
+    const lines = chart.outline.edges.find(({ transitions }) => transitions.includes(index))?.lines ?? [];
+    // The transitions of an arrow to "anywhere" share one line.
+    const text = (lines.find(({ transition }) => transition === index) ?? lines[0])?.text ?? '';
     found.set(target, [...new Set([...(found.get(target) ?? []), text])]);
   }
   return found;
