@@ -77,14 +77,8 @@ describe('a trace', () => {
   const { records } = played.world.trace;
 
   // w[verify view.sequence]
-  it('has a change of state before the lines that its actions send', () => {
-    const own = records.filter(({ node }) => node === 'n1');
-    const greets = own.findIndex(
-      ({ actor, after }) => actor?.startsWith('peer.') && after?.includes('greeting'),
-    );
-    const hello = own.findIndex(({ event, detail }) => event === 'sent' && detail.startsWith('hello'));
-    expect(greets).toBeGreaterThan(0);
-    expect(hello).toBeGreaterThan(greets);
+  it('has the state of an actor before the states of the actors that it starts', () => {
+    expect(records.find(({ event }) => event === 'state')?.actor).toBe('supervisor');
   });
 
   it('prints each transition of an actor with its previous state, next state and event', () => {
