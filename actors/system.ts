@@ -309,7 +309,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     // A wave of enrolments would push the unread versions out of the history.
     if (current !== null && (change.kind === 'settings' || change.kind === 'enrol'))
       yield* scanHistory(ports, current);
-    return yield* keyWork(resources, held(), change, secretValues);
+    return yield* keyWork(resources, held, change, secretValues);
   }
   /** Calls `then` in the same turn if the change needs little work, so that such requests keep their order. */
   const prepared = async <Answer>(
@@ -383,7 +383,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     },
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
     ask: askWithSecret,
-    keyWork: (change) => keyWork(resources, held(), change),
+    keyWork: (change) => keyWork(resources, held, change),
     prepare: (change, secretValues) => prepared(change, secretValues, () => {}),
     request: (event, value) => {
       const send = (keys?: SecretInput['keys']) =>

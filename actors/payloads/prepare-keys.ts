@@ -5,34 +5,71 @@
 import {
   draftPayload,
   fillKeyCache,
-  keyCache,
+  isSealed,
   levelSecrets,
+  openReserve,
   type PreparedKeys,
   planKeys,
+  publishQueueMax,
 } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { displacedIn } from '../trial/trial-memory.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** So many keys take some 20 ms. */
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
+/** Of changes that need the same new key, one is published in each round. */
+const roundsMax = publishQueueMax;
+
+export type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
 
 /** Work that yields whenever the event loop should have a turn. */
 export type KeyWork = Generator<void, PreparedKeys | undefined>;
 
-/** Fills the key cache for a change, and returns the grove key if many members need it. It never yields for few keys in a small grove. */
+// g[impl secret.prepared]
+/**
+ * Fills the key cache for a change, and returns the grove key in force if many members lack it. It never yields for few keys in a
+ * small grove. Other versions may be published between its turns, so it ends only when the cache fits the payload that `held` gives
+ * then. The caller drafts in that same turn.
+ */
 export function* keyWork(
-  { ports, work, reportedKey }: Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>,
-  current: Payload | null,
+  needs: KeyNeeds,
+  held: () => Payload | null,
   change: Change,
   secretValues: readonly string[] = [],
 ): KeyWork {
+  let earlier: Payload | null = null;
+  for (let round = 0; round < roundsMax; round += 1) {
+    const current = held();
+    if (current === null || !mayNeedManyKeys(needs, current, secretValues)) break;
+    openReserve(current, earlier);
+    const { prepared, hasPaused } = yield* prepareOn(needs, current, change, secretValues);
+    // The draft and the commit are the longest step, and get a turn of their own.
+    if (current.members.length > sharedTurnMembersMax && (round === 0 || hasPaused)) yield;
+    if (held() === current) return prepared;
+    earlier = current;
+  }
+  return undefined;
+}
+
+function mayNeedManyKeys({ ports }: KeyNeeds, current: Payload, secretValues: readonly string[]): boolean {
+  if (current.leader_fp !== ports.signer.fingerprint) return false;
+  const displaced = displacedIn(ports, current)?.set.filter(isSealed) ?? [];
+  const secretsCount =
+    current.secrets.length + levelSecrets(current).length + displaced.length + secretValues.length;
+  return secretsCount * current.members.length > keysPerTurn;
+}
+
+function* prepareOn(
+  { ports, work, reportedKey }: KeyNeeds,
+  current: Payload,
+  change: Change,
+  secretValues: readonly string[],
+) {
   const { signer, clock } = ports;
-  if (current === null || current.leader_fp !== signer.fingerprint) return undefined;
-  const secretsCount = current.secrets.length + levelSecrets(current).length + secretValues.length;
-  if (secretsCount * current.members.length <= keysPerTurn) return undefined;
-  if (!keyCache.reserved.has(current)) keyCache.reserved.set(current, new Map());
+  const displaced = displacedIn(ports, current);
   // Reports come and go between the steps, and a planned step needs the keys that the plan saw.
   const seen = new Map<string, string | null>();
   const sealer = leaderSealer(ports, current, (fingerprint) => {
@@ -40,24 +77,25 @@ export function* keyWork(
     seen.set(fingerprint, key);
     return key;
   });
-  const plan = planKeys(current, change, sealer, keysPerTurn);
+  const plan = planKeys(current, change, sealer, keysPerTurn, displaced);
   for (const step of plan?.steps ?? []) {
-    yield;
     step();
+    yield;
   }
+  // A new key reaches the draft through the reserve alone, which knows whether another version has taken it.
+  const prepared = plan?.prepared.isNew === false ? plan.prepared : undefined;
   const options = {
     now: clock.now(),
     signer,
     limits: work.limits,
     secretValues,
-    sealer: { ...sealer, prepared: plan?.prepared },
+    displaced,
+    sealer: { ...sealer, prepared },
   };
   const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
   // A new standby changes every secret. Printing and validating those here halves the publisher's step.
   if (hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
-  // The draft and the commit are the longest step, and get a turn of their own.
-  if (current.members.length > sharedTurnMembersMax) yield;
-  return plan?.prepared;
+  return { prepared, hasPaused };
 }
 
 /** Joins steps that yield their number of keys into turns. */

@@ -57,12 +57,13 @@ export function publishChange(needs: PublishNeeds) {
     const isKeyExposed =
       before !== null &&
       ports.store.replacedPayloads().some(({ undone }) => exposesGroveKey(undone, before.payload));
+    const taken: Uint8Array[] = [];
     const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
       now,
       signer: ports.signer,
       limits: needs.work.limits,
       leavesOut: base.leavesOut === true || isKeyExposed,
-      sealer: { prepared: keys, ...leaderSealer(ports, base.payload, needs.reportedKey) },
+      sealer: { prepared: keys, taken, ...leaderSealer(ports, base.payload, needs.reportedKey) },
       secretValues: [value].flat(),
       displaced: displacedIn(ports, base.payload),
       formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
@@ -87,7 +88,7 @@ export function publishChange(needs: PublishNeeds) {
     if (draft.value.unchanged) return { type: 'draft.unchanged' };
     const { payload, json } = draft.value;
     const { change } = request;
-    if (base.payload !== null) keyCache.reserved.delete(base.payload);
+    for (const key of taken) keyCache.spent.add(key);
     const { signed, digest } = signPayload(json, ports.signer);
     const cached = cache.put(signed, digest);
     drafted = cached;

@@ -2,8 +2,8 @@
 import {
   allReturnedReaders,
   fingerprintOfKey,
-  keyCache,
   type OwnKey,
+  reserveOf,
   type SecretSealer,
 } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -61,7 +61,7 @@ export function leaderSealer(
   let replaced: ReturnType<typeof ports.store.replacedPayloads> | undefined;
   return {
     ...createSealer(ports, current, [], reportedKey),
-    reserved: current === null ? undefined : keyCache.reserved.get(current),
+    reserved: current === null ? undefined : reserveOf(current),
     withheldFrom: (secret) => {
       replaced ??= ports.store.replacedPayloads();
       return replaced

@@ -1,33 +1,32 @@
 /** Wraps the keys of secrets in turns, before the leader widens or promotes a trial by itself. */
 import type { TrialJudgement } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
-import { type KeyWork, keyWork } from '../payloads/prepare-keys.ts';
+import { type KeyNeeds, type KeyWork, keyWork } from '../payloads/prepare-keys.ts';
 import type { Timer } from '../timers.ts';
-
-export type StepKeyNeeds = Parameters<typeof keyWork>[0];
 
 // g[impl secret.prepared]
 /**
  * Returns a function that says whether a judgement has to wait for the keys of the step that it causes. `ready` ends that wait.
- * The work is done once for each question, so that other versions cannot hold the trial up.
+ * `held` gives the payload in force.
  */
-export function stepKeys(needs: StepKeyNeeds, timer: Timer, ready: () => void) {
-  let preparedFor: number | undefined;
+export function stepKeys(needs: KeyNeeds, held: () => Payload | null, timer: Timer, ready: () => void) {
+  let preparedSeq: number | undefined;
 
   function takeTurn(work: KeyWork): boolean {
-    if (work.next().done) return false;
+    if (work.next().done) {
+      preparedSeq = held()?.seq;
+      return false;
+    }
     timer.set(0, () => {
       if (!takeTurn(work)) ready();
     });
     return true;
   }
 
-  return (payload: Payload, judgement: TrialJudgement): boolean => {
-    const [asked, change] = [payload.trial?.asked, stepAfter(judgement)];
-    if (asked === undefined || change === null) return false;
-    if (asked === preparedFor) return timer.isSet;
-    preparedFor = asked;
-    return takeTurn(keyWork(needs, payload, change));
+  return (judgement: TrialJudgement): boolean => {
+    const [payload, change] = [held(), stepAfter(judgement)];
+    if (payload?.trial?.asked === undefined || change === null || payload.seq === preparedSeq) return false;
+    return timer.isSet || takeTurn(keyWork(needs, held, change));
   };
 }
 

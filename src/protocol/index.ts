@@ -136,7 +136,7 @@ export * from './rollouts/window-waits.ts';
 export * from './secrets/draft-secrets.ts';
 export * from './secrets/exposure.ts';
 export * from './secrets/fill-key-cache.ts';
-export { keyCache } from './secrets/key-cache.ts';
+export { keyCache, openReserve, reserveOf } from './secrets/key-cache.ts';
 export * from './secrets/readers-rule.ts';
 export * from './secrets/secret-values.ts';
 export * from './secrets/secrets.ts';

@@ -13,13 +13,13 @@ import type { PlannedEdit } from './planned-edit.ts';
 
 // g[impl trial.overtaken] g[impl trial.joined]
 /** `previewed` has the newer values alone. Without a waiting trial, this is `planTrial`. */
-export function planBesideWaiting(
+export async function planBesideWaiting(
   call: Caller,
   previewed: Previewed,
   { waiting, secretValues }: PlannedEdit,
   wanted: WantedMembers,
   options: TryOptions,
-): Settled {
+): Promise<Settled> {
   const { control } = call;
   const { held, after } = previewed;
   const alone = planTrial(call, previewed, wanted, options);
@@ -37,6 +37,7 @@ export function planBesideWaiting(
   if (options.promote === true ? !plan.promotes && !isWanted : plan.promotes)
     return anotherTrial(held.trial ?? trial);
   const change = { ...previewed.change, waiting: { id: trial.id, is: 'joined' } } as const;
+  await control.prepare(change, secretValues);
   const both = control.preview(change, secretValues);
   if (!both.ok) return both;
   const joined = { change, held, after: both.value ?? after };

@@ -110,7 +110,7 @@ export async function publishSettings(
   const settled =
     members.value === null
       ? planUntried(call, previewed, options)
-      : planBesideWaiting(call, previewed, planned, members.value, options);
+      : await planBesideWaiting(call, previewed, planned, members.value, options);
   if (!settled.ok) return settled;
   return withNotes(
     await publishChange(call, settled.value.change, options, {

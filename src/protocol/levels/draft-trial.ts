@@ -4,6 +4,7 @@ import { bakeSecondsMax } from '../limits.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
+import { newKey, triedKeyName } from '../secrets/draft-secrets.ts';
 import { keyCache } from '../secrets/key-cache.ts';
 import { displacedAfter, waitingTrial, withDisplaced } from '../trials/displaced-trial.ts';
 import type {
@@ -123,7 +124,8 @@ function forTrial(promoted: Payload, value: Value, { sealer }: Drafting): Value 
   assert(opened.ok, 'the leader opens a secret that it just sealed');
   const { name, kind, seq } = value;
   const readers = value.for === undefined ? {} : { readers: value.for.map(({ fp }) => fp) };
-  return sealValue(promoted.grove_id, { name, kind, seq, ...readers }, opened.value, sealer);
+  const key = newKey(triedKeyName(name), sealer);
+  return sealValue(promoted.grove_id, { name, kind, seq, ...readers }, opened.value, sealer, key);
 }
 
 // g[impl levels.trial-steps]

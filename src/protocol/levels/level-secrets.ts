@@ -36,9 +36,9 @@ export function sealValue(
   secret: Omit<SealedValue, 'value' | 'for'>,
   text: string,
   sealer: SecretSealer,
+  key = sealer.randomBytes(valueKeyBytes),
 ): SealedValue {
   const { name, kind } = secret;
-  const key = sealer.randomBytes(valueKeyBytes);
   const value = sealSecretValue(text, key, { groveId, name, kind }, sealer.randomBytes(32));
   const sealed = {
     ...secret,

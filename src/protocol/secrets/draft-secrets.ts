@@ -23,6 +23,7 @@ import type {
   Secret,
   SecretEntry,
   Standby,
+  Trial,
   WrappedKey,
 } from '../types.ts';
 import { keyCache } from './key-cache.ts';
@@ -50,8 +51,10 @@ export interface SecretSealer {
   withheldFrom?(secret: SealedValue): readonly string[];
   /** Keys that were wrapped before the change, see `planKeys`. */
   readonly prepared?: PreparedKeys | undefined;
-  /** New keys that were wrapped before the change, by the name of a secret with named readers, or of the grove key. */
+  /** New keys that were wrapped before the change, by the name of a secret with named readers, of the grove key, or `triedKeyName`. */
   readonly reserved?: Map<string, Uint8Array> | undefined;
+  /** Collects the reserved keys that a draft takes. */
+  readonly taken?: Uint8Array[];
 }
 
 /** The sealer of a new grove, and one that was written for 0.2.0, know of no undone change. */
@@ -268,11 +271,19 @@ export function wrapFor(
   return [...members.flatMap((fp) => cached?.get(fp) ?? []), ...made];
 }
 
-function newKey(name: string, sealer: SecretSealer): Uint8Array {
-  return sealer.reserved?.get(name) ?? sealer.randomBytes(valueKeyBytes);
+/** A secret of the grove has another key while it is on trial. */
+export function triedKeyName(name: string): string {
+  return `${name} on trial`;
 }
 
-function reserveKey(name: string, sealer: SecretSealer): Uint8Array {
+export function newKey(name: string, sealer: SecretSealer): Uint8Array {
+  const key = sealer.reserved?.get(name);
+  if (key === undefined) return sealer.randomBytes(valueKeyBytes);
+  sealer.taken?.push(key);
+  return key;
+}
+
+export function reserveKey(name: string, sealer: SecretSealer): Uint8Array {
   const key = newKey(name, sealer);
   sealer.reserved?.set(name, key);
   return key;
@@ -332,16 +343,17 @@ function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
 // g[impl secret.prepared]
 /**
  * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
- * Null when the change itself can wrap them in one step.
+ * Null when the change itself can wrap them in one step. `displaced`: the trial that the running one has overtaken.
  */
 export function planKeys(
   current: Payload,
   change: Change,
   sealer: SecretSealer,
   stepMembers: number,
+  displaced?: Trial,
 ): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
   const keys = groveKeyOf(current);
-  const isFirst = keys === null && setsSecretForAll(current, change);
+  const isFirst = keys === null && setsSecretForAll(current, change, displaced);
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
@@ -357,29 +369,38 @@ export function planKeys(
   if (lacking.length <= stepMembers) return null;
   const key = isNew ? reserveKey(groveKeyName, sealer) : openGroveKey(current, sealer.own);
   if (key === null) return null;
-  const wrapped = new Map<string, string>();
+  const wrapped = new Map([...(keyCache.wrapped.get(key) ?? [])].map(([fp, entry]) => [fp, entry.key]));
+  const left = lacking.filter(({ fp }) => !wrapped.has(fp));
   const place = { groveId: current.grove_id, secret: groveKeyName };
-  const steps = Array.from({ length: Math.ceil(lacking.length / stepMembers) }, (_, step) => () => {
-    const members = lacking.slice(step * stepMembers, (step + 1) * stepMembers).map(({ fp }) => fp);
+  const steps = Array.from({ length: Math.ceil(left.length / stepMembers) }, (_, step) => () => {
+    const members = left.slice(step * stepMembers, (step + 1) * stepMembers).map(({ fp }) => fp);
     for (const { fp, key: sealed } of wrapAndCache(members, key, place, sealer)) wrapped.set(fp, sealed);
   });
   return { steps, prepared: { key, isNew, wrapped } };
 }
 
 /** For a payload without a grove key, in which every secret has named readers. */
-function setsSecretForAll(current: Payload, change: Change): boolean {
+function setsSecretForAll(current: Payload, change: Change, displaced: Trial | undefined): boolean {
   const isNew = (name: string) => !secretsOf(current).some((secret) => secret.name === name);
   if (change.kind === 'secret')
     return change.for === null && (change.keepsReaders !== true || isNew(change.name));
-  if (change.kind === 'trial')
-    return (
-      change.step === 'promote' &&
-      (current.trial?.set ?? []).some((value) => isSealed(value) && value.on === undefined && !value.readers)
-    );
+  const takenOver = valuesTakenOver(current, change, displaced);
+  if (takenOver.some((value) => isSealed(value) && value.on === undefined && !value.readers)) return true;
   return (change.kind === 'settings' ? (change.secrets ?? []) : []).some(
     ({ name, on, for: named }) =>
       on === undefined && (named === null || (named === undefined && isNew(name))),
   );
+}
+
+/** The tried values that the draft of a change sets: those of the trial that it promotes or joins. */
+export function valuesTakenOver(
+  current: Payload,
+  change: Change,
+  displaced: Trial | undefined,
+): Trial['set'] {
+  if (change.kind === 'trial' && change.step === 'promote') return current.trial?.set ?? [];
+  const isJoined = change.kind === 'settings' && change.waiting?.is === 'joined';
+  return isJoined ? ((displaced ?? current.trial)?.set ?? []) : [];
 }
 
 function removesMembers(change: Change): boolean {

@@ -4,7 +4,14 @@ import { isSealed, valueAt } from '../levels/places.ts';
 import { type DraftOptions, draftReaders } from '../payload/draft-payload.ts';
 import { plainValue } from '../payload/param-values.ts';
 import type { Change, Payload, SecretEdit } from '../types.ts';
-import { type SecretSealer, wrapAhead, wrapNewKey } from './draft-secrets.ts';
+import {
+  reserveKey,
+  type SecretSealer,
+  triedKeyName,
+  valuesTakenOver,
+  wrapAhead,
+  wrapNewKey,
+} from './draft-secrets.ts';
 import { keyCache } from './key-cache.ts';
 import { groveKeyName } from './secret-values.ts';
 import { isOpened, openOwn, openSecret, pendingKey, secretsOf } from './secrets.ts';
@@ -14,20 +21,24 @@ type Options = DraftOptions & { readonly sealer: SecretSealer };
 // g[impl secret.prepared]
 /** Yields the number of public-key operations of each step. */
 export function* fillKeyCache(current: Payload, change: Change, options: Options): Generator<number> {
-  const { sealer } = options;
+  const { sealer, displaced } = options;
   const { grove_id: groveId } = current;
-  const isPromotion = change.kind === 'trial' && change.step === 'promote';
+  const takenOver = valuesTakenOver(current, change, displaced).filter(isSealed);
   const edits = secretEdits(change);
-  const tried = isPromotion || edits.length > 0 ? (current.trial?.set ?? []) : [];
+  const tried = edits.length > 0 ? [...(current.trial?.set ?? []), ...(displaced?.set ?? [])] : takenOver;
   for (const secret of [...tried, ...[...tried, ...edits].map((place) => valueAt(current, place))]) {
     if (secret === undefined || !isSealed(secret) || isOpened(groveId, secret, sealer.own)) continue;
     if (openOwn(groveId, secret, sealer.own) !== null) yield 1;
   }
 
-  for (const { name, readers = [] } of isPromotion ? tried.filter(isSealed) : [])
+  for (const { name, readers = [] } of takenOver)
     yield* wrapNewKey({ groveId, secret: name }, readers, sealer);
 
-  let setsSecret = false;
+  const beginsTrial = change.kind === 'settings' && change.tryOn !== undefined;
+  const toTry = beginsTrial ? [...takenOver, ...edits].filter(({ on }) => on === undefined) : [];
+  for (const { name } of toTry) reserveKey(triedKeyName(name), sealer);
+
+  let setsSecret = takenOver.length + toTry.length > 0;
   for (const [index, edit] of edits.entries()) {
     const { name, kind, on } = edit;
     const wanted = { kind, text: plainValue(kind, options.secretValues?.[index] ?? '') };
@@ -36,8 +47,8 @@ export function* fillKeyCache(current: Payload, change: Change, options: Options
       yield* wrapNewKey({ groveId, secret: name }, readersOfNewKey(current, edit, isSameText), sealer);
     if (on === undefined || isSameText) continue;
     setsSecret = true;
+    if (hasText(current, keyCache.sealed.get(edit), wanted, sealer)) continue;
     const seq = current.seq + 1;
-    if (keyCache.sealed.get(edit)?.seq === seq) continue;
     keyCache.sealed.set(edit, sealValue(groveId, { name, on, kind, seq }, wanted.text, sealer));
     yield 1;
   }

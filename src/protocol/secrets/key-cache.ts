@@ -22,8 +22,26 @@ export const keyCache = {
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /** A secret with its next readers. A draft that takes this object finds it printed, measured and validated already. */
   renewed: new WeakMap<SealedValue, SealedValue>(),
-  /** New keys for the payload that follows this one. The publisher drops them before it signs, so no key gets into two versions. */
+  /** New keys for the payload that follows this one. Changes that are prepared at the same time share them. */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
+  /** The new keys of signed drafts. No draft takes one again: a member that it removes may have that key. */
+  spent: new WeakSet<Uint8Array>(),
   /** The new value for an edit. */
   sealed: new WeakMap<SecretEdit, SealedValue>(),
 };
+
+/** The keys that a draft on top of `current` may take. */
+export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined {
+  const reserved = keyCache.reserved.get(current);
+  for (const [name, key] of reserved ?? []) if (keyCache.spent.has(key)) reserved?.delete(name);
+  return reserved;
+}
+
+/** Lets a change reserve keys on top of `current`. It keeps those that it has reserved on top of `earlier`. */
+export function openReserve(current: Payload, earlier: Payload | null): void {
+  const reserved = reserveOf(current) ?? new Map<string, Uint8Array>();
+  keyCache.reserved.set(current, reserved);
+  if (earlier?.grove_id !== current.grove_id) return;
+  for (const [name, key] of keyCache.reserved.get(earlier) ?? [])
+    if (!reserved.has(name)) reserved.set(name, key);
+}

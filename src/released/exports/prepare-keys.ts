@@ -16,7 +16,13 @@ export function prepareKeys(
 ): Promise<PreparedKeys> | null {
   if (current === null || current.leader_fp !== ports.signer.fingerprint) return null;
   if (current.members.length <= stepMembers) return null;
-  const plan = planKeys(current, change, leaderSealer(ports, current), stepMembers);
+  // The caller keeps the key, so it must not be one that another change may take.
+  const plan = planKeys(
+    current,
+    change,
+    { ...leaderSealer(ports, current), reserved: undefined },
+    stepMembers,
+  );
   if (plan === null) return null;
   const { steps, prepared } = plan;
   return (async () => {

@@ -13,6 +13,7 @@ import { nodeSealing } from '../../../src/keys/node-sealing.ts';
 import {
   draftPayload,
   fingerprintOfKey,
+  keyCache,
   levelSecrets,
   openSecret,
   openValue,
@@ -71,6 +72,7 @@ class LargeGrove {
       signer: { ...leader, sealing, agree },
       random: { uuid: randomUUID, bytes: (length: number) => new Uint8Array(randomBytes(length)) },
       store: {
+        notes: () => ({}),
         replacedPayloads: () => [],
         reports: () => nodes.map(({ fingerprint, publicKey: key }) => ({ fingerprint, report: { key } })),
       },
@@ -86,12 +88,12 @@ class LargeGrove {
 
   /** The number of wrapped keys, and the largest number wrapped without a pause. */
   change(change: Change, ...secretValues: string[]): { total: number; longest: number } {
-    const prepared = this.#take(keyWork(this.#needs, this.payload, change, secretValues));
+    const prepared = this.#take(keyWork(this.#needs, () => this.payload, change, secretValues));
     return this.#publish(change, secretValues, prepared);
   }
 
-  /** The step that the leader takes by itself after the members' last answers. */
-  passTrial(wave?: string[]) {
+  /** The step that the leader takes by itself after the members' last answers. `meanwhile` is published before each turn. */
+  passTrial(wave?: string[], meanwhile?: Change) {
     const id = this.payload.trial?.id ?? 0;
     this.change({ kind: 'trial', id, step: 'ask' });
     const next = wave && { widening: { name: 'rest', members: wave, plannedCount: 1 } };
@@ -99,15 +101,31 @@ class LargeGrove {
     const due: (() => void)[] = [];
     const timer = { set: (_delayMs, handle) => void due.push(handle) } as Timer;
     const ready = vi.fn();
-    expect(stepKeys(this.#needs, timer, ready)(this.payload, judgement as unknown as TrialJudgement)).toBe(
-      true,
-    );
+    expect(
+      stepKeys(this.#needs, () => this.payload, timer, ready)(judgement as unknown as TrialJudgement),
+    ).toBe(true);
     for (const turn of due) {
       this.#endStep();
+      if (meanwhile !== undefined) this.#publish(meanwhile);
       turn();
     }
     expect(ready).toHaveBeenCalledOnce();
     return this.#publish({ kind: 'trial', id, step: wave ? 'widen' : 'promote', ...next });
+  }
+
+  /** Prepares all changes on the same payload, turn by turn, and publishes each as soon as it is ready. Returns the versions. */
+  changeTogether(...changes: Change[]) {
+    const due = changes.map((change) => ({ change, work: keyWork(this.#needs, () => this.payload, change) }));
+    const versions: Payload[] = [];
+    for (const { change, work } of due) {
+      const step = work.next();
+      this.#endStep();
+      if (step.done) {
+        this.#publish(change, [], step.value);
+        versions.push(this.payload);
+      } else due.push({ change, work });
+    }
+    return { versions, longest: this.#longest };
   }
 
   foundAgain() {
@@ -135,9 +153,11 @@ class LargeGrove {
   }
 
   #publish(change: Change, secretValues: string[] = [], prepared?: PreparedKeys) {
-    const sealer = { ...leaderSealer(this.#ports, this.payload), prepared };
+    const taken: Uint8Array[] = [];
+    const sealer = { ...leaderSealer(this.#ports, this.payload), prepared, taken };
     const draft = draftPayload(this.payload, change, { now: noon, signer: leader, sealer, secretValues });
     if (!draft.ok || draft.value.unchanged) throw new Error('the change is published');
+    for (const key of taken) keyCache.spent.add(key);
     this.payload = draft.value.payload;
     this.#endStep();
     return { total: this.#total, longest: this.#longest };
@@ -194,6 +214,21 @@ describe('the keys of secrets in a large grove', () => {
   const everybody = nodes.map(({ fingerprint }) => fingerprint);
   const password = { name: 'smtp-password', kind: 'password' } as const;
 
+  // g[verify secret.prepared] g[verify secret.revoked]
+  it('are new for each of two removals that are prepared at the same time', () => {
+    const grove = new LargeGrove();
+    grove.change({ kind: 'settings', secrets: [{ ...password, for: null }] }, 'one');
+    const { versions, longest } = grove.changeTogether(
+      { kind: 'revoke', fp: member.fingerprint },
+      { kind: 'revoke', fp: removed.fingerprint },
+    );
+    expect(longest).toBe(100);
+    const [first, second] = versions as [Payload, Payload];
+    expect(grove.read(leader)).toBe('one');
+    grove.payload = { ...first, secrets: [...first.secrets.slice(0, 1), ...second.secrets.slice(1)] };
+    expect([member, removed].map((signer) => grove.read(signer))).toEqual([null, null]);
+  });
+
   // g[verify secret.prepared]
   it('with named readers are wrapped in steps, and are new for each value', () => {
     const grove = new LargeGrove();
@@ -222,6 +257,33 @@ describe('the keys of secrets in a large grove', () => {
     expect(grove.foundAgain()).toEqual({ longest: 100 });
     expect(signers.map((signer) => grove.read(signer))).toEqual(['one', 'one', null]);
   });
+
+  // g[verify secret.prepared]
+  it.each([
+    ['all members', { for: null }],
+    ['named readers', { for: everybody }],
+    ['a group', { on: 'sites' }],
+  ])(
+    'for %s are wrapped in steps when values join their trial, and while versions arrive',
+    (_whom, readers) => {
+      const grove = new LargeGrove();
+      const tryOn = { members: [member.fingerprint], bakeSeconds: 1, promotes: true };
+      grove.change({ kind: 'settings', groups: [{ name: 'sites', add: everybody, remove: [] }] });
+      grove.change({ kind: 'settings', secrets: [{ ...password, ...readers }], tryOn }, 'one');
+      const id = grove.payload.seq;
+      const joining: Change = {
+        kind: 'settings',
+        set: [{ name: 'motto', kind: 'text', value: 'new' }],
+        aborts: id,
+        waiting: { id, is: 'joined' },
+        tryOn: { ...tryOn, members: everybody.slice(0, 140) },
+      };
+      expect(grove.change(joining).longest).toBeLessThan(130);
+      const { total, longest } = grove.passTrial(undefined, { kind: 'republish' });
+      expect(total).toBeLessThanOrEqual(membersCount);
+      expect(longest).toBe(100);
+    },
+  );
 
   // g[verify secret.prepared]
   it('are not wrapped again for a change that removes nobody', () => {

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { shareKeys } from '../../../actors/index.ts';
 import type { Clock } from '../../../src/ports/index.ts';
-import { groveKeyOf } from '../../../src/protocol/index.ts';
+import { assert, groveKeyOf, openReserve, reserveOf } from '../../../src/protocol/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
 const grove = new TestGrove();
@@ -67,4 +67,21 @@ it('a member that joined after the secret was set gets the key with its first re
   expect(looked).toEqual([expect.any(Number), 0]);
   grove.advance(60_000);
   expect(timers.map((count) => count())).toEqual(looked);
+});
+
+// g[verify secret.prepared]
+it('a reserved key outlives other versions, but not the version that takes it', async () => {
+  const leader = grove.node(1);
+  await leader.found();
+  const held = () => {
+    const cached = leader.system.standing && leader.system.shelf.get(leader.system.standing.version);
+    assert(cached !== null, 'the node is in a grove');
+    return cached.payload;
+  };
+  const before = held();
+  openReserve(before, null);
+  for (const name of [password.name, 'other']) reserveOf(before)?.set(name, new Uint8Array(32));
+  await leader.change({ ...password, for: [leader.fingerprint] }, { secretValue: 'hunter2' });
+  openReserve(held(), before);
+  expect([...(reserveOf(held())?.keys() ?? [])]).toEqual(['other']);
 });
