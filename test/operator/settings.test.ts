@@ -200,6 +200,8 @@ describe('a value', () => {
     expect(await ntpOn('north')).toMatchObject(ofNorth);
     const own = { ...ntp, value: 'own', source: 'member', member: member('clinic-2') };
     expect(await ntpOn('clinic-2')).toMatchObject(own);
+    expect(await done('/grove/params', { on: 'clinic-2', name: 'ntp' })).toMatchObject([own]);
+    expect(await done('/grove/params', { name: 'ntp' })).toMatchObject([{ value: 'g' }]);
     expect(await done('/grove/values')).toEqual([
       { name: 'motto', kind: 'text', value: 'kia ora', source: 'grove', members_count: 4 },
       { ...ntp, value: 'g', source: 'grove', members_count: 2 },

@@ -246,10 +246,12 @@ async function someValues(
   name: string,
   on: string | undefined,
 ): Promise<readonly ValueAnswer[]> {
-  const ofLevel = on === undefined ? null : await unlessRefused(request('/grove/params', { on }));
+  // Without `name` the answer lists the readers of every secret. Older nodes refuse that field.
+  const ofLevel = await unlessRefused(request('/grove/params', { on, name }));
   const value = ofLevel?.find((param) => param.name === name);
-  if (value !== undefined) return [value];
-  const own = (await request('/grove/params')).filter((param) => param.name === name);
+  if (on !== undefined && value !== undefined) return [value];
+  const listed = on === undefined && ofLevel !== null ? ofLevel : await request('/grove/params');
+  const own = listed.filter((param) => param.name === name);
   return [...own, ...((await allValues(request, name)) ?? [])];
 }
 

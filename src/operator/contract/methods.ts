@@ -413,7 +413,7 @@ export const contract = {
   },
 
   // Params and groups
-  /** The values of this node, or with `on` those of a member or a group. */
+  /** The values of this node, or with `on` those of a member or a group. With `name`, only the value of that param. */
   '/grove/params': {
     role: 'read',
     paged: true,

@@ -77,7 +77,8 @@ export const tryOptions = {
 
 export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
 
-export const paramsParams = () => z.strictObject({ on: nameSchema.optional() });
+export const paramsParams = () =>
+  z.strictObject({ on: nameSchema.optional(), name: paramNameSchema.optional() });
 
 export const valuesParams = () =>
   z.strictObject({

@@ -50,10 +50,12 @@ export function readValues(
 /** Without `on`: this node's values. */
 export function readParams(
   control: CompleteControl,
-  { on: named }: ParamsRequest,
+  { on: named, name: only }: ParamsRequest,
 ): Result<readonly LevelParam[], Refusal> {
   const own = control.params();
-  if (named === undefined || !own.ok) return own;
+  if (!own.ok) return own;
+  const isAsked = ({ name }: { readonly name: string }) => only === undefined || name === only;
+  if (named === undefined) return { ok: true, value: own.value.filter(isAsked) };
   const held = control.version();
   if (!held.ok) return held;
   const level = new Names(held.value).level(named);
@@ -65,12 +67,14 @@ export function readParams(
       return [`${tried} ${placeKey(on === undefined ? { name } : { name, on })}`, version_seq];
     }),
   );
-  const rows = valuesOn(held.value, level.value.on ?? '').map((value) => ({
-    ...showValue(held.value, value),
-    version_seq: isSealed(value)
-      ? value.seq
-      : (changedAt.get(`${value.isTried === true} ${placeKey(value)}`) ?? null),
-  }));
+  const rows = valuesOn(held.value, level.value.on ?? '')
+    .filter(isAsked)
+    .map((value) => ({
+      ...showValue(held.value, value),
+      version_seq: isSealed(value)
+        ? value.seq
+        : (changedAt.get(`${value.isTried === true} ${placeKey(value)}`) ?? null),
+    }));
   return { ok: true, value: rows };
 }
 
