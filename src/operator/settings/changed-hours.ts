@@ -21,9 +21,8 @@ import { labelsOf } from './older-members.ts';
 import type { NamedMember, Published } from './types.ts';
 
 // i[impl window.guarded]
-export function refuseUnclearHours(control: CompleteControl, held: Payload, change: Change): Objections {
+export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, change: Change): Objections {
   const { set = [], secrets = [], dropGroups = [] } = editOf(change);
-  const windows = windowParams(control, held, change);
   const given = [...set, ...secrets.map((secret) => ({ ...secret, value: '' }))].filter(({ name }) =>
     windows.has(name),
   );
@@ -49,12 +48,12 @@ export function refuseUnclearHours(control: CompleteControl, held: Payload, chan
 /** The members whose program knows fewer spellings. Empty unless the grove or the change has a newer spelling. */
 export async function membersBehindHours(
   control: CompleteControl,
+  windows: ReadonlySet<string>,
   change: Change,
 ): Promise<readonly NamedMember[]> {
-  if (change.kind !== 'settings') return [];
+  if (change.kind !== 'settings' || windows.size === 0) return [];
   const held = control.version();
   if (!held.ok) return [];
-  const windows = windowParams(control, held.value, change);
   const hours = [
     ...hoursIn(held.value, windows),
     ...(change.set ?? []).filter(({ name }) => windows.has(name)),
@@ -90,19 +89,14 @@ export function refuseNewerHours(
 
 // i[impl window.echoed]
 /** For a change of one value. */
-export function hoursAsRead(
-  control: CompleteControl,
-  after: Payload,
-  change: Change,
-): Pick<Published, 'hours'> {
+export function hoursAsRead(windows: ReadonlySet<string>, change: Change): Pick<Published, 'hours'> {
   const { set = [] } = editOf(change);
   const [value] = set;
   if (value === undefined || set.length > 1) return {};
+  // Hours are often set before their app. Other params are "always" or "Sun" too, but have no time of day.
+  if (!/\d(:\d\d| ?[ap]m)/i.test(value.value) && !windows.has(value.name)) return {};
   const hours = readKnownHours(value);
   if (!hours.ok) return {};
-  // Hours are often set before their app. Other params are "always" or "Sun" too, but have no time of day.
-  if (!/\d(:\d\d| ?[ap]m)/i.test(value.value) && !windowParams(control, after, change).has(value.name))
-    return {};
   const text = hoursText(hours.value);
   return {
     hours: ['always', 'never'].includes(text)
@@ -128,11 +122,12 @@ function editOf(change: Change): SettingsEdit {
 }
 
 /** The params that a local or a signed app has as its window. */
-function windowParams({ changes }: CompleteControl, held: Payload, change: Change): ReadonlySet<string> {
-  if (change.kind !== 'settings') return new Set();
+export function windowParams(control: CompleteControl, change: Change): ReadonlySet<string> {
+  const held = control.version();
+  if (change.kind !== 'settings' || !held.ok) return new Set();
   return new Set([
-    ...changes.reportedWindows(),
-    ...signedWindows([...appValues(held), ...(change.set ?? [])]),
+    ...control.changes.reportedWindows(),
+    ...signedWindows([...appValues(held.value), ...(change.set ?? [])]),
   ]);
 }
 

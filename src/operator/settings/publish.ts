@@ -41,6 +41,7 @@ import {
   refuseNewerHours,
   refuseUnclearHours,
   triedHoursOf,
+  windowParams,
 } from './changed-hours.ts';
 import { findingsOf } from './findings.ts';
 import { refuseGroupEdits } from './group-rights.ts';
@@ -170,12 +171,13 @@ export async function publishChange(
   const behind = (await membersBehindDefinitions(control, wanted)).filter(
     ({ fingerprint }) => !withoutApps.some((member) => member.fingerprint === fingerprint),
   );
-  const behindHours = await membersBehindHours(control, wanted);
+  const windows = windowParams(control, wanted);
+  const behindHours = await membersBehindHours(control, windows, wanted);
   const hasOlder = older.length + withoutApps.length + behind.length + behindHours.length > 0;
   const isPreviewed = options.dry_run === true || hasOlder;
   if (isPreviewed) await control.prepare(wanted, secretValues);
   const held = control.version();
-  const objections = [...met, ...(held.ok ? refuseUnclearHours(control, held.value, wanted) : [])];
+  const objections = [...met, ...(held.ok ? refuseUnclearHours(windows, held.value, wanted) : [])];
   if (isPreviewed) {
     if (!held.ok) return held;
     const after = preview(call, held.value, wanted, secretValues, options);
@@ -193,7 +195,15 @@ export async function publishChange(
       const summary =
         after.value === null
           ? await unchangedAnswer(call, wanted, held.value)
-          : await describe(call, wanted, held.value, after.value, older, options, foreseen.value);
+          : await describe(
+              call,
+              wanted,
+              held.value,
+              after.value,
+              { older, windows },
+              options,
+              foreseen.value,
+            );
       return { ok: true, value: { seq: held.value.seq, ...summary } };
     }
   }
@@ -223,7 +233,7 @@ export async function publishChange(
       ...fields,
       seq,
       ...trial,
-      ...(await describe(call, wanted, before.value, after.value, older, options, null)),
+      ...(await describe(call, wanted, before.value, after.value, { older, windows }, options, null)),
     },
   };
 }
@@ -271,7 +281,7 @@ async function describe(
   wanted: Change,
   before: Payload,
   after: Payload,
-  older: readonly NamedMember[],
+  { older, windows }: { readonly older: readonly NamedMember[]; readonly windows: ReadonlySet<string> },
   { showsReaders = false, dry_run = false }: PublishOptions,
   refusal: Refusal | null,
 ): Promise<
@@ -307,7 +317,7 @@ async function describe(
   const summary = {
     changes,
     ...unfollowedNames(control, before, changes),
-    ...hoursAsRead(control, after, wanted),
+    ...hoursAsRead(windows, wanted),
     ...emptyRequired(control, after, changes),
     ...(await findingsOf(call, wanted, { before, after, changes })),
     ...(concerns.length > 0 && { concerns }),

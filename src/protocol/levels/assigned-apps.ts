@@ -1,4 +1,5 @@
 /** Which signed apps a payload assigns to which member. */
+import { memoized } from '../memoized.ts';
 import type { Payload, Value } from '../types.ts';
 import { likenessIn, valuesOf } from './member-values.ts';
 import { withOnly } from './narrowed.ts';
@@ -11,9 +12,11 @@ export function usesApps({ params, values = [], trial }: Payload): boolean {
 }
 
 /** The values of the kind `app` on all levels and in the trial. */
-export function appValues({ params, values = [], trial }: Payload): readonly Value[] {
-  return [params, values, trial?.set ?? []].flatMap((level) => level.filter(isApp));
+export function appValues({ params, values, trial }: Payload): readonly Value[] {
+  return [...params.filter(isApp), ...(values ? appsAmong(values) : []), ...(trial?.set.filter(isApp) ?? [])];
 }
+
+const appsAmong = memoized((values: readonly Value[]) => values.filter(isApp));
 
 /** Signed definitions by the names of their params. */
 export type AssignedApps = ReadonlyMap<string, string>;
