@@ -1,4 +1,5 @@
 /** The size of a payload's JSON, without printing it. Successive payloads share most entries, so each entry is measured once. */
+import { memoized } from '../memoized.ts';
 import type { Json } from '../types.ts';
 import { utf8Length } from './bytes.ts';
 
@@ -9,27 +10,34 @@ export interface JsonSize {
   readonly values: number;
 }
 
-const sizes = new WeakMap<object, JsonSize>();
+const sizeOfObject = memoized<object, JsonSize>(printedSize);
+const sizeByEntries = memoized((entries: readonly Json[]) => sizeOfList(entries, sizeOf));
+
+/** Whether successive payloads have the same objects in this field. Each has params of its own, so caching those one by one only costs. */
+export function sharesEntries(name: string, field: Json): field is readonly Json[] {
+  return Array.isArray(field) && name !== 'params';
+}
 
 export function sizeOfPayload(json: { readonly [key: string]: Json }): JsonSize {
-  const { bytes, values } = sizeOfList(Object.values(json));
-  return { bytes: Object.keys(json).reduce((sum, name) => sum + `"${name}":`.length, bytes), values };
+  return sizeOfList(Object.entries(json), ([name, field]) => {
+    const { bytes, values } = sharesEntries(name, field) ? sizeOf(field) : sizeOfWhole(field);
+    return { bytes: `"${name}":`.length + bytes, values };
+  });
 }
 
 /** The JSON size of a payload's field or list entry. Cached by identity, so `part` must be immutable. */
 export function sizeOf(part: Json | object): JsonSize {
-  if (typeof part !== 'object' || part === null) return printedSize(part);
-  const known = sizes.get(part);
-  if (known !== undefined) return known;
-  const size = Array.isArray(part) ? sizeOfList(part) : printedSize(part);
-  sizes.set(part, size);
-  return size;
+  return Array.isArray(part) ? sizeByEntries(part) : sizeOfWhole(part);
 }
 
-function sizeOfList(entries: readonly Json[]): JsonSize {
+function sizeOfWhole(part: Json | object): JsonSize {
+  return typeof part === 'object' && part !== null ? sizeOfObject(part) : printedSize(part);
+}
+
+function sizeOfList<Entry>(entries: readonly Entry[], sizeOfEntry: (entry: Entry) => JsonSize): JsonSize {
   const sum = { bytes: '[]'.length + Math.max(0, entries.length - 1), values: 1 };
   for (const entry of entries) {
-    const { bytes, values } = sizeOf(entry);
+    const { bytes, values } = sizeOfEntry(entry);
     sum.bytes += bytes;
     sum.values += values;
   }

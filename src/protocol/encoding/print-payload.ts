@@ -3,6 +3,7 @@ import { memoized } from '../memoized.ts';
 import type { Json } from '../types.ts';
 import { joinBytes, utf8Bytes } from './bytes.ts';
 import { canonicalBytes, canonicalText } from './canonical.ts';
+import { sharesEntries } from './json-size.ts';
 
 const comma = utf8Bytes(',');
 const printEntry = memoized((entry: Json & object) => canonicalBytes(entry));
@@ -15,7 +16,7 @@ export function printPayload(json: { readonly [key: string]: Json }): Uint8Array
   for (const [name, value] of fields) {
     if (pieces.length > 1) pieces.push(comma);
     pieces.push(utf8Bytes(`${canonicalText(name)}:`));
-    if (Array.isArray(value)) addList(pieces, value);
+    if (sharesEntries(name, value)) addList(pieces, value);
     else pieces.push(canonicalBytes(value));
   }
   pieces.push(utf8Bytes('}'));

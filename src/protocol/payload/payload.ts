@@ -197,7 +197,7 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     grove_id: payload.grove_id,
     leader_fp: payload.leader_fp,
     members: membersJson(payload.members),
-    params: payload.params.map(paramJson),
+    params: paramsJson(payload.params),
     secrets: payload.secrets as unknown as Json,
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
@@ -206,8 +206,10 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
   };
 }
 
-/** One object for each param, so that its size and its canonical bytes stay cached. */
-const paramJson = memoized(({ name, kind, value }: Param): Json => ({ kind, name, value }));
+/** One list for each payload, so that its size stays cached. */
+const paramsJson = memoized(
+  (params: readonly Param[]): Json => params.map(({ name, kind, value }) => ({ kind, name, value })),
+);
 
 /** A list that `readMembers` made has no other fields, and a draft that keeps it need not judge it again. */
 function membersJson(members: readonly Member[]): Json {
