@@ -18,6 +18,16 @@ const output = resolve(folder);
 const notBundled = ['better-sqlite3', 'koffi', /^@matrixai\/quic/, 'pino-pretty', 'prom-client'];
 
 /**
+ * The package's export for every platform. The one for Node is the same parser with a debugging aid: it asks the environment for
+ * LOG_TOKENS at each word, which is slow, and prints the file if that is set.
+ */
+const yamlManifest = fileURLToPath(import.meta.resolve('yaml/package.json'));
+const portableYaml = join(
+  dirname(yamlManifest),
+  JSON.parse(readFileSync(yamlManifest, 'utf8')).exports['.'].default,
+);
+
+/**
  * `entries` are the modules that begin a program, by the names of their bundles. `starter` is the program's file, which loads the first
  * bundle instead of its module. `groups` are modules that the bundler puts into one file, together with all modules they import.
  * Many small files load slowly, and so does a large file of which a command needs little. V8 uses more memory for each function
@@ -87,6 +97,7 @@ async function bundle({ entries, starter, common = [], groups }) {
       Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)]),
     ),
     external: notBundled,
+    resolve: { alias: { yaml: portableYaml } },
     preserveEntrySignatures: 'allow-extension',
     // `common` joins modules that are imported on demand, on purpose.
     checks: { ineffectiveDynamicImport: common.length === 0 },

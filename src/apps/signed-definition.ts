@@ -40,11 +40,12 @@ export function readSignableApp(path: string): SignableApp {
   const directory = dirname(resolve(path));
   const written = parse(anchorTemplates(source, directory), path);
   const { render, params } = written.definition;
-  if ((parseDocument(source).get('confirm') ?? '') === '')
+  const document = parseDocument(source);
+  if ((document.get('confirm') ?? '') === '')
     throw new Error(
       `${path} does not say how a change is judged: add \`confirm\` with a health check, or \`confirm: false\``,
     );
-  if (parseDocument(source).has('sources'))
+  if (document.has('sources'))
     throw new Error(`${path} has \`sources\`, which \`apps sign\` writes into the signed file: remove it`);
   const names = params.map(({ name }) => name);
   const templates = render.flatMap(({ template_file }) => template_file ?? []);
