@@ -92,9 +92,10 @@ function* prepareOn(
     displaced,
     sealer: { ...sealer, prepared },
   };
-  const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
+  const filled = yield* inTurns(fillKeyCache(current, change, options));
+  const hasPaused = filled.hasPaused || (plan?.steps.length ?? 0) > 0;
   // A new standby changes every secret. Printing and validating those here halves the publisher's step.
-  if (hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
+  if (filled.hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
   return { prepared, hasPaused };
 }
 

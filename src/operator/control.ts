@@ -381,6 +381,8 @@ export interface NodeControl extends TrialControl, SignersControl {
   rollout(timeZone?: string, failedParams?: readonly string[]): Rollout;
   /** The members of `rollout` that have these fingerprints. */
   standings(fingerprints: ReadonlySet<string>): readonly MemberStanding[];
+  /** The present members that `rollout` marks with `is_older`. */
+  membersMarkedOlder?(): readonly NamedMember[];
   /** Null on a node that does not lead. */
   rolloutCounts(): RolloutCounts | null;
   /** Empty on a node that does not lead. */

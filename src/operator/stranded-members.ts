@@ -55,6 +55,9 @@ export function refuseStrandingAll(
 ): readonly Refused[] {
   const [status, peers] = [control.status(), control.peers()];
   if (!status.is_member || status.role !== 'leader' || !peers.ok) return [];
+  const hubs = new Set(hubsAmong(peers.value).map(({ fingerprint }) => fingerprint));
+  const goneHubs = gone.filter(({ fingerprint }) => hubs.has(fingerprint));
+  if (goneHubs.length === 0) return [];
   const lists = new Map<number, readonly string[] | null>();
   const listedBy = (seq: number) => {
     if (!lists.has(seq)) {
@@ -70,10 +73,9 @@ export function refuseStrandingAll(
     wasDialled: status.was_dialled === true,
     listedBy,
   };
-  const hubs = new Set(hubsAmong(fleet.peers).map(({ fingerprint }) => fingerprint));
-  return gone
-    .filter(({ fingerprint }) => hubs.has(fingerprint))
-    .flatMap((hub) => lastHubGuard(hub, strandedWithout(fleet, hub.fingerprint, successorAt)) ?? []);
+  return goneHubs.flatMap(
+    (hub) => lastHubGuard(hub, strandedWithout(fleet, hub.fingerprint, successorAt)) ?? [],
+  );
 }
 
 function lastHubGuard(hub: Named, stranded: readonly Named[]): Refused | null {

@@ -47,6 +47,11 @@ export function completeControl(control: NodeControl): CompleteControl {
     canWiden: control.nextWave !== undefined,
     nextWave: () => null,
     displacedTrial: () => null,
+    membersMarkedOlder: () =>
+      control
+        .rollout()
+        .members.filter(({ is_older, state }) => is_older === true && state !== 'revoked')
+        .map(({ fingerprint, label }) => ({ fingerprint, label })),
     unbegunTrial: () => null,
     mayOvertake: () => false,
     changesOnlyHours: () => false,

@@ -61,7 +61,7 @@ import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';
 import { ownParams } from './own-values.ts';
 import { readHistory } from './read-history.ts';
-import { rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
+import { membersMarkedOlder, rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 import { createTrialControl } from './trial-control.ts';
 
 const notMember = refusalOf('no-grove');
@@ -97,6 +97,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     rollout: (timeZone, failedParams) => rolloutOf(parts, timeZone, failedParams),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
     troubles: () => fleetTroubles(parts),
+    membersMarkedOlder: () => membersMarkedOlder(parts),
     rolloutCounts: () => rolloutCountsOf(parts),
     ...createTrialControl(parts),
     history: async (options) => {

@@ -121,6 +121,11 @@ export function standingsOf(
   return [...inWords(scene, asked, doubtOf(scene) !== null), ...revoked];
 }
 
+export function membersMarkedOlder({ system, clock }: ControlSources) {
+  const members = verdictsOf(system, clock)?.members ?? [];
+  return members.filter(runsOlderProgram).map(({ fp, label }) => ({ fingerprint: fp, label }));
+}
+
 export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
   if (parts.system.supervisor.getSnapshot().context.standing?.role !== 'leader') return null;
   const scene = sceneOf(parts);

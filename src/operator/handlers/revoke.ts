@@ -187,10 +187,7 @@ function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly 
 /** Each field is absent when there is nothing to say. */
 function whatRemains({ control }: MethodCall, fingerprint: string | undefined) {
   const key = control.leadingKeys().find((known) => known.fingerprint === fingerprint);
-  const older = control
-    .rollout()
-    .members.filter((member) => member.is_older === true && member.state !== 'revoked')
-    .map(({ fingerprint: fp, label }) => ({ fingerprint: fp, label }));
+  const older = control.membersMarkedOlder();
   return {
     ...(key === undefined ? {} : { can_still_lead: key.why, is_destroyed: key.is_destroyed }),
     ...(older.length === 0 ? {} : { older_members: older }),

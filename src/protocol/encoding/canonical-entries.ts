@@ -16,15 +16,15 @@ const closeBracket = 0x5d;
 
 /**
  * The elements of an array, or the fields of an object with their names. `range` holds a value, or a field with its name.
- * A value of another type has no entries.
+ * A value of another type has no entries. Only entries that touch `part` are listed, and the bytes behind them are not read.
  */
-export function entriesOf(canonical: Uint8Array, range: Range): readonly Range[] {
+export function entriesOf(canonical: Uint8Array, range: Range, part = range): readonly Range[] {
   const last = range.end - 1;
   if (canonical[last] !== closeBrace && canonical[last] !== closeBracket) return [];
   const entries: Range[] = [];
   let depth = 0;
   let start = range.start;
-  for (let index = start; index < last; index += 1) {
+  for (let index = start; index < last && start <= part.end; index += 1) {
     const byte = canonical[index];
     if (byte === quote) index = endOfString(canonical, index);
     else if (byte === closeBrace || byte === closeBracket) depth -= 1;
@@ -32,11 +32,11 @@ export function entriesOf(canonical: Uint8Array, range: Range): readonly Range[]
       depth += 1;
       if (depth === 1) start = index + 1;
     } else if (byte === comma && depth === 1) {
-      entries.push({ start, end: index });
+      if (index >= part.start) entries.push({ start, end: index });
       start = index + 1;
     }
   }
-  if (start < last) entries.push({ start, end: last });
+  if (start < last && start <= part.end && last >= part.start) entries.push({ start, end: last });
   return entries;
 }
 

@@ -8,7 +8,7 @@ import {
   isSameValue,
   isSealed,
   placeKey,
-  withoutSameEnds,
+  withoutShared,
 } from './places.ts';
 
 type Namer = (fingerprint: string) => { readonly fingerprint: string; readonly label: string };
@@ -20,7 +20,7 @@ export function diffLevels(previous: Payload | null, next: Payload): readonly Hi
     labels ??= new Map([...(previous?.members ?? []), ...next.members].map(({ fp, label }) => [fp, label]));
     return { fingerprint, label: labels.get(fingerprint) ?? '' };
   };
-  const [before, after] = withoutSameEnds(previous?.values ?? [], next.values ?? []);
+  const [before, after] = withoutShared(previous?.values ?? [], next.values ?? []);
   return [
     ...groupChanges(previous?.groups ?? [], next.groups ?? [], named),
     ...valueChanges(before, differenceOf(before, after), named),

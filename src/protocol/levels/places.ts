@@ -172,3 +172,22 @@ export function withoutSameEnds(
   while (head + tail < shorter && isSameAt(-1 - tail)) tail += 1;
   return [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
 }
+
+/** The entries in which two lists in place order differ. A removed member has values all over the list, so its ends say little. */
+export function withoutShared(
+  before: readonly Value[],
+  after: readonly Value[],
+): readonly [readonly Value[], readonly Value[]] {
+  const [gone, come]: [Value[], Value[]] = [[], []];
+  let index = 0;
+  for (const was of before) {
+    let is = after[index];
+    for (; is !== undefined && is !== was && isBefore(is, was); is = after[index]) {
+      come.push(is);
+      index += 1;
+    }
+    if (is === was || (is?.name === was.name && is.on === was.on && isSameValue(was, is))) index += 1;
+    else gone.push(was);
+  }
+  return [gone, come.concat(after.slice(index))];
+}

@@ -56,9 +56,10 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
 /** Walks the entries in the differing part once. An entry that goes where another one comes is paired with it, since it was probably edited. */
 function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Pair) =>
-    entriesOf(bytes[side], pair[side])
-      .filter(({ start, end }) => end >= differing[side].start && start <= differing[side].end)
-      .map((range) => ({ range, key: keyOf(bytes[side], range) }));
+    entriesOf(bytes[side], pair[side], differing[side]).map((range) => ({
+      range,
+      key: keyOf(bytes[side], range),
+    }));
   const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
   /** For each key: its remaining entries in the base, minus its remaining entries in the next payload. */
   const surplus = new Map<string, number>();
