@@ -1,41 +1,52 @@
 /**
- * `test/released/format-24` has the data directory of a leader of 0.4.0, and that program's last answers. Its app `shop` has undone a
- * value, `sign` is held, and `vault` fails unless it gets the grove's secret.
+ * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In both, the app
+ * `vault` fails unless it gets the grove's secret.
+ *
+ * - Format 24, of 0.4.0: `shop` has undone a value, and `sign` is held.
+ * - Format 27, of 0.5.0, with a backup: the capacity is raised, and versions are stored compressed. The apps are signed. `vault` was restarted,
+ *   `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of a trial that has passed.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { createPlace, deadlineMs } from './support.ts';
+import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support.ts';
 
-const released = fileURLToPath(new URL('../released/format-24', import.meta.url));
+const fileOf = (format: number, name: string) =>
+  fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
+
+function placeWith(format: number, directory = '.'): Place {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const target = place.directory(directory);
+  mkdirSync(target, { recursive: true });
+  execFileSync('tar', ['-xzf', fileOf(format, 'data.tar.gz'), '--no-same-owner', '-C', target]);
+  return place;
+}
+
+const answersOf = (format: number): Record<string, object> =>
+  JSON.parse(readFileSync(fileOf(format, 'answers.json'), 'utf8'));
+
+const answerOf = (node: Daemon, command: string) =>
+  expect.poll(() => node.ask(...command.split(' ')), { timeout: deadlineMs, message: command });
+
+function startOutsideWindow(place: Place, name: string): Promise<Daemon> {
+  const TZ = new Date().getUTCHours() < 6 ? 'Etc/GMT-12' : 'UTC';
+  return place.start(name, { env: { TZ, SEEDLING_APP_SIGNERS: place.directory('app-signers') } });
+}
 
 // g[verify store.migrations]
 it('a leader of 0.4.0 keeps its history, keys, secrets and apps, and runs no command for the upgrade', async () => {
-  const place = createPlace();
-  onTestFinished(() => place.clear());
-  mkdirSync(place.directory('office'));
-  execFileSync('tar', [
-    '-xzf',
-    `${released}/data.tar.gz`,
-    '--no-same-owner',
-    '-C',
-    place.directory('office'),
-  ]);
-  const leader = await place.start('office');
-  const answerTo = (command: string) =>
-    expect.poll(() => leader.ask(...command.split(' ')), { timeout: deadlineMs });
-
-  const answers: Record<string, object> = JSON.parse(readFileSync(`${released}/answers.json`, 'utf8'));
-  for (const [command, answer] of Object.entries(answers))
+  const leader = await placeWith(24, 'office').start('office');
+  for (const [command, answer] of Object.entries(answersOf(24)))
     expect(await leader.ask(...command.split(' ')), command).toMatchObject(answer);
 
   await leader.ask('apps', 'run', 'vault');
-  await answerTo('apps show vault').toMatchObject({
+  await answerOf(leader, 'apps show vault').toMatchObject({
     operations: [{ state: 'succeeded' }, { state: 'succeeded' }],
   });
   await leader.ask('set', 'release', '2.0', '--accept', 'holding');
-  await answerTo('apps show shop').toMatchObject({
+  await answerOf(leader, 'apps show shop').toMatchObject({
     state: 'idle',
     params: [{ value: '2.0' }],
     operations: { length: 4 },
@@ -43,5 +54,44 @@ it('a leader of 0.4.0 keeps its history, keys, secrets and apps, and runs no com
   expect(await leader.ask('apps', 'show', 'sign')).toMatchObject({
     state: 'held',
     operations: { length: 1 },
+  });
+});
+
+// g[verify store.migrations]
+it('a leader of 0.5.0 keeps its capacity, signed apps, waiting value and trial, and runs no command for the upgrade', async () => {
+  const leader = await startOutsideWindow(placeWith(27), 'office');
+  for (const [command, answer] of Object.entries(answersOf(27)))
+    await answerOf(leader, command).toMatchObject(answer);
+  expect((await leader.ctl('get', 'list-5', '--seq', '11')).stdout).toContain('a line\n'.repeat(8_999));
+
+  await leader.ask('trial', 'resume');
+  await answerOf(leader, 'trial').toMatchObject({ trial: { state: 'passed' } });
+  await leader.ask('trial', 'promote');
+  await leader.ask('set', 'quiet-hours', 'always');
+  await leader.ask('restart', 'vault', '--on', 'office', '--wait');
+  for (const [app, value, runs] of [
+    ['kiosk', 'Closed', 2],
+    ['shop', '2.0', 2],
+    ['vault', null, 3],
+  ] as const)
+    await answerOf(leader, `apps show ${app}`).toMatchObject({
+      state: 'idle',
+      params: [{ value }],
+      operations: Array(runs).fill({ state: 'succeeded' }),
+    });
+});
+
+it('a backup of 0.5.0 is restored, and its signed app runs with the secret', async () => {
+  const place = placeWith(27);
+  expect(
+    await ctl(['restore', place.directory('office.backup'), '--data-dir', place.directory('restored')]),
+  ).toMatchObject({ exitCode: 0 });
+  const leader = await startOutsideWindow(place, 'restored');
+  const { fingerprint, capacity, trial } = answersOf(27);
+  for (const [command, answer] of Object.entries({ fingerprint, capacity, trial }))
+    expect(await leader.ask(command), command).toMatchObject(answer as object);
+  await answerOf(leader, 'apps show vault').toMatchObject({
+    state: 'idle',
+    operations: Array(3).fill({ state: 'succeeded' }),
   });
 });

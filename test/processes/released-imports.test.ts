@@ -54,10 +54,11 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
-  // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. 0.4.0 adds exports only to `grove-node` itself.
+  // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. Later releases add exports only to `grove-node` itself.
   it.each([
     ['0.3.0', '57524ec9'],
     ['0.4.0', 'aa2637cd'],
+    ['0.5.0', '5100b3b7'],
   ])('export what %s promises', (_version, commit) => {
     const { modules, types = {} } = recorded(commit);
     expect([

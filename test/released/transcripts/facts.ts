@@ -9,8 +9,8 @@ import type { CtlRun } from '../../processes/support.ts';
 /** `doctor` judges the machine that the test runs on. */
 const dependsOnMachine = (step: string) => step.endsWith(': doctor');
 
-/** A peer has this field only after this node has dialled it, which no step waits for. */
-const dependsOnMoment = /\.reached_at\b/;
+/** A peer has `reached_at` only after this node has dialled it, and a sentence has a `heading` only until the last member has reported. */
+const dependsOnMoment = /\.(?:reached_at|heading)\b/;
 
 export function textFacts(step: string, { exitCode, stdout }: CtlRun, directory: string): readonly string[] {
   if (dependsOnMachine(step)) return [];

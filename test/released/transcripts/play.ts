@@ -49,12 +49,16 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
     const daemons = new Map(
       await Promise.all(nodes.map(async (name) => [name as string, await start(name)] as const)),
     );
-    const known = new Map<string, string>();
+    const known = new Map([['closed day', new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3)]]);
     for (const [name, { fingerprint, listening }] of daemons)
       known.set(name, fingerprint).set(`${name} address`, listening[0]);
 
     const transcript: Transcript[number][] = [];
     for (const step of steps) {
+      if (step === 'wait for the apps of clinic-7') {
+        await untilAppsAreReported(daemons);
+        continue;
+      }
       if (step.startsWith('wait')) {
         await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
         if (step === 'wait') await untilAppsAreReported(daemons);

@@ -3,7 +3,8 @@
  * where the last one ended. So a release is recorded with its own chapter and all earlier ones, and one replay serves all transcripts.
  *
  * A step is `NODE: WORDS`. `~/` is the session's directory, `{NODE}` a fingerprint and `{NODE address}` an address. `{invite}` and `{token}`
- * are the last ones printed. `wait` lets the nodes and their apps come to rest. A released chapter never changes.
+ * are the last ones printed, and `{closed day}` is the weekday in three days.
+ * `wait` lets the nodes and their apps come to rest. A released chapter never changes.
  */
 import type { Release } from '../program.ts';
 
@@ -42,6 +43,14 @@ render: [{target: ~/port.txt, template: "{{port}}"}]`,
 groups: {north: {members: [clinic-7], set: {port: 8080}}}`,
   'mistaken.yaml': 'set: {app-port: {kind: app, file: port.yaml}, port: eighty}',
   'records.yaml': 'set: {users: [{name: ana, shell: bash}, {name: ben, shell: zsh}]}',
+  'kiosk.yaml': `app: kiosk
+tell_leader: true
+window: quiet-hours
+params: [{name: title, default_value: none}]
+follow: {title: kiosk-title}
+on_change: [/bin/true]
+diagnose: [/bin/echo, running]
+confirm: {command: [/bin/true], within: 60s}`,
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
@@ -286,6 +295,35 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: undo --wait
       office: unset app-motd --on north --wait --all
       clinic-7: apps list
+    `),
+  ],
+  [
+    '5100b3b7',
+    steps(`
+      office: capacity
+      office: capacity --max 4MiB
+      office: capacity
+      office: capacity --max 1KiB
+      office: set quiet-hours always
+      office: set kiosk_title Welcome --wait --all
+      clinic-7: apps apply ~/kiosk.yaml
+      wait for the apps of clinic-7
+      office: set kiosk-title Open --wait
+      office: get KIOSK_TITLE
+      office: diagnose kiosk --on clinic-7
+      office: diagnose shop --on clinic-7
+      office: restart kiosk --on north --wait
+      office: restart till --on clinic-7
+      office: set quiet-hours "{closed day} 03:00-04:00" --on north --wait
+      office: set kiosk-title Closed --wait
+      office: rollout
+      office: apps fleet kiosk
+      office: status
+      clinic-7: apps show kiosk
+      office: retry kiosk --on clinic-7 --wait
+      office: set kiosk-title Tried --try-on clinic-7 --bake 1s --promote --wait
+      office: trial
+      office: trial abort
     `),
   ],
 ];
