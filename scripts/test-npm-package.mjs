@@ -234,7 +234,9 @@ function newUser(tools = {}) {
   const home = mkdtempSync(join(place, 'home-'));
   giveToUser(home);
   const passedOn = Object.entries(process.env).filter(([name]) =>
-    /^(?:https?_proxy|no_proxy|npm_config_nodedir|CC|CXX|CFLAGS|CXXFLAGS|CCACHE_\w+)$/i.test(name),
+    /^(?:https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS|npm_config_nodedir|CC|CXX|CFLAGS|CXXFLAGS|CCACHE_\w+)$/i.test(
+      name,
+    ),
   );
   const path = [
     `${home}/node_modules/.bin`,
