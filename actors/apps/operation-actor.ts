@@ -264,7 +264,7 @@ function beginOperation(
   const { store, clock, actions } = needs.ports;
   const startedMs = clock.monotonicMs();
   const row = storedApp(needs.ports, app);
-  const window = windowWord(needs, row);
+  const window = windowNews(needs, row);
   const note = (write: () => void) =>
     whenStoreFails<string | null>(
       () => {
@@ -296,7 +296,8 @@ function beginOperation(
     // A check that passed says nothing about the step that failed after it.
     const exitCode = outcome.exitCode === 0 ? null : outcome.exitCode;
     const cause = failure && { step: failure.step, message, exitCode };
-    const isPutOff = window === 'closed' && !isCancelled && putsOff(row, cause);
+    const hasClosed = window.window === 'closed' || clock.now() / 1_000 >= (window.windowEnd ?? Infinity);
+    const isPutOff = hasClosed && !isCancelled && putsOff(row, cause);
     ended(
       {
         ...outcome,
@@ -353,11 +354,14 @@ function beginOperation(
   };
 }
 
+type WindowNews = Pick<HookNews, 'window' | 'windowEnd'>;
+
 // g[impl window.told]
-function windowWord({ windows, pace }: RunNeeds, { definition }: AppRow): HookNews['window'] {
+function windowNews({ windows, pace }: RunNeeds, { definition }: AppRow): WindowNews {
   const state = windows?.of(definition)?.state;
-  if (state === undefined) return undefined;
-  return state.is === 'open' ? 'open' : pace.of(definition.name).skipsWindow ? 'skipped' : 'closed';
+  if (state === undefined) return {};
+  if (state.is === 'open') return { window: 'open', windowEnd: Math.floor(state.untilMs / 1_000) };
+  return { window: pace.of(definition.name).skipsWindow ? 'skipped' : 'closed' };
 }
 
 /** Whether the command is the last step of the operation. */
@@ -387,7 +391,7 @@ function askPort(
   { ports, pace }: RunNeeds,
   row: AppRow,
   id: number,
-  window: HookNews['window'],
+  window: WindowNews,
   handler: ChangeHandler,
 ): RunningTask | string {
   const { definition, phase } = row;
@@ -423,7 +427,7 @@ function askPort(
   const news = {
     ...newsOf(held, newest),
     ...task,
-    window,
+    ...window,
     skipsSteps,
     ...(isCommandDone && { isCommandDone }),
   };

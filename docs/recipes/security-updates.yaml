@@ -55,6 +55,7 @@ on_change:
         name && $NF == "Packages" && index(archives, $2 " " $3) {printf " %s", name; name = ""}')
       # A package has asked for the reboot, or a program still runs a library that was replaced.
       if test -e /run/reboot-required || grep -qsE ' /(usr/)?lib/.*\.so[.0-9]* \(deleted\)$' /proc/[0-9]*/maps; then
+        test -z "$WINDOW_END" || test "$(date +%s)" -lt "$WINDOW_END" || { echo 'the reboot waits for the next window'; exit 75; }
         test -n "$left_out" || touch /run/grove-awaits-reboot
         systemd-run --on-active=15 --timer-property=AccuracySec=1 systemctl reboot
       fi

@@ -12,6 +12,8 @@ const variables = [
   'CHANGED_PARAMS',
   'GROVE_SEQ',
   'GROVE_RUN',
+  'WINDOW',
+  'WINDOW_END',
   'OLD_VALUE',
   'NEW_VALUE',
 ];

@@ -64,6 +64,7 @@ export function nodeRequestSchema() {
     isCommandDone: z.boolean().optional(),
     reason: z.enum(reasons),
     window: z.enum(windowWords).optional(),
+    windowEnd: z.int().optional(),
     skipsSteps: z.boolean().optional(),
     groveSeq: z.int().nonnegative().nullable(),
     changes: z
@@ -136,8 +137,17 @@ export function requestOf(call: Call): AppRequest {
     ...(keepsObjects && { keepsObjects }),
   };
   const earlier = call.request.isEarlierDefinition === true ? { digest: digestOf(definition) } : {};
-  const newsOf = ({ reason, groveSeq, changes, isCommandDone, skipsSteps, window }: ChangeNews) => ({
+  const newsOf = ({
+    reason,
+    groveSeq,
+    changes,
+    isCommandDone,
+    skipsSteps,
     window,
+    windowEnd,
+  }: ChangeNews) => ({
+    window,
+    windowEnd,
     isCommandDone,
     skipsSteps,
     reason,
@@ -225,9 +235,19 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     const old_value = old !== null && appValueProblem(param, old) === null ? old : null;
     return [{ name: param.name, old_value, new_value: values[param.name] ?? null }];
   });
-  const { reason, groveSeq, isCommandDone, window } = request;
+  const { reason, groveSeq, isCommandDone, window, windowEnd } = request;
   const skipsSteps = request.skipsSteps && request.signed !== undefined;
-  const news = { ...task, reason, groveSeq, changes, isCommandDone, skipsSteps, window, stamp: null };
+  const news = {
+    ...task,
+    reason,
+    groveSeq,
+    changes,
+    isCommandDone,
+    skipsSteps,
+    window,
+    windowEnd,
+    stamp: null,
+  };
   if (request.method === 'undo')
     return {
       method: 'undo',

@@ -37,7 +37,7 @@ export interface AppTask {
 }
 
 /** What the commands of a change receive besides the values. */
-export interface ChangeNews extends Pick<HookNews, 'window'> {
+export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
   /** The command has succeeded with these values before the node stopped. It runs again only if a file differs. */
   readonly isCommandDone?: boolean | undefined;
   readonly reason: HookReason;

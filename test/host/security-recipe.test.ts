@@ -81,6 +81,12 @@ describe.runIf(process.platform === 'linux')('a round of security updates', () =
     expect(round('1', { WINDOW: 'open' })).toMatchObject(done);
   });
 
+  it('leaves the reboot to the next window when the round has outlasted its own', () => {
+    const { round } = machine(10);
+    expect(round('1', { WINDOW: 'open', WINDOW_END: '1' })).toMatchObject({ status: 75, did: ['upgrade'] });
+    expect(round('1', { WINDOW: 'open', WINDOW_END: '99999999999' })).toMatchObject(done);
+  });
+
   it('does not run again in a rollback, which comes outside the window', () => {
     const { round } = machine(10);
     expect([round('1'), round('2')]).toMatchObject([done, done]);

@@ -649,10 +649,19 @@ function* place(
 /** If the commands last received unconfirmed values, the changes are calculated against those values. */
 function newsOf(
   run: TaskRun,
-  { operation, reason, groveSeq, values, changes, window }: Omit<HookNews, 'app'>,
+  { operation, reason, groveSeq, values, changes, window, windowEnd }: Omit<HookNews, 'app'>,
   open: JournalEntry | null,
 ): HookNews {
-  const news = run.noteSecrets({ app: run.app, operation, reason, groveSeq, values, changes, window });
+  const news = run.noteSecrets({
+    app: run.app,
+    operation,
+    reason,
+    groveSeq,
+    values,
+    changes,
+    window,
+    windowEnd,
+  });
   const tried = open?.tried ?? null;
   if (tried === null || operation === 'install') return news;
   const since = Object.entries(values).flatMap(([name, new_value]) => {

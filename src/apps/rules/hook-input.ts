@@ -24,6 +24,8 @@ export interface HookNews {
   readonly reason: HookReason;
   /** The app's maintenance window when the run began. Absent without one. */
   readonly window?: (typeof windowWords)[number] | undefined;
+  /** When an open window closes, in seconds since 1970. */
+  readonly windowEnd?: number | undefined;
   /** Of the payload that caused it; null when an operator did. */
   readonly groveSeq: number | null;
   /** All values as they are now, defaults filled in. */
@@ -65,7 +67,7 @@ export function hookEnvironment(news: HookNews): { readonly [name: string]: stri
   variables.push(['APP', news.app], ['OPERATION', news.operation], ['REASON', news.reason]);
   variables.push(['CHANGED_PARAMS', news.changes.map(({ name }) => name).join(' ')]);
   variables.push(['GROVE_SEQ', news.groveSeq === null ? null : String(news.groveSeq)]);
-  variables.push(['WINDOW', news.window ?? null]);
+  variables.push(['WINDOW', news.window ?? null], ['WINDOW_END', news.windowEnd?.toString() ?? null]);
   variables.push(...oldVariables(news));
   const [change, ...others] = news.changes;
   if (change !== undefined && others.length === 0)
@@ -92,6 +94,7 @@ export function hookInput(news: HookNews): string {
     reason,
     grove_seq: groveSeq,
     window: news.window,
+    window_end: news.windowEnd,
     changed: changes.map(({ name, old_value, new_value }) => ({ name, old_value, new_value })),
     params: values,
   })}\n`;

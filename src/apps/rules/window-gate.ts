@@ -64,7 +64,7 @@ export function isHurried({ isRetryDue }: AppFacts, { ask }: Trigger): boolean {
  * line, and a new machine must not go without its service until the night for that.
  */
 export function putsOff({ definition, hasGoodValues }: AppFacts, failure: AppFailure | null): boolean {
-  const readsWindow = definition.on_change?.command.some((word) => /\bWINDOW\b/.test(word)) === true;
+  const readsWindow = definition.on_change?.command.some((word) => /\bWINDOW(_END)?\b/.test(word)) === true;
   return isTemporary(failure) && (hasGoodValues || readsWindow);
 }
 

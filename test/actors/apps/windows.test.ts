@@ -348,6 +348,16 @@ describe('a command that reads its window', () => {
     expect([told(), seen()?.state]).toEqual([['closed', 'skipped'], 'up-to-date']);
   });
 
+  it('knows when the window ends, and puts off the rest of a change that outlasts it', async () => {
+    await install();
+    manners['on_change 2'] = { ms: 30_000, exitCode: 75 };
+    waitUntil('12:39:50');
+    await set('release', '2');
+    expect(site.hooks.runs.at(-1)?.environment.WINDOW_END).toBe(`${Date.parse('2026-05-07T12:40Z') / 1_000}`);
+    waitUntil('12:42');
+    expect([seen()?.state, problemsOf(site)]).toEqual(['applying', []]);
+  });
+
   it('puts off a first change', async () => {
     manners['on_change 1'] = { exitCode: 75 };
     await create(site, { ...shop, on_change: command('test $WINDOW') });
@@ -379,7 +389,7 @@ it('an undone app tries a value once more, in its own window, when another app h
 });
 
 // g[verify window.restored]
-describe('a restore', () => {
+describe('a restore without a record', () => {
   async function restore(image: Uint8Array): Promise<void> {
     await site.stop();
     const directory = grove.directory();
