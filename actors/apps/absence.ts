@@ -65,7 +65,7 @@ export class Absence {
   mayHaveRun(seq: number, opensMs: () => number): boolean {
     const { store, clock } = this.#ports;
     const { restore } = store.notes();
-    if (restore == null) return false;
+    if (restore == null || restore.hasRecord) return false;
     const isDatedEarlier = () => {
       if (restore.greeting === undefined || Math.abs(clock.now() - restore.greeting.atMs) > catchUpMs)
         return false;

@@ -44,11 +44,12 @@ export function windowOf(
   const isPrepared = last?.reason === 'prepare' && last.state === 'succeeded';
   if (isHurried(row, trigger)) return { param, state, gate: null, isSkipped: trigger.isRestart !== true };
   if (row.hold === null && catchesUp(parts, row, trigger)) return { param, state, gate: null };
-  const { healing, windowWaits = [] } = parts.ports.store.notes();
-  // The first values from the grove skip the window, even if the app ran with its defaults before the join. A healed node also
+  const { healing, restore, windowWaits = [] } = parts.ports.store.notes();
+  // The first values from the grove skip the window, even if the app ran with its defaults before the join. A revived app also
   // lacks a history, but its values are not the first, so it waits, also after the notice of its healing is dismissed.
   if (
     healing == null &&
+    restore?.hasRecord !== true &&
     !windowWaits.some((wait) => wait.app === app) &&
     !trigger.bringsDefinition &&
     apps.listing.rows([app], 1)[0]?.runsSeq === null &&
@@ -63,7 +64,7 @@ export function windowOf(
 }
 
 // g[impl window.restored]
-/** A restore has put the service back to its backup, so what the service may have run since must not wait for a window again. */
+/** A restore without a record has put the service back to its backup, so what the service may have run since must not wait for a window again. */
 function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trigger: Trigger): boolean {
   const app = row.definition.name;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;

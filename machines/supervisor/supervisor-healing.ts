@@ -114,7 +114,7 @@ const factsChanged: SupervisorEffect = { do: 'reports', event: { type: 'facts.ch
 
 /** A leader that was restored may never have the confirmed version. Its operator then ends the wait with a retry in a newer payload. */
 function hasCaughtUp(
-  { groveId, confirmed }: RejoinRoute,
+  { groveId, confirmed, backupSeq = Infinity }: RejoinRoute,
   standing: Standing,
   { effects }: SupervisorStep,
 ): boolean {
@@ -122,5 +122,7 @@ function hasCaughtUp(
   const isRetried = effects.some(
     (effect) => effect.do === 'emit' && effect.event.type === 'grove.retry-asked',
   );
-  return isRetried && (parseTimestamp(standing.createdAt) ?? 0) >= (parseTimestamp(confirmed.createdAt) ?? 0);
+  // An operator has restored this node too, so the grove may go on from the backup without a retry.
+  const isGivenUp = isRetried || standing.version.seq > backupSeq;
+  return isGivenUp && (parseTimestamp(standing.createdAt) ?? 0) >= (parseTimestamp(confirmed.createdAt) ?? 0);
 }

@@ -13,6 +13,7 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { secretKeyFileName } from '../apps/index.ts';
 import {
   createFileDurably,
   inDataDirectory,
@@ -30,7 +31,18 @@ import {
   withSafePath,
 } from '../files/index.ts';
 import type { Membership } from '../ports/store.ts';
-import { lockDirectory, openStore, StoreError, withDatabaseCopy } from '../store/index.ts';
+import {
+  keepWhatRan,
+  lockDirectory,
+  type NodeStore,
+  type OpenStoreOptions,
+  openStore,
+  readRecord,
+  recordFiles,
+  type StoredRecord,
+  StoreError,
+  withDatabaseCopy,
+} from '../store/index.ts';
 import { keyFileName } from '../transport/index.ts';
 import { type ArchivedFile, type StreamedFile, streamed } from './archive.ts';
 import { BackupError } from './backup-error.ts';
@@ -41,6 +53,7 @@ import { type Revival, reviveStore } from './revival.ts';
 import { isSetting, placeSettings } from './settings-files.ts';
 
 const stageName = 'restore.new';
+const seedBytes = 32;
 
 export interface RestoreOptions {
   readonly file: string;
@@ -80,26 +93,24 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const outside = unpacked.filter(({ name }) => isSetting(name));
     const small = unpacked.filter(({ name }) => name !== descriptionName && !isSetting(name)).map(asNodeFile);
     const revived = reviveDatabase(scratch, small, options.now ?? new Date(node.made_at));
-    return withFileContent(join(scratch, databaseFileName), async (content) => {
-      const files = [{ name: databaseFileName, mode: 0o600, content }, ...small.map(streamed)];
-      const placed = await putInPlace({ node, files, outside }, options);
-      return { node, files: files.map(({ name }) => name), ...revived, ...placed };
-    });
+    return { node, ...revived, ...(await putInPlace({ node, scratch, small, outside }, options)) };
   });
 }
 
 interface PreparedNode {
   readonly node: NodeDescription;
-  /** For the data directory. */
-  readonly files: readonly StreamedFile[];
+  /** The directory that has the database. */
+  readonly scratch: string;
+  /** The other files for the data directory. */
+  readonly small: readonly ArchivedFile[];
   /** The service's config files. */
   readonly outside: readonly ArchivedFile[];
 }
 
 async function putInPlace(
-  { node, files, outside }: PreparedNode,
+  { node, scratch, small, outside }: PreparedNode,
   options: RestoreOptions,
-): Promise<Pick<Restored, 'replaced' | 'settings'>> {
+): Promise<Pick<Restored, 'files' | 'replaced' | 'settings'>> {
   const { directory, settingsRoot, service } = options;
   const replace = options.replace || (service !== undefined && (await isUnused(directory)));
   if (!replace) refuseNode(directory, service !== undefined);
@@ -107,20 +118,45 @@ async function putInPlace(
   const home = rethrown(() => homeIn(directory, node));
   rethrown(() => makeHome(home));
   // Only these are opened. Other files, and links, are moved or deleted.
-  const opened = ['lock.db', stageName].filter((name) => !isLink(join(directory, name)));
+  const opened = ['lock.db', stageName, ...recordFiles].filter((name) => !isLink(join(directory, name)));
   const asOwner = <Result>(work: () => Result) => rethrown(() => inDataDirectory(directory, opened, work));
   const lock = asOwner(() => lockDirectory(directory));
   try {
     // Checked again under the lock: a node may have started and stopped since the first check.
     if (!replace) refuseNode(directory, service !== undefined);
-    const replaced = asOwner(() => place(files, home));
+    // Only the record of a stopped node is final.
+    const record = recordFiles.every((name) => opened.includes(name))
+      ? asOwner(() => readRecord(directory))
+      : null;
+    const others = record !== null && isOfNode(record, small) ? takeRecord(record, scratch, small) : small;
+    const replaced = await withFileContent(join(scratch, databaseFileName), (content) =>
+      asOwner(() => place([{ name: databaseFileName, mode: 0o600, content }, ...others.map(streamed)], home)),
+    );
     const unwritten = outside.length === 0 ? [] : null;
     const settings =
       settingsRoot === undefined ? unwritten : rethrown(() => placeSettings(outside, settingsRoot));
-    return { replaced, settings };
+    return { files: [databaseFileName, ...others.map(({ name }) => name)], replaced, settings };
   } finally {
     lock.release();
   }
+}
+
+/** A key file has one of two PKCS#8 forms. Both contain the seed, with which the recorded form ends. */
+function isOfNode({ machine }: StoredRecord, small: readonly ArchivedFile[]): boolean {
+  const seed = Buffer.from(machine.key, 'base64').subarray(-seedBytes);
+  return small.some(({ name, bytes }) => name === keyFileName && Buffer.from(bytes).includes(seed));
+}
+
+/** Gives the database what the apps ran. Returns the small files, with the key of recorded secrets if the backup is older than that key. */
+function takeRecord(
+  { node, machine: { appsKey } }: StoredRecord,
+  scratch: string,
+  small: readonly ArchivedFile[],
+): readonly ArchivedFile[] {
+  const ahead = editDatabase({ directory: scratch }, (store) => keepWhatRan(store, node));
+  return ahead.length === 0 || appsKey === undefined || small.some(({ name }) => name === secretKeyFileName)
+    ? small
+    : [{ name: secretKeyFileName, mode: 0o600, bytes: Buffer.from(appsKey, 'base64') }, ...small];
 }
 
 /** Only known names are written, with no more rights than they need. */
@@ -140,13 +176,20 @@ function reviveDatabase(
   if (!existsSync(join(scratch, databaseFileName)) || !small.some(({ name }) => name === keyFileName)) {
     throw new BackupError('damaged_backup', 'this backup lacks the key or the database of its node');
   }
+  return editDatabase({ directory: scratch, checksPages: true }, (store) => ({
+    membership: store.membership(),
+    ...reviveStore(store, small, now),
+  }));
+}
+
+function editDatabase<Result>(options: OpenStoreOptions, edit: (store: NodeStore) => Result): Result {
   try {
-    const store = openStore({ directory: scratch, checksPages: true });
+    const store = openStore(options);
     try {
-      const revived = { membership: store.membership(), ...reviveStore(store, small, now) };
+      const result = edit(store);
       // Only the database file is restored, and closing would not report a log that could not be copied into it.
       store.space.checkpoint();
-      return revived;
+      return result;
     } finally {
       store.close();
     }

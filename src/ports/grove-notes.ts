@@ -31,8 +31,14 @@ export interface GroveNotes extends HealingNotes {
   readonly retriesTaken?: readonly string[];
   /** When the node was restored from a backup, RFC 3339 UTC. Cleared by the first retry or restart request after that. */
   readonly restoredAt?: string | null;
-  /** The last restore, with the version of its backup. The apps catch up with the versions from before it, whatever their windows say. */
-  readonly restore?: { readonly at: string; readonly seq: number; readonly greeting?: FirstGreeting } | null;
+  /** The last restore, with the version of its backup. */
+  readonly restore?: {
+    readonly at: string;
+    readonly seq: number;
+    readonly greeting?: FirstGreeting;
+    /** The replaced node's record has told what the apps ran. Otherwise they catch up with earlier versions, whatever their windows say. */
+    readonly hasRecord?: true;
+  } | null;
   /** The undone changes with a value that another app has put in force since. */
   readonly secondTries?: readonly {
     readonly app: string;

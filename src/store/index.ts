@@ -24,5 +24,5 @@ export type { StoreLog } from './log.ts';
 export type { FlushFile } from './log-flush.ts';
 export { type NodeStore, type OpenStoreOptions, openStore } from './open-store.ts';
 export type { OperatorKey, OperatorKeyStore } from './operator-keys.ts';
-export { markAppsRestored } from './restored-apps.ts';
+export { keepWhatRan, markAppsRestored } from './restored-apps.ts';
 export { StoreError } from './store-error.ts';

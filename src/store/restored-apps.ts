@@ -1,14 +1,77 @@
-/** Prepares the apps in the database of a backup. The machine may be another one, on which no command of an app has run yet. */
+/**
+ * Prepares the apps in the database of a backup.
+ *
+ * A backup does not know what the services have run since, but the record of the replaced node does. So an app that has taken anything
+ * newer from the grove is revived from that record, as in a healing: it keeps what it ran, and what waited goes on waiting.
+ * Without a record the machine may be another one, on which no command has run yet. The backup's values then bring the services up.
+ */
 import { afterRestore } from '../apps/rules/index.ts';
-import type { CompleteStore } from '../ports/index.ts';
+import type { RecordedApp, RejoinRoute } from '../ports/store-care.ts';
+import { isLater } from '../protocol/index.ts';
+import type { NodeRecord } from './healing/node-record.ts';
+import { recordedApps } from './healing/recorded-apps.ts';
+import { awaitVersion, restoreApps } from './healing/restore-state.ts';
+import type { NodeStore } from './open-store.ts';
 
 // i[impl restore.apps]
 /** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
-export function markAppsRestored(store: CompleteStore, at: string): readonly string[] {
+export function markAppsRestored(store: NodeStore, at: string): readonly string[] {
   store.keepNotes({ restoredAt: at, restore: { at, seq: store.inForce()?.payload.seq ?? 0 } });
   const rows = store.apps.apps();
   for (const row of rows) store.apps.changeSafety(row.definition.name, afterRestore(row));
   const apps = rows.flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
   for (const app of apps) store.apps.owe(app, 'run');
   return apps;
+}
+
+// g[impl window.restored-in-place]
+/** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
+export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly string[] {
+  const { restore, lostApps } = store.notes();
+  if (restore == null || !('way' in record) || !canCatchUp(store, record)) return [];
+  store.keepNotes({ restore: { ...restore, hasRecord: true } });
+  const { definitions, apps } = recordedApps(store.apps);
+  const saved = new Map([...apps, ...(lostApps ?? [])].map((app) => [app.name, app]));
+  const ahead = record.apps.flatMap((ran) => aheadOf(saved.get(ran.name), ran) ?? []);
+  if (ahead.length === 0) return [];
+  for (const app of ahead) saved.set(app.name, app);
+  const local = definitions.filter(({ name }) => saved.get(name)?.isSigned === false);
+  restoreApps(store, { definitions: local, apps: [...saved.values()] }, true, restore.at);
+  // Below the recorded version, the backup's values would look like a change.
+  awaitVersion(store, { ...record.way, backupSeq: restore.seq }, 1);
+  return ahead.map(({ name }) => name);
+}
+
+/** A node that is alone or revoked has nobody to get its version from, and a record that is older than the backup knows nothing more. */
+function canCatchUp(
+  store: NodeStore,
+  { is, way }: { readonly is: string; readonly way: RejoinRoute },
+): boolean {
+  const held = store.inForce();
+  return (
+    held?.payload.grove_id === way.groveId &&
+    store.recording.leads() === (is === 'leader') &&
+    held.payload.members.length > 1 &&
+    !way.isRevoked &&
+    !isLater({ ...held.current, hash: '' }, { ...way.confirmed, hash: '' })
+  );
+}
+
+/** Null if the grove has given the app nothing since the backup. Local definitions and values that were set on site are the backup's. */
+function aheadOf(saved: RecordedApp | undefined, ran: RecordedApp): RecordedApp | null {
+  if (!ran.hasWorked) return null;
+  if (saved === undefined) return ran.isSigned ? ran : null;
+  const followed = ({ values }: RecordedApp) => values.filter(({ name }) => isFollowed(name));
+  const isFollowed = (name: string) =>
+    Object.hasOwn(ran.follows, name) && (ran.isSigned || ran.follows[name] === saved.follows[name]);
+  const given = (app: RecordedApp) => JSON.stringify([ran.isSigned && app.digest, followed(app)]);
+  if (given(ran) === given(saved)) return null;
+  const own = saved.values.filter(({ name }) => !isFollowed(name));
+  const values = new Map(
+    [...(ran.isSigned ? ran.values : followed(ran)), ...own].map((one) => [one.name, one]),
+  );
+  const state = ran.isSigned
+    ? ran
+    : { ...ran, digest: saved.digest, follows: saved.follows, isPrepared: false };
+  return { ...state, values: [...values.values()] };
 }

@@ -94,25 +94,34 @@ it('a restored member runs its app for the restore, and not again for a restart 
   expect([taken, read('runs')]).toEqual([[seq], '2\n2\n2\n']);
 });
 
-// g[verify window.healed]
-it('a healed member restarts the definition that it ran, while the assigned one goes on waiting', async () => {
-  const { leader, site, dataDir, machine, key, start, read } = await leaderAndSite();
-  const assign = (template: string) => {
-    const file = join(temporaryDirectory(), 'gate.signed');
-    const render = [{ target: join(machine, 'gate.conf'), template }];
-    const gate = { app: 'gate', user: userInfo().username, window: 'hours', confirm: true, render };
-    writeFileSync(file, key.sign(`${JSON.stringify(gate)}\n`));
-    return leader.attempt('set', 'app-gate', '--kind', 'app', '--file', file, '--on', 'site', '--wait');
-  };
-  await leader.run('set', 'hours', 'never');
-  expect([(await assign('one')).exitCode, (await assign('two')).exitCode]).toEqual([0, 6]);
-  await site.close();
-  destroyDatabase(dataDir);
-  writeFileSync(join(machine, 'gate.conf'), 'edited');
-  await start();
-  await soon(() => expect(read('gate.conf')).toBe('one'));
-  await leader.run('restart', 'gate', '--on', 'site', '--wait');
-  expect(read('gate.conf')).toBe('one');
-  await leader.run('set', 'hours', 'always');
-  await soon(() => expect(read('gate.conf')).toBe('two'));
-});
+// g[verify window.healed] g[verify window.restored-in-place]
+it.each(['healed', 'restored'])(
+  'a %s member restarts the definition that it ran, while the assigned one goes on waiting',
+  async (how) => {
+    const { leader, site, dataDir, machine, key, start, read } = await leaderAndSite();
+    const assign = (template: string) => {
+      const file = join(temporaryDirectory(), 'gate.signed');
+      const render = [{ target: join(machine, 'gate.conf'), template }];
+      const gate = { app: 'gate', user: userInfo().username, window: 'hours', confirm: true, render };
+      writeFileSync(file, key.sign(`${JSON.stringify(gate)}\n`));
+      return leader.attempt('set', 'app-gate', '--kind', 'app', '--file', file, '--on', 'site', '--wait');
+    };
+    const backup = join(temporaryDirectory(), 'backup');
+    await leader.run('set', 'hours', 'always');
+    await assign('zero');
+    await site.run('backup', backup);
+    await assign('one');
+    await leader.run('set', 'hours', 'never');
+    expect((await assign('two')).exitCode).toBe(6);
+    await site.close();
+    if (how === 'healed') destroyDatabase(dataDir);
+    else await site.run('restore', backup, '--replace');
+    writeFileSync(join(machine, 'gate.conf'), 'edited');
+    await start();
+    await soon(() => expect(read('gate.conf')).toBe('one'));
+    await leader.run('restart', 'gate', '--on', 'site', '--wait');
+    expect(read('gate.conf')).toBe('one');
+    await leader.run('set', 'hours', 'always');
+    await soon(() => expect(read('gate.conf')).toBe('two'));
+  },
+);

@@ -16,4 +16,6 @@ export interface RejoinRoute {
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   /** Members whose dials are answered: a hub may be unable to dial anybody. */
   readonly callers: readonly string[];
+  /** After a restore: the version of the backup. */
+  readonly backupSeq?: number;
 }

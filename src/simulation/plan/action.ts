@@ -136,6 +136,8 @@ export type Instruction =
       readonly node: number;
       readonly recovers?: boolean;
       readonly runsApps?: boolean;
+      /** With `runsApps`: the disk still has the node's record. */
+      readonly keepsRecord?: boolean;
     }
   /** The machine goes off, and its database is damaged. Nothing happens to the leader, which does not heal. */
   | { readonly do: 'damage-store'; readonly node: number; readonly how: StoreDamage }

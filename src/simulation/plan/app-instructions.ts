@@ -2,7 +2,7 @@
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import type { HookRun } from '../../ports/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
-import { markAppsRestored } from '../../store/index.ts';
+import { keepWhatRan, markAppsRestored, type NodeRecord } from '../../store/index.ts';
 import { windowBookOf } from '../checks/changes-in-window.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import { payloadPoints } from '../world/simulated-disk.ts';
@@ -35,9 +35,10 @@ function restartApp(node: SimulatedNode, app: string, { leader }: World): void {
   leader.change({ kind: 'retry', scope: { app, on: node.signer.fingerprint, restart: true } });
 }
 
-export function restoreApps(node: SimulatedNode, { time }: World): void {
-  windowBookOf(node).restoredAt = time.now;
+export function restoreApps(node: SimulatedNode, { time }: World, record: NodeRecord | null): void {
   markAppsRestored(node.store, formatTimestamp(worldBeganAt + time.now));
+  if (record !== null) keepWhatRan(node.store, record);
+  if (node.store.notes().restore?.hasRecord !== true) windowBookOf(node).restoredAt = time.now;
 }
 
 /** Both hold the app's `greeting`. */

@@ -5,6 +5,7 @@
 
 import { nextRecovery, signRecovery } from '../../protocol/index.ts';
 import type { SuccessionChange } from '../../protocol/types.ts';
+import { recordOf } from '../../store/index.ts';
 import { expectReports } from '../checks/reports-come-in-time.ts';
 import { oneWay, partition } from '../world/conditions.ts';
 import type { CrashPoint } from '../world/simulated-disk.ts';
@@ -164,14 +165,16 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
     case 'backup':
       backups.set(number, node.store.image());
       return;
-    case 'restore':
+    case 'restore': {
       // A restored leader may sign numbers again that it used before, which makes a fork.
       if (node === world.leader && action.recovers !== true) world.expectsForks = true;
+      const record = action.keepsRecord ? recordOf(node.store) : null;
       node.restore(backups.get(number));
       if (!backups.has(number) || node.process !== null) return;
       endRestoredTokens(world, node);
-      if (action.runsApps) restoreApps(node, world);
+      if (action.runsApps) restoreApps(node, world, record);
       return;
+    }
     case 'damage-store':
       node.damageStore(action.how, backups.get(number));
       return;

@@ -116,6 +116,7 @@ const actionSchema = z.discriminatedUnion('do', [
     do: z.literal('restore'),
     node,
     recovers: z.boolean().optional(),
+    keepsRecord: z.boolean().optional(),
     runsApps: z.boolean().optional(),
   }),
   action({ do: z.literal('lie'), node, how: z.enum(lies) }),

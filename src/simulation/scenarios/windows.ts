@@ -82,7 +82,11 @@ function faultOf(kind: (typeof faults)[number], random: SeededRandom, node: numb
     case 'missed-restart':
       return [...cut, ...restart, ...startAfter(minute)];
     case 'restore':
-      return [...cut, ...at(time, { do: 'restore', node, runsApps: true }), ...startAfter(3 * second)];
+      return [
+        ...cut,
+        ...at(time, { do: 'restore', node, runsApps: true, keepsRecord: node % 2 === 0 }),
+        ...startAfter(3 * second),
+      ];
     case 'healing': {
       const how = random.pick(storeDamages) ?? 'gone';
       return [...at(time, { do: 'damage-store', node, how }), ...startAfter(3 * second)];

@@ -347,3 +347,53 @@ it.each([
   await waits();
   expect(read()).toBe('1');
 });
+
+// g[verify window.restored-in-place]
+describe('a restore over the same node', () => {
+  async function restoredAfterRelease2(on: 'leader' | 'site') {
+    const log = join(temporaryDirectory(), 'log');
+    const on_change = ['sh', '-c', `echo $PARAM_RELEASE$PARAM_PIN >>${log}; test $PARAM_RELEASE != bad`];
+    const follow = { release: 'release', pin: 'pin' };
+    const { machine, leader, site } = await groveWithTill(on, {
+      window: 'hours',
+      confirm: true,
+      on_change,
+      follow,
+    });
+    const node = { leader, site }[on];
+    await leader.run('set', 'hours', 'always', '--wait');
+    await node.run('backup', join(machine, 'backup'));
+    await leader.run('set', 'pin', '+7Kq2', '--kind', 'password', '--wait');
+    await leader.run('set', 'release', '2', '--wait');
+    await leader.run('set', 'hours', 'never');
+    expect((await leader.attempt('set', 'release', 'bad', '--wait')).exitCode).toBe(6);
+    await node.close();
+    await node.run('restore', join(machine, 'backup'), '--replace');
+    writeFileSync(log, '');
+    const ran = (runs: string) =>
+      soon(() => expect(readFileSync(log, 'utf8').replaceAll('+7Kq2\n', ';')).toBe(runs));
+    return { leader, site, node, ran };
+  }
+
+  it.each(['site', 'leader'] as const)(
+    'keeps what the %s ran, in a freeze, a restart and an undo',
+    async (on) => {
+      const { node, ran, ...others } = await restoredAfterRelease2(on);
+      const restored = await again(node);
+      const leader = on === 'leader' ? restored : others.leader;
+      await ran('2;');
+      await leader.run('restart', 'till', '--on', on === 'site' ? on : 'office', '--wait');
+      await ran('2;2;');
+      await leader.run('set', 'hours', 'always');
+      await ran('2;2;bad;2;');
+    },
+  );
+
+  it('lets a leader go on whose newer version no member brings back', async () => {
+    const { node, site, ran } = await restoredAfterRelease2('leader');
+    await site.close();
+    const leader = await again(node);
+    await leader.run('set', 'release', '3', '--accept', 'holding');
+    await ran('3;');
+  });
+});
