@@ -1,17 +1,10 @@
 /** Decides which sources a node fetches, and has the blocks removed that it no longer needs. In a grove without files it never takes a step. */
 import type { EventObject } from 'xstate';
 import type { SourcesLacking } from '../../machines/files/file-events.ts';
-import {
-  isHub,
-  namedSources,
-  namedSourcesMax,
-  type ObjectRef,
-  sourcesInText,
-} from '../../src/protocol/index.ts';
+import { isHub, namedSources, namedSourcesMax, type ObjectRef } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { type Notices, noticesOf } from '../notice-board.ts';
-import { displacedIn } from '../trial/trial-memory.ts';
 import { collectBlocks } from './block-room.ts';
 
 type KeeperNeeds = Needs<
@@ -46,10 +39,7 @@ export function fileKeeperActor(needs: KeeperNeeds) {
     const review = ({ isRoutine = false } = {}) => {
       const nowMs = ports.clock.monotonicMs();
       sources.named = new Set(namedNow().map((source) => sources.track(source).source.sha256));
-      const displaced = displacedSources(needs, noticesOf(system)).map(
-        (source) => sources.track(source).source.sha256,
-      );
-      const kept = new Set([...markNeeds(needs, noticesOf(system), nowMs), ...displaced]);
+      const kept = markNeeds(needs, noticesOf(system), nowMs);
       const fetched = [...sources.holdings.values()].filter(({ progressMs }) => progressMs !== null);
       const lacking = fetched.map(({ source }) => source.sha256);
       const now = { lacking: lacking.join(), kept: [...kept].join() };
@@ -100,16 +90,6 @@ function markNeeds({ sources, metered }: KeeperNeeds, notices: Notices, nowMs: n
     holding.progressMs = isFetched ? (holding.progressMs ?? nowMs) : null;
   }
   return new Set([...sources.named, ...wanted, ...sources.uploads.keys()]);
-}
-
-/** No version names the sources of an overtaken trial, but its leader takes it up again. */
-function displacedSources(
-  { shelf: cache, ports }: KeeperNeeds,
-  { supervisor: { standing } }: Notices,
-): readonly ObjectRef[] {
-  if (standing?.role !== 'leader') return [];
-  const values = displacedIn(ports, cache.get(standing.version)?.payload ?? null)?.set ?? [];
-  return values.flatMap((entry) => ('value' in entry ? sourcesInText(entry.value) : []));
 }
 
 /** The leader, a standby, and a hub that is not metered. */

@@ -4,6 +4,7 @@ import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import {
   capacityOf,
   describeUnknownParts,
+  trialsOf,
   unknownParts,
   withCapacity,
   withLevels,
@@ -73,9 +74,10 @@ function withContentOf(held: Payload, earlier: Payload): Payload {
 // g[impl levels.carried]
 /** A trial that was aborted since must not give its values to members again. */
 function withoutEndedTrial(earlier: Payload, held: Payload): Payload {
-  return earlier.trial?.id === held.trial?.id
-    ? earlier
-    : withLevels(earlier, { ...earlier, trial: undefined });
+  const [trial, displaced] = trialsOf(earlier).filter(({ id }) =>
+    trialsOf(held).some((one) => one.id === id),
+  );
+  return withLevels(earlier, { ...earlier, trial, displaced });
 }
 
 // g[impl terms.understood]

@@ -18,7 +18,6 @@ import {
 import type { Member, Payload, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
-import { displacedIn } from '../trial/trial-memory.ts';
 import { labelOrigins } from './chosen-labels.ts';
 import { judgeByRollCall, rollCallOfTakeover } from './roll-call.ts';
 
@@ -118,7 +117,7 @@ function guardSecrets(
     const isNewLeader = before.leader_fp !== drafted.leader_fp;
     return { objections: [], notes: isNewLeader ? { rollCall: rollCallOfTakeover(before, drafted) } : {} };
   }
-  const own = withoutCarried(before, change, drafted, displacedIn({ store }, before));
+  const own = withoutCarried(before, change, drafted);
   const returned = secretForReturned(store, before, own);
   const objections = [
     returned && ({ ok: false, reason: returned } as const),

@@ -5,7 +5,6 @@
 import {
   draftPayload,
   fillKeyCache,
-  isSealed,
   levelSecrets,
   openReserve,
   type PreparedKeys,
@@ -14,7 +13,6 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
-import { displacedIn } from '../trial/trial-memory.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** So many keys take some 20 ms. */
@@ -56,9 +54,7 @@ export function* keyWork(
 
 function mayNeedManyKeys({ ports }: KeyNeeds, current: Payload, secretValues: readonly string[]): boolean {
   if (current.leader_fp !== ports.signer.fingerprint) return false;
-  const displaced = displacedIn(ports, current)?.set.filter(isSealed) ?? [];
-  const secretsCount =
-    current.secrets.length + levelSecrets(current).length + displaced.length + secretValues.length;
+  const secretsCount = current.secrets.length + levelSecrets(current).length + secretValues.length;
   return secretsCount * current.members.length > keysPerTurn;
 }
 
@@ -69,7 +65,6 @@ function* prepareOn(
   secretValues: readonly string[],
 ) {
   const { signer, clock } = ports;
-  const displaced = displacedIn(ports, current);
   // Reports come and go between the steps, and a planned step needs the keys that the plan saw.
   const seen = new Map<string, string | null>();
   const sealer = leaderSealer(ports, current, (fingerprint) => {
@@ -77,7 +72,7 @@ function* prepareOn(
     seen.set(fingerprint, key);
     return key;
   });
-  const plan = planKeys(current, change, sealer, keysPerTurn, displaced);
+  const plan = planKeys(current, change, sealer, keysPerTurn);
   for (const step of plan?.steps ?? []) {
     step();
     yield;
@@ -89,7 +84,6 @@ function* prepareOn(
     signer,
     limits: work.limits,
     secretValues,
-    displaced,
     sealer: { ...sealer, prepared },
   };
   const filled = yield* inTurns(fillKeyCache(current, change, options));

@@ -2,7 +2,6 @@
 import { draftPayload, refusalOf } from '../../src/protocol/index.ts';
 import type { Change, Payload, Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
-import { displacedIn } from '../trial/trial-memory.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 // i[impl settings.dry-run]
@@ -23,7 +22,6 @@ export function previewChange(
     limits: work.limits,
     sealer,
     secretValues,
-    displaced: displacedIn(ports, current),
   });
   if (!draft.ok) return draft;
   return { ok: true, value: draft.value.unchanged ? null : draft.value.payload };

@@ -23,7 +23,7 @@ import {
 import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { displacedIn, messageOf, trialNotesAfter } from '../trial/trial-memory.ts';
+import { messageOf, trialNotesAfter } from '../trial/trial-memory.ts';
 import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { noteChosenLabel } from './chosen-labels.ts';
@@ -65,7 +65,6 @@ export function publishChange(needs: PublishNeeds) {
       leavesOut: base.leavesOut === true || isKeyExposed,
       sealer: { prepared: keys, taken, ...leaderSealer(ports, base.payload, needs.reportedKey) },
       secretValues: [value].flat(),
-      displaced: displacedIn(ports, base.payload),
       formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });

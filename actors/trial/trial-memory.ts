@@ -14,7 +14,6 @@ import {
   detailsOf,
   differenceOf,
   digestedValues,
-  displacedBy,
   type FailedValue,
   isSameFailure,
   isSealed,
@@ -62,14 +61,6 @@ export function trialNotesAfter(
   return {
     trials: hasFailed && before.trial ? { ...trials, reasons: reasonsIn(before.trial, reportOf) } : trials,
   };
-}
-
-/** The trial that the running one has overtaken. */
-export function displacedIn(
-  { store }: Pick<MemoryPorts, 'store'>,
-  payload: Payload | null,
-): Trial | undefined {
-  return payload?.trial && displacedBy(store.notes().trials, payload.trial)?.trial;
 }
 
 // g[impl trial.message]

@@ -104,6 +104,8 @@ const trialSteps: { readonly [change: string]: string } = {
   'trial-resumed': 'was resumed on',
   'trial-promoted': 'was promoted, after it ran on',
   'trial-aborted': 'was aborted on',
+  displaced: 'was overtaken, and goes on afterwards on',
+  joined: 'became part of the new trial, after it waited on',
 };
 
 function describe(change: Change, linesOf: typeof valueChange): readonly string[] {
@@ -115,7 +117,7 @@ function describe(change: Change, linesOf: typeof valueChange): readonly string[
   if (what === 'group-added') return [`+ group ${safe(group)}`];
   if (what === 'group-removed') return [`- group ${safe(group)}`];
   if (what === 'param-set' || what === 'param-unset') return describeValue(change, linesOf);
-  const step = trialSteps[what];
+  const step = trialSteps[change.made_way ?? what];
   // A newer node may know other changes.
   if (step === undefined) return [`~ ${safe(what)}`];
   return [`trial ${trial} ${step} ${labelList(members.map((member) => member.label))}`];

@@ -3,7 +3,7 @@ import type { Payload } from '../protocol/types.ts';
 
 // i[impl grove.left-behind]
 /** The new leader cannot know which tokens and keys the former one had, so those notes are always given. */
-export function leftBehindNotes({ trial }: Payload): readonly string[] {
+export function leftBehindNotes({ trial, displaced }: Payload): readonly string[] {
   return [
     'Tokens do not move to the new leader, and those of the former leader let nobody in. For machines that are still to join, run `token create` on the new leader.',
     "Operator keys do not move to the new leader, such as a CI job's. For each, run `keys authorise FINGERPRINT LABEL --role ROLE` on the new leader, and give the job that leader's address and fingerprint.",
@@ -12,11 +12,10 @@ export function leftBehindNotes({ trial }: Payload): readonly string[] {
       : [
           "The running trial's plan of waves does not move to the new leader. Run `trial widen GROUP` on the new leader for each wave that was planned, or `trial abort`.",
         ]),
-    ...(trial === undefined
+    ...(trial === undefined ? [] : ['The running trial pauses until `trial resume`.']),
+    ...(displaced === undefined
       ? []
-      : [
-          'The running trial pauses until `trial resume`. If it has overtaken another trial, that one does not move to the new leader: apply your params file there again.',
-        ]),
+      : [`Trial ${displaced.id}, which it has overtaken, follows it, and then needs \`trial resume\` too.`]),
     'The record of values that failed in trials, the audit log and the messages in the history do not move to the new leader either. Run `backup FILE` on the new leader, because no backup has it as the leader yet.',
   ];
 }

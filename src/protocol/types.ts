@@ -99,6 +99,8 @@ export interface Levels {
   /** The values of groups and members. Ascends by name, then by level. */
   readonly values?: readonly Value[];
   readonly trial?: Trial;
+  /** The waiting trial that `trial` has overtaken. No member applies it. */
+  readonly displaced?: Trial;
 }
 
 /** The leader that began a chain of terms: the founder, or whom the recovery key named. */
@@ -646,6 +648,8 @@ export type HistoryChange =
         | 'trial-aborted';
       readonly trial: number;
       readonly members: readonly ChangedMember[];
+      /** With `trial-aborted`: the trial has only made way for the one that this version starts, and its values are still to be tried. */
+      readonly made_way?: 'displaced' | 'joined';
     };
 
 type ChangedMember = { readonly fingerprint: string; readonly label: string };

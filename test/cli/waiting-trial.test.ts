@@ -205,15 +205,42 @@ describe('a trial that no member has begun', () => {
   });
 
   // g[verify trial.taken-up]
-  it('stops a hand-over while it is displaced, and goes to the new leader afterwards', async () => {
+  it.each(['hand-over', 'take-over'])('outlives a %s while it is displaced, with its secret', async (how) => {
+    const heir = await node.addMember('heir');
     await commit({ motto: '2' }, slowly);
-    expect((await run('hand-over annex')).stderr).toContain('--accept displaced-trial');
-    node.grove.advance(180_000);
-    expect(await run('hand-over annex')).toMatchObject({ exitCode: 0 });
-    expect(annex.store.membership()?.signed.payload).toMatchObject({
-      leader_fp: annex.fingerprint,
-      trial: { id },
+    expect(await run(how === 'hand-over' ? 'hand-over heir' : 'standby add heir')).toMatchObject({
+      exitCode: 0,
     });
+    if (how === 'take-over') await heir.change({ kind: 'take-over' });
+    const held = () => heir.store.inForce()?.payload;
+    await heir.change({ kind: 'trial', id: held()?.trial?.id ?? 0, step: 'abort' });
+    await heir.change({
+      kind: 'params',
+      set: [{ name: 'quiet-hours', kind: 'text', value: 'always' }],
+      unset: [],
+    });
+    node.grove.advance(90_000);
+    expect([held()?.trial?.id, heir.param('release'), heir.store.notes().trials?.failed]).toEqual([
+      id,
+      '1',
+      [],
+    ]);
+    await heir.change({ kind: 'trial', id, step: 'resume' });
+    node.grove.advance(90_000);
+    expect([heir.param('release'), held()?.secrets.at(-1)?.name]).toEqual(['2', 'key']);
+  });
+
+  // g[verify trial.made-way]
+  it('is called aborted in the history only when one of its values has changed', async () => {
+    await commit({ motto: '2' });
+    await commit({ port: '2' });
+    writeFileSync(join(node.directory, 'key'), 'another secret');
+    await commit({});
+    expect((await run('history')).stdout.match(/was aborted|was overtaken|became part/g)).toEqual([
+      'was aborted',
+      'became part',
+      'was overtaken',
+    ]);
   });
 
   it('loses a new param to a flat file that prunes it while the trial is displaced', async () => {

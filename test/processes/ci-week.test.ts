@@ -46,10 +46,11 @@ it('each site ends the week with the newest green commit', { timeout: 6 * deadli
   const key = await shell('git init -q . && seedling-ctl fingerprint --own');
   await leader.ask('keys', 'authorise', key.stdout.trim(), 'ci', '--role', 'publish');
 
-  const set = { release: '1', port: '80', motto: 'first', hours: closedHours };
-  const write = (values: Partial<typeof set>) =>
+  writeFileSync(join(work, 'pin'), 'a secret that waits');
+  const set: Record<string, unknown> = { release: '1', port: '80', motto: 'first', hours: closedHours };
+  const write = (values: typeof set) =>
     writeFileSync(join(work, 'settings.yaml'), JSON.stringify({ set: Object.assign(set, values) }));
-  async function commit(day: string, values: Partial<typeof set>, exitCode = 0): Promise<void> {
+  async function commit(day: string, values: typeof set, exitCode = 0): Promise<void> {
     write(values);
     const run = await shell(
       `git -c user.name=Ana -c user.email=ana@example.org commit -q --allow-empty -m ${day}
@@ -89,7 +90,7 @@ it('each site ends the week with the newest green commit', { timeout: 6 * deadli
     .poll(() => leader.ask('rollout'), patiently)
     .toMatchObject({ members: expect.arrayContaining(running) });
 
-  await commit('Monday', { release: '2' });
+  await commit('Monday', { release: '2', pin: { kind: 'password', file: 'pin' } });
   await commit('Tuesday', { motto: 'broken' }, 4);
   await commit('Wednesday', { motto: 'second' });
   expect([shown('shop'), shown('banner')]).toEqual([['1 80'], ['second']]);
@@ -97,7 +98,8 @@ it('each site ends the week with the newest green commit', { timeout: 6 * deadli
 
   // Friday's change overtakes the waiting trial, and loses both its job and its leader.
   write({ motto: 'third' });
-  await leader.ask('apply', join(work, 'settings.yaml'), '--try-on', '2', '--bake', '3s', '--promote');
+  await leader.ask('apply', join(work, 'settings.yaml'), '--try-on', '3', '--bake', '8s', '--promote');
+  expect((await leader.ctl('hand-over', sites[1].fingerprint)).stderr).toContain('--accept displaced-trial');
   await leader.stop('SIGKILL');
   leader = await place.start('office');
   await expect.poll(() => shown('banner'), patiently).toEqual(['third']);

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { Names } from '../../operator/index.ts';
-import { allValues, describePlaces, plainValue } from '../../protocol/index.ts';
+import { allValues, describePlaces, plainValue, withAllTried } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import {
   changeWarnings,
@@ -24,7 +24,7 @@ import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types
 import { advisingOnClosedSites, type OnPlan } from '../apply/closed-sites.ts';
 import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource, tableReader } from '../apply/read-source.ts';
-import { readVersion, withDisplacedRead } from '../apply/read-version.ts';
+import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import {
@@ -299,7 +299,7 @@ async function planFile(
   const misnamed = choicesProblem(parsed.file, { secret, plain, on });
   if (misnamed !== null) throw usageError(misnamed);
   const revoked = namesStrangers(parsed, payload) ? await ifKnown(request('/grove/members/revoked')) : null;
-  const heading = prune && parsed.file.isFlat ? await withDisplacedRead(request, payload) : payload;
+  const heading = prune && parsed.file.isFlat ? withAllTried(payload) : payload;
   const plan = planSettings(parsed, heading, {
     revoked: revoked?.names,
     listsNotJoined: true,

@@ -7,7 +7,6 @@ import {
   changedPlaces,
   changesOnlyHours,
   differenceOf,
-  displacedBy,
   firstWave,
   isUnbegun,
   judgeTesters,
@@ -50,8 +49,8 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
       return unplanned === null ? null : { ...unplanned, plannedCount: 0 };
     },
     displacedTrial: () => {
-      const trial = currentPayload(parts)?.trial;
-      return (trial && displacedBy(store.notes().trials, trial)) ?? null;
+      const trial = currentPayload(parts)?.displaced;
+      return trial === undefined ? null : { trial, plan: planOf(store.notes().trials, trial) };
     },
     unbegunTrial: () => {
       const [trial, grove] = [currentPayload(parts)?.trial, verdictsOf(system, clock)];
@@ -85,7 +84,7 @@ function pauseDisowned(parts: ControlSources, mayPublish: (fingerprint: string) 
   const isDisowned = (plan: KeptPlan | undefined) => plan?.begunBy != null && !mayPublish(plan.begunBy);
   const pausedFor = 'the key that began it was revoked, or may no longer publish';
   if (isDisowned(planOf(notes, trial))) disownTrial(system.supervisor.system, pausedFor);
-  else if (!isDisowned(displacedBy(notes, trial)?.plan)) return;
+  else if (!isDisowned(notes.displacedPlan)) return;
   const trials = withPlans(notes, (plan) =>
     isDisowned(plan)
       ? { ...plan, begunBy: null, watched: plan.watched && { ...plan.watched, pausedFor } }

@@ -7,7 +7,6 @@ import {
   bakeLeftMs,
   ctlStep,
   diffPayloads,
-  displacedBy,
   endedApps,
   formatTimestamp,
   type JudgedMember,
@@ -18,7 +17,9 @@ import {
   planOf,
   refusalOf,
   run,
+  trialsOf,
   triedNames,
+  withoutTrial,
 } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result, Trial } from '../../protocol/types.ts';
 import { failsOtherwise } from '../released.ts';
@@ -106,7 +107,7 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   const progress = runningTrialSummary(parts);
   if (progress !== null) {
     const mood = progress.state === 'paused' ? 'bad' : 'working';
-    const planned = { ...progress, ...plannedProgress(parts, trial) };
+    const planned = { ...progress, ...plannedProgress(parts, payload, trial) };
     return [
       { ...about, ...describeTrial(payload, trial, planned, context?.judgement?.members ?? []), mood },
       ...aborted,
@@ -137,10 +138,11 @@ function statusOf(
   progress: TrialSummary,
   members: TrialStatus['members'],
 ) {
-  const { trial: _trial, ...withoutTrial } = payload;
-  const changes = listChanges(diffPayloads(withoutTrial, payload)).filter((change) => 'tried' in change);
+  const changes = listChanges(diffPayloads(withoutTrial(payload), payload)).filter(
+    (change) => 'tried' in change,
+  );
   const startedMs = receivedMsOf(store, trial.id);
-  const planned = { ...progress, ...plannedProgress({ store }, trial) };
+  const planned = { ...progress, ...plannedProgress({ store }, payload, trial) };
   const isFound = trialMachineOf(system.supervisor.system)?.context.found?.id === trial.id;
   return {
     id: trial.id,
@@ -157,11 +159,11 @@ function statusOf(
 // g[impl trial.waves]
 function plannedProgress(
   { store }: Pick<TrialSources, 'store'>,
+  { displaced }: Payload,
   trial: Trial,
 ): Pick<TrialStatus, 'promotes' | 'waves' | 'plan_lost' | 'displaced'> {
   const notes = store.notes().trials;
   const { promotes, begun, ahead, isLost } = planOf(notes, trial);
-  const displaced = displacedBy(notes, trial)?.trial;
   const waves = [
     ...begun.map(
       ({ name, membersCount: members_count }, index) =>
@@ -220,13 +222,23 @@ function endedIn(
   id: number | undefined,
 ): EndedTrial | null {
   for (const entry of entries) {
-    const end = entry.changes.find(({ change }) => change === 'trial-promoted' || change === 'trial-aborted');
+    const end = entry.changes
+      .filter((line) => 'trial' in line)
+      .find(
+        ({ change, trial }) =>
+          ['trial-promoted', 'trial-aborted'].includes(change) && trial === (id ?? trial),
+      );
     if (end === undefined || entry.set_aside_by !== undefined) continue;
-    if (id !== undefined && 'trial' in end && end.trial !== id) continue;
     const [stored] = store.history({ limit: 1, beforeSeq: entry.seq });
     const payload = stored === undefined ? null : payloadView(stored.signed.payload);
-    if (payload?.trial === undefined) return null;
-    return { payload, trial: payload.trial, entry, isPromoted: end.change === 'trial-promoted' };
+    const trial = trialsOf(payload ?? {}).find((one) => one.id === end.trial);
+    if (payload === null || trial === undefined) return null;
+    return {
+      payload: { ...withoutTrial(payload), trial },
+      trial,
+      entry,
+      isPromoted: end.change === 'trial-promoted',
+    };
   }
   return null;
 }
@@ -252,7 +264,7 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
   const isReplaced = entry.changes.some(
     ({ change }) => change !== 'trial-aborted' && change !== 'trial-resumed',
   );
-  const isDisplaced = displacedBy(parts.store.notes().trials, current.trial)?.trial.id === trial.id;
+  const isDisplaced = current.displaced?.id === trial.id;
   const ofChange = isDisplaced
     ? `trial ${current.trial?.id} has overtaken it, and the leader takes it up again afterwards`
     : abortedByChange;

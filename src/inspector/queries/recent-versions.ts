@@ -34,13 +34,15 @@ function undoable(entries: readonly HistoryEntry[]): number | null {
   return null;
 }
 
-const trialSteps: { readonly [change in HistoryChange['change']]?: string } = {
+const trialSteps: { readonly [change in HistoryChange['change'] | 'displaced' | 'joined']?: string } = {
   'trial-started': 'Trial started',
   'trial-asked': 'The members of the trial were asked again',
   'trial-widened': 'Trial widened',
   'trial-resumed': 'Trial resumed',
   'trial-promoted': 'Trial promoted',
   'trial-aborted': 'Trial aborted',
+  displaced: 'Waiting trial overtaken',
+  joined: 'Waiting trial joined',
 };
 
 function summaryOf({
@@ -69,7 +71,7 @@ function summaryOf({
     ),
   ];
   const parts = [
-    ...changes.map(({ change }) => trialSteps[change] ?? ''),
+    ...changes.map((line) => trialSteps[('made_way' in line && line.made_way) || line.change] ?? ''),
     listed(named('param-set'), 'set'),
     listed(named('param-unset'), 'unset'),
     listed(named('member-added'), isRename ? 'is a new label' : 'invited'),

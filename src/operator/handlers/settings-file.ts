@@ -47,7 +47,7 @@ export const settingsFileMethods = [
     const level = new Names(version.value).level(on);
     if (!level.ok) return level;
     const revoked = namesStrangers(parsed, version.value) ? await call.control.changes.revokedNames() : [];
-    const heading = withAllTried(version.value, call.control.displacedTrial()?.trial);
+    const heading = withAllTried(version.value);
     const plan = planSettings(parsed, heading, {
       ...level.value,
       revoked,

@@ -79,8 +79,9 @@ async function aboutMember(
   const unheard = await Promise.all([
     accepts(options, 'never-linked') ? null : refuseUnheard(call, asked, found.value),
     refuseOlderProgram(call, asked, found.value, accepts(options, 'not-reported')),
+    refuseLosingTrial(call, asked, found.value),
   ]);
-  const objections = [leftByNewLeader(call), ...unheard, refuseLosingTrial(call, asked)];
+  const objections = [leftByNewLeader(call), ...unheard];
   const changed = await change(call, asked, options, numbered, [], objections);
   const kept = grantsLead(asked) ? call.control.recoveryKey.kept() : null;
   if (!changed.ok) return changed;
@@ -98,13 +99,19 @@ async function aboutMember(
 }
 
 // g[impl trial.taken-up]
-/** The job of a displaced trial has ended in green, and its values are in no payload that the next leader gets. */
-function refuseLosingTrial({ control }: MethodCall, asked: Change): Refused | null {
+/** The job of a displaced trial has ended in green, and a leader of 0.5.0 or earlier drops that trial. */
+async function refuseLosingTrial(
+  { control }: MethodCall,
+  asked: Change,
+  { label }: Named,
+): Promise<Refused | null> {
   if (asked.kind !== 'hand-over' || asked.fp === control.ownFingerprint) return null;
   const held = control.version();
   if (!held.ok || held.value.leader_fp !== control.ownFingerprint) return null;
-  const id = control.displacedTrial()?.trial.id;
-  return id === undefined ? null : guarded('displaced-trial', { id }, { displaced: id });
+  const id = held.value.displaced?.id;
+  if (id === undefined) return null;
+  const isOlder = (await control.olderMembers('declare')).some(({ fingerprint }) => fingerprint === asked.fp);
+  return isOlder ? guarded('displaced-trial', { id, label }, { displaced: id }) : null;
 }
 
 // g[impl terms.heard]

@@ -48,7 +48,7 @@ export async function applySettings(
     const set = [{ name: unmarked.name, kind: unmarked.kind, value: '' }];
     return publishSettings(call, held.value, { edit: { set }, secretValues: [] }, request);
   }
-  const heading = withAllTried(held.value, call.control.displacedTrial()?.trial);
+  const heading = withAllTried(held.value);
   const planned = planEdit(heading, request, groupsOfTokens(call));
   if (!planned.ok) return planned;
   if (!isPrepared && refuseGuesses(call, planned.value.edit) === null) {
@@ -124,7 +124,7 @@ async function publishOne(
   const { set = [], secrets = [], unset = [] } = planned.edit;
   const places = byPlace<Place>([...set, ...secrets, ...unset]);
   const leads = held.leader_fp === call.control.ownFingerprint;
-  const tried = leads ? refuseTried(held, (place) => places.has(placeKey(place)), call) : null;
+  const tried = leads ? refuseTried(held, (place) => places.has(placeKey(place))) : null;
   return tried ?? publishSettings(call, held, planned, options);
 }
 

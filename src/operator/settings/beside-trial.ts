@@ -20,7 +20,7 @@ import { placesOnHold, withLeftOut } from './left-out.ts';
 import { wantedMembers } from './plan-trial.ts';
 import { changeOf, type PlannedEdit, type WaitingTrial, withoutPlaces } from './planned-edit.ts';
 import { publishSettings, refuseGuesses, type SettingsOptions, withNotes } from './publish.ts';
-import { abortOf, trialNotes } from './trial.ts';
+import { trialNotes } from './trial.ts';
 import type { Published } from './types.ts';
 
 type PublishResult = Result<Published, Refusal>;
@@ -54,10 +54,7 @@ export async function publishBesideTrial(
     });
     return published.ok ? { ok: true, value: withLeftOut(published.value, held, onHold, []) } : published;
   }
-  const published = await publishBesideRunning(call, held, trial, instead, options);
-  if (!published.ok) return published;
-  const changes = [abortOf(held, displaced.trial), ...published.value.changes];
-  return { ok: true, value: { ...published.value, changes } };
+  return publishBesideRunning(call, held, trial, instead, options);
 }
 
 /** `displaced`: the trial behind the running one, which `planned` leaves as it is. */
@@ -102,7 +99,8 @@ async function publishBesideRunning(
       { ...rest, aborts: trial.id, waiting: { ...unbegun, isWanted } },
       pinned,
     );
-    if (begun.ok) return { ok: true, value: withLeftOut(withoutAbort(begun.value), held, onHold, []) };
+    if (begun.ok)
+      return { ok: true, value: withLeftOut(withoutAbort(begun.value, trial.id), held, onHold, []) };
     if (!isBlocked(begun.reason)) return begun;
   }
   if (options.dry_run === true)
@@ -131,10 +129,10 @@ function compare(call: Caller, held: Payload, trial: Trial, planned: PlannedEdit
   };
 }
 
-/** For a trial that has left the payload, and whose values are still to be tried. */
-function withoutAbort(published: Published): Published {
+/** For a trial that no longer runs, and whose values are still to be tried. */
+function withoutAbort(published: Published, id: number): Published {
   const changes = published.changes.filter(
-    ({ change }) => change !== 'trial-aborted' && change !== 'trial-resumed',
+    (line) => !(line.change === 'trial-aborted' && line.trial === id) && line.change !== 'trial-resumed',
   );
   return { ...published, changes };
 }
@@ -219,7 +217,7 @@ async function previewAfterTrial(
     { ...accepting, dry_run: true },
   );
   if (!previewed.ok) return previewed;
-  return withNotes({ ok: true, value: withoutAbort(previewed.value) }, [
+  return withNotes({ ok: true, value: withoutAbort(previewed.value, id) }, [
     `These changes have to wait until trial ${id} has ended, which \`--wait\` does. With \`--try-on\` they overtake or join a trial that no member has begun.`,
   ]);
 }

@@ -26,7 +26,7 @@ export async function renameGroup(
     return refuse('requirements_invalid', message, { group: taken.value });
   }
   const [from, to] = [group.value, names.spellGroup(request.name)];
-  const tried = refuseTried(held, ({ on }) => on === from, call);
+  const tried = refuseTried(held, ({ on }) => on === from);
   if (tried !== null) return tried;
   const values = valuesOn(held, from);
   const secrets = values.filter(isSealed);

@@ -61,7 +61,7 @@ export async function revertSettings(
   if (!earlier.ok) return earlier;
   const held = control.version();
   if (!held.ok) return held;
-  const tried = refuseTried(held.value, ({ name }) => names?.includes(name) === true, call);
+  const tried = refuseTried(held.value, ({ name }) => names?.includes(name) === true);
   if (tried !== null) return tried;
   const known = new Set([...allValues(earlier.value), ...allValues(held.value)].map(({ name }) => name));
   const unknown = names?.find((name) => !known.has(name));

@@ -1,17 +1,8 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
 import { guarded, underDisplaced, underTrial } from '../../protocol/index.ts';
-import type {
-  HistoryChange,
-  Payload,
-  Place,
-  Refusal,
-  Result,
-  Trial,
-  TrialChange,
-  Widening,
-} from '../../protocol/types.ts';
-import { type Caller, type ChangeOptions, namingTheLeader } from '../change.ts';
+import type { Payload, Place, Refusal, Result, Trial, TrialChange, Widening } from '../../protocol/types.ts';
+import { type Caller, namingTheLeader } from '../change.ts';
 import type { WidenRequest } from '../contract/params.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { MethodNode } from '../method.ts';
@@ -47,7 +38,10 @@ export async function takeStep(
   const { id, state, ended_seq } = trial;
   const { id: wanted = id, bake_secs: bakeSeconds, wave, ...options } = request;
   const displaced = call.control.displacedTrial()?.trial;
-  if (step === 'abort' && wanted === displaced?.id) return abortDisplaced(call, displaced, options);
+  if (step === 'abort' && wanted === displaced?.id) {
+    const aborted = await publishChange(call, { kind: 'trial', id: displaced.id, step }, options);
+    return aborted.ok ? { ok: true, value: { ...aborted.value, trial: displaced.id } } : aborted;
+  }
   if (wanted !== id)
     return refuse('not_found', `trial ${wanted} is not running: the newest is trial ${id}`, { trial: id });
   if (ended_seq !== null) {
@@ -90,28 +84,6 @@ export async function takeStep(
   return { ok: true, value: { ...published.value, ...notes, trial: id } };
 }
 
-export async function abortDisplaced(
-  call: Caller,
-  trial: Trial,
-  options: ChangeOptions,
-): Promise<Result<Published, Refusal>> {
-  const held = call.control.version();
-  if (!held.ok) return held;
-  const published = await publishChange(call, { kind: 'trial', id: trial.id, step: 'abort' }, options);
-  if (!published.ok) return published;
-  return { ok: true, value: { ...published.value, changes: [abortOf(held.value, trial)], trial: trial.id } };
-}
-
-/** The line for the abort of a displaced trial, which no difference of payloads shows. */
-export function abortOf(held: Payload, trial: Trial): HistoryChange {
-  const members = held.members.filter(({ fp }) => trial.members.includes(fp));
-  return {
-    change: 'trial-aborted',
-    trial: trial.id,
-    members: members.map(({ fp, label }) => ({ fingerprint: fp, label })),
-  };
-}
-
 // g[impl trial.waves]
 /** Null when the wave adds nobody. */
 function wideningOf(
@@ -146,16 +118,12 @@ export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 
  * Refuses a command about a tried place even if it changes nothing. Whoever sets the earlier value again means to take the
  * tried one back, and would see a success while the trial goes on to its promotion.
  */
-export function refuseTried(
-  held: Payload,
-  isMeant: (place: Place) => boolean,
-  call?: Caller,
-): Refused | null {
+export function refuseTried(held: Payload, isMeant: (place: Place) => boolean): Refused | null {
   const meantIn = (trial: Trial) => [...trial.set, ...trial.unset].find(isMeant);
   if (held.trial === undefined) return null;
   const tried = meantIn(held.trial);
   if (tried !== undefined) return underTrial(tried.name, held.trial);
-  const displaced = call?.control.displacedTrial()?.trial;
+  const { displaced } = held;
   const waiting = displaced && meantIn(displaced);
   return displaced && waiting ? underDisplaced(waiting.name, displaced) : null;
 }

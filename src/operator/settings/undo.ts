@@ -27,7 +27,6 @@ import { Names } from './names.ts';
 import { publishChange, publishSettings } from './publish.ts';
 import { renameBetween, renameGroup } from './rename-group.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
-import { abortDisplaced } from './trial.ts';
 import type { Published, Undone } from './types.ts';
 
 type UndoRequest = ParamsOf<'/grove/undo'>;
@@ -146,9 +145,8 @@ function changesSettings({ changes }: HistoryEntry): boolean {
 
 /** Every step of a trial stands for the tried change. */
 async function undoTrial(call: Caller, held: Payload, id: number, options: UndoRequest): Outcome {
-  if (held.trial?.id === id) return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
-  const displaced = call.control.displacedTrial()?.trial;
-  if (displaced?.id === id) return abortDisplaced(call, displaced, options);
+  if (held.trial?.id === id || held.displaced?.id === id)
+    return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
   const promotion = (await entriesOf(call.control, versionsMax)).find(
     (entry) =>
       changesSettings(entry) &&

@@ -1,6 +1,6 @@
 /** The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier payload. */
 import { levelsOfMembers } from '../levels/level-members.ts';
-import { withLevels } from '../levels/places.ts';
+import { mapTrials, withLevels } from '../levels/places.ts';
 import { isParamKind } from '../payload/names.ts';
 import type { Payload, SecretEntry, Value } from '../types.ts';
 
@@ -15,10 +15,14 @@ export function withoutUnknownParts(payload: Payload): Payload {
     return { name, kind, seq, value, ...(readers === undefined ? {} : { for: readers }) };
   });
   const isKnown = ({ kind }: Value) => isParamKind(kind);
-  const { groups, values, trial } = payload;
+  const { groups, values } = payload;
   return withLevels(
     { ...payload, params, secrets },
-    { groups, values: values?.filter(isKnown), trial: trial && { ...trial, set: trial.set.filter(isKnown) } },
+    {
+      groups,
+      values: values?.filter(isKnown),
+      ...mapTrials(payload, (trial) => ({ ...trial, set: trial.set.filter(isKnown) })),
+    },
   );
 }
 

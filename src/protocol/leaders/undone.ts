@@ -16,7 +16,16 @@ import { fingerprintOfKey } from '../crypto/keys.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
-import { allValues, byPlace, isSealed, placeKey, placeOf, valueAt, withoutTrial } from '../levels/places.ts';
+import {
+  allValues,
+  byPlace,
+  isSealed,
+  placeKey,
+  placeOf,
+  trialsOf,
+  valueAt,
+  withoutTrial,
+} from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import { diffPayloads } from '../payload/payload-diff.ts';
 import { leaderAndStandbys } from '../secrets/exposure.ts';
@@ -274,7 +283,7 @@ export function newSecrets(previous: Payload, next: Payload): readonly Value[] {
   const set = allValues(next).filter(
     (value) => isSealed(value) && !kept.has(value) && markOf(valueAt(previous, value)) !== markOf(value),
   );
-  const tried = next.trial?.id === previous.trial?.id ? [] : (next.trial?.set ?? []);
+  const tried = trialsOf(previous).some(({ id }) => id === next.trial?.id) ? [] : (next.trial?.set ?? []);
   return [...set, ...tried].filter(isSealed);
 }
 

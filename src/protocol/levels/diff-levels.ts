@@ -1,5 +1,6 @@
 /** The lines of a grove's history about groups, the values of groups and members, and trials. */
 import { isFingerprint } from '../payload/names.ts';
+import { madeWay } from '../trials/displaced-trial.ts';
 import type { Group, HistoryChange, Payload, Place, Trial, Value } from '../types.ts';
 import {
   allValues,
@@ -8,6 +9,7 @@ import {
   isSameValue,
   isSealed,
   placeKey,
+  trialsOf,
   withoutShared,
 } from './places.ts';
 
@@ -24,7 +26,7 @@ export function diffLevels(previous: Payload | null, next: Payload): readonly Hi
   return [
     ...groupChanges(previous?.groups ?? [], next.groups ?? [], named),
     ...valueChanges(before, differenceOf(before, after), named),
-    ...trialChanges(previous?.trial, next, named),
+    ...trialChanges(previous, next, named),
   ];
 }
 
@@ -70,22 +72,25 @@ function valueChanges(before: readonly Value[], { set, unset }: Pick<Trial, 'set
   return [...set.map((value) => lineOf(value, value)), ...unset.map((place) => lineOf(place))];
 }
 
-function trialChanges(before: Trial | undefined, next: Payload, named: Namer): readonly HistoryChange[] {
-  const after = next.trial;
+function trialChanges(previous: Payload | null, next: Payload, named: Namer): readonly HistoryChange[] {
+  const [before, after] = [previous?.trial, next.trial];
   const lineOf = <Step extends string>(change: Step, { id, members }: Trial) => ({
     change,
     trial: id,
     members: members.map(named),
   });
+  const ended = trialsOf(previous ?? {})
+    .filter(({ id }) => id !== after?.id && (id === before?.id || id !== next.displaced?.id))
+    .map((trial) => {
+      if (isInForce(trial, next)) return lineOf('trial-promoted', trial);
+      const how = madeWay(trial, next);
+      return { ...lineOf('trial-aborted', trial), ...(how && { made_way: how }) };
+    });
   if (before !== undefined && before.id === after?.id) {
     if (after.members.length > before.members.length) return [lineOf('trial-widened', after)];
     if (before.since !== after.since) return [lineOf('trial-resumed', after)];
-    return before.asked === after.asked ? [] : [lineOf('trial-asked', after)];
+    return before.asked === after.asked ? ended : [lineOf('trial-asked', after)];
   }
-  const ended =
-    before === undefined
-      ? []
-      : [lineOf(isInForce(before, next) ? 'trial-promoted' : 'trial-aborted', before)];
   if (after === undefined) return ended;
   // Only a displaced trial follows a newer one.
   if (after.id < (before?.id ?? 0)) return [...ended, lineOf('trial-resumed', after)];

@@ -25,21 +25,20 @@ import { allValues, byPlace, differenceOf, isSealed, placeKey, placeOf, withoutT
 
 const runAbort = run(step('grove trial abort'));
 
-/** Drafts a change of values or a step of a trial. `displaced`: the trial that the running one has overtaken. */
+/** Drafts a change of values or a step of a trial. */
 export function changeValues(
   current: Payload,
   change: SettingsChange | TrialChange,
   drafting: Drafting,
-  displaced: Trial | undefined,
 ): EditResult {
-  // Only the leader's notes change, and the version records who ended the trial.
+  const { displaced, ...running } = current;
   if (change.kind === 'trial' && change.step === 'abort' && change.id === displaced?.id)
-    return { ok: true, value: current };
+    return { ok: true, value: running };
   const edited =
     change.kind === 'trial'
-      ? stepTrial(current, change, drafting)
-      : changeSettings(current, change, drafting, waitingTrial(current, change, displaced));
-  const kept = displacedAfter(current, change, displaced);
+      ? stepTrial(running, change, drafting)
+      : changeSettings(running, change, drafting, waitingTrial(current, change));
+  const kept = displacedAfter(current, change);
   if (!edited.ok || edited.value === null || kept === undefined) return edited;
   return withDisplaced(current, edited.value, kept, drafting.seq);
 }
@@ -103,6 +102,9 @@ export function beginTrial(
       'the change gives no member of the trial another value: try it on members that get it',
     );
   const { set, unset } = differenceOf(allValues(current), allValues(promoted));
+  // A joined secret keeps its sealed text, by which every node tells a join from an abort.
+  const carried = byPlace(joined?.set.filter(isSealed) ?? []);
+  for (const place of [...(edit.set ?? []), ...(edit.secrets ?? [])]) carried.delete(placeKey(place));
   const trial: Trial = {
     id: drafting.seq,
     since: drafting.seq,
@@ -110,7 +112,10 @@ export function beginTrial(
     bake_secs: plan.bakeSeconds,
     // Only this leader knows the waves, and another one must not skip them.
     promotes: plan.promotes && (plan.waves ?? []).length === 0,
-    set: set.map((value) => forTrial(promoted, value, drafting)),
+    set: set.map((value) => {
+      const secret = carried.get(placeKey(value));
+      return secret === undefined ? forTrial(promoted, value, drafting) : { ...secret, seq: drafting.seq };
+    }),
     unset,
   };
   return { ok: true, value: { ...current, trial } };

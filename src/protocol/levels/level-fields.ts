@@ -1,6 +1,9 @@
 /**
  * Reads and writes the payload fields `groups`, `values` and `trial`. Released programs accept a payload whatever these fields
  * hold, so a field of the wrong form is an unknown part here too, and no reason to refuse the payload.
+ *
+ * A displaced trial stands in `after.displaced`, because a released standby cannot take over a payload with a new field elsewhere. The
+ * readers of its secrets are nested as deeply as a line allows.
  */
 
 import { isCount, isObject } from '../encoding/strict-json.ts';
@@ -23,12 +26,15 @@ export function readLevels(parsed: JsonObject, members: readonly Member[], readP
   if (!usesLevels(parsed)) return {};
   const groups = readList(parsed.groups, (entry) => readGroup(entry, members));
   const values = readValues(parsed.values, readParam);
+  const trial = readTrial(parsed.trial, members, readParam);
   return withLevels<Levels>(
     {},
     {
       groups: groups !== undefined && groups.length <= groupsMax ? groups : undefined,
       values,
-      trial: readTrial(parsed.trial, members, readParam),
+      trial,
+      displaced:
+        trial && isObject(parsed.after) ? readTrial(parsed.after.displaced, members, readParam) : undefined,
     },
   );
 }
@@ -146,14 +152,15 @@ function readTrial(
 /** The fields as JSON, in canonical order inside, which is quicker to print. */
 export function levelsJson(payload: Payload): JsonObject {
   if (!usesLevels(payload)) return {};
-  const { groups, values, trial } = payload;
+  const { groups, values, trial, displaced } = payload;
   const places = positionsIn(payload.members);
   const positions = (members: readonly string[]) => members.map((fp) => places.get(fp) ?? -1);
+  const trialJson = (one: Trial) =>
+    sorted({ ...one, members: positions(one.members), set: one.set.map(valueJson) });
   return {
     ...(groups && { groups: groups.map(({ name, members }) => ({ members: positions(members), name })) }),
-    ...(trial && {
-      trial: sorted({ ...trial, members: positions(trial.members), set: trial.set.map(valueJson) }),
-    }),
+    ...(trial && { trial: trialJson(trial) }),
+    ...(displaced && { displaced: trialJson(displaced) }),
     ...(values && { values: understood.has(values) ? (values as unknown as Json) : values.map(valueJson) }),
   };
 }

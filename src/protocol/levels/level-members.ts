@@ -1,7 +1,7 @@
 /** What happens to groups, own values and the trial when members join groups, are replaced or are removed. */
 import { isFingerprint } from '../payload/names.ts';
 import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts';
-import { byPlace, type DraftLevels, inPlaceOrder, isSealed, usesLevels } from './places.ts';
+import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
 
 /** The groups after the edits. Names that differ in letter case only are one group. An unchanged list stays the same object. */
 export function editedGroups(
@@ -31,7 +31,7 @@ export function joining(fingerprint: string, groups: readonly string[] = []): re
 // g[impl levels.replacement]
 /** Gives the groups and own values of replaced members to their successor, whose own values win. The successor joins no trial. */
 export function passedOn(
-  { groups, values, trial }: DraftLevels,
+  { groups, values, ...trials }: DraftLevels,
   replaced: readonly string[],
   successor: string,
 ): DraftLevels {
@@ -47,7 +47,7 @@ export function passedOn(
   return {
     groups: editedGroups(groups, joining(successor, inherited)),
     values: values && moved(values),
-    trial: trial && { ...trial, set: moved(trial.set), unset: moved(trial.unset) },
+    ...mapTrials(trials, (trial) => ({ ...trial, set: moved(trial.set), unset: moved(trial.unset) })),
   };
 }
 
@@ -71,6 +71,6 @@ export function levelsOfMembers(levels: DraftLevels, members: readonly Member[])
   return {
     groups: levels.groups?.map(({ name, members }) => ({ name, members: members.filter(stays) })),
     values: levels.values?.filter(isKept),
-    trial: levels.trial && shrunk(levels.trial),
+    ...mapTrials(levels, shrunk),
   };
 }

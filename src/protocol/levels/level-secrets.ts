@@ -26,9 +26,9 @@ import {
   pendingKey,
   secretsOf,
 } from '../secrets/secrets.ts';
-import type { Payload, Result, SealedValue, Value, WrappedKey } from '../types.ts';
+import type { Payload, Result, SealedValue, Trial, Value, WrappedKey } from '../types.ts';
 import { valuesOf } from './member-values.ts';
-import { isSealed, onLevels, placeKey, placeOf, withLevels } from './places.ts';
+import { isSealed, mapTrials, onLevels, placeKey, placeOf, trialsOf, withLevels } from './places.ts';
 
 /** Seals a value with a new key, which only this node gets until `withReaders` adds the others. */
 export function sealValue(
@@ -65,7 +65,7 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
   const outdated = new Set<Value>(withOtherReaders(payload));
   if (outdated.size === 0) return payload;
   assert(sealer !== undefined, 'a grove with secrets is changed with a key');
-  const { grove_id: groveId, groups, values, trial } = payload;
+  const { grove_id: groveId, groups, values } = payload;
   const renewed = (secret: Value): Value => {
     if (!outdated.has(secret) || !isSealed(secret)) return secret;
     const readers = entitledTo(payload, secret);
@@ -86,13 +86,15 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
   return withLevels(payload, {
     groups,
     values: values?.map(renewed),
-    trial: trial && { ...trial, set: trial.set.map(renewed) },
+    ...mapTrials(payload, (trial) => ({ ...trial, set: trial.set.map(renewed) })),
   });
 }
 
 /** The secrets of groups and members, and those under trial. */
-export function levelSecrets({ values = [], trial }: Payload): readonly SealedValue[] {
-  return trial === undefined ? sealedAmong(values) : [...sealedAmong(values), ...sealedAmong(trial.set)];
+export function levelSecrets(payload: Payload): readonly SealedValue[] {
+  const inForce = sealedAmong(payload.values ?? []);
+  const tried = trialsOf(payload).flatMap(({ set }) => sealedAmong(set));
+  return tried.length === 0 ? inForce : [...inForce, ...tried];
 }
 
 const sealedAmong = memoized((values: readonly Value[]) => values.filter(isSealed));
@@ -107,7 +109,8 @@ const withOtherReaders = memoized((payload: Payload) =>
 
 /** Fingerprints of the members that are to have the key of one of `levelSecrets`. */
 function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> {
-  const { leader_fp, standby = [], groups, trial } = payload;
+  const { leader_fp, standby = [], groups } = payload;
+  const trial = trialWith(payload, secret);
   const { on, readers } = secret;
   const ofLevel =
     on === undefined
@@ -116,14 +119,16 @@ function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> 
         ? [on]
         : (groups?.find(({ name }) => name === on)?.members ?? []);
   const members =
-    trial !== undefined && isUnderTrial(payload, secret)
+    trial !== undefined
       ? (ofLevel?.filter((fp) => isListed(trial.members, fp)) ?? trial.members)
       : (ofLevel ?? []);
   return new Set([...members, leader_fp, ...standby.map((next) => next.leader_fp)]);
 }
 
-function isUnderTrial({ trial }: Payload, secret: SealedValue): boolean {
-  return onLevels(trial?.set, [secret.on]).some(({ value }) => value === secret.value);
+function trialWith(payload: Payload, secret: SealedValue): Trial | undefined {
+  return trialsOf(payload).find(({ set }) =>
+    onLevels(set, [secret.on]).some(({ value }) => value === secret.value),
+  );
 }
 
 function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = []): readonly string[] {
@@ -165,7 +170,7 @@ export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
 
 /** Whether the member is a reader of this secret, and its key is still on its way. */
 export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: string): boolean {
-  if (secret.for === undefined || (secret.on === undefined && !isUnderTrial(payload, secret)))
+  if (secret.for === undefined || (secret.on === undefined && trialWith(payload, secret) === undefined))
     return isKeyAwaited(payload, secret.name, fingerprint);
   return !secret.for.some(({ fp }) => fp === fingerprint) && entitledTo(payload, secret).has(fingerprint);
 }

@@ -15,20 +15,31 @@ export function usesLevels({ groups, values, trial }: DraftLevels): boolean {
 /** The content with these level fields in place of its own. Unused fields are absent. */
 export function withLevels<Content extends Levels>(
   content: Content,
-  { groups = [], values = [], trial }: DraftLevels,
+  { groups = [], values = [], trial, displaced }: DraftLevels,
 ): Content {
-  const { groups: _groups, values: _values, trial: _trial, ...rest } = content;
+  const { groups: _groups, values: _values, trial: _trial, displaced: _displaced, ...rest } = content;
   return {
     ...rest,
     ...(groups.length === 0 ? {} : { groups }),
     ...(values.length === 0 ? {} : { values }),
     ...(trial === undefined ? {} : { trial }),
+    ...(displaced === undefined ? {} : { displaced }),
   } as Content;
 }
 
 /** The payload as members outside its trial see it. */
-export function withoutTrial({ trial: _trial, ...payload }: Payload): Payload {
+export function withoutTrial({ trial: _trial, displaced: _displaced, ...payload }: Payload): Payload {
   return payload;
+}
+
+/** The running trial, and then the one that it has overtaken. */
+export function trialsOf({ trial, displaced }: DraftLevels): readonly Trial[] {
+  return [trial, displaced].filter((one) => one !== undefined);
+}
+
+/** Both trial fields, each changed in the same way. */
+export function mapTrials({ trial, displaced }: DraftLevels, changed: (trial: Trial) => Trial): DraftLevels {
+  return { trial: trial && changed(trial), displaced: displaced && changed(displaced) };
 }
 
 /** The values of all three levels, without those under trial. */

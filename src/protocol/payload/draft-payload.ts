@@ -49,7 +49,6 @@ import type {
   Result,
   SettingsEdit,
   Succession,
-  Trial,
 } from '../types.ts';
 import { capacityOf, formatCapacity, moreRoom, withCapacity } from './capacity.ts';
 import { isFingerprint, labelProblem } from './names.ts';
@@ -110,8 +109,6 @@ export interface DraftOptions {
   readonly leavesOut?: boolean | undefined;
   /** Labels that members had. A params file may still name them, so no enrolment gives them out. */
   readonly formerLabels?: readonly string[];
-  /** The trial that the running one has overtaken. */
-  readonly displaced?: Trial | undefined;
 }
 /** The changed content; null when the change has no effect. */
 type ContentResult = Result<Content | null, Refusal>;
@@ -174,8 +171,7 @@ function apply(
 ): Result<Payload | null, Refusal> {
   const { seq, sealer, secretValue, secretValues = secretValue === undefined ? [] : [secretValue] } = options;
   const drafting = { seq, sealer, secretValues };
-  const edited = (edit: SettingsEdit) =>
-    changeValues(current, { kind: 'settings', ...edit }, drafting, options.displaced);
+  const edited = (edit: SettingsEdit) => changeValues(current, { kind: 'settings', ...edit }, drafting);
   switch (change.kind) {
     case 'params':
       return edited({ set: change.set, unset: change.unset.map((name) => ({ name })) });
@@ -187,7 +183,7 @@ function apply(
     }
     case 'settings':
     case 'trial':
-      return changeValues(current, change, drafting, options.displaced);
+      return changeValues(current, change, drafting);
     case 'capacity':
       return changeCapacity({ ...current, seq }, change.bytes, options);
     case 'retry':
@@ -371,8 +367,11 @@ function enrol(
   return { members, levels: inGroups(current, edits) };
 }
 
-function inGroups({ groups, values, trial }: DraftLevels, edits: readonly GroupEdit[]): DraftLevels {
-  return { groups: editedGroups(groups, edits), values, trial };
+function inGroups(
+  { groups, values, trial, displaced }: DraftLevels,
+  edits: readonly GroupEdit[],
+): DraftLevels {
+  return { groups: editedGroups(groups, edits), values, trial, displaced };
 }
 
 function invite(

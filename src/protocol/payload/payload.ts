@@ -188,7 +188,7 @@ function successionProblem(
 
 /** The payload as JSON: its seven fields and those about terms, levels, retries and capacity that it has, nothing else that the object may carry. */
 export function toJson(payload: Payload): { readonly [key: string]: Json } {
-  const { groups, ...otherLevels } = levelsJson(payload);
+  const { groups, displaced, ...otherLevels } = levelsJson(payload);
   return {
     // The fields stand in canonical order, which is quicker to print.
     ...(payload.capacity && { capacity: payload.capacity }),
@@ -202,7 +202,9 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
     ...otherLevels,
-    ...(payload.retries && { after: afterWithRetries(payload.retries, payload.after) }),
+    ...((payload.retries ?? displaced) !== undefined && {
+      after: afterWithRetries(payload.retries ?? [], payload.after, displaced),
+    }),
   };
 }
 

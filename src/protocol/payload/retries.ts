@@ -32,20 +32,26 @@ export const retriesMax = 64;
 const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
 
 // g[impl retry.field]
-/** The field `after` of a payload with requests. */
-export function afterWithRetries(retries: readonly Retry[], after: Version = noBase): Json {
+/** The field `after` of a payload with requests or a displaced trial. Released programs know `noBase` only beside `retries`. */
+export function afterWithRetries(retries: readonly Retry[], after: Version = noBase, displaced?: Json): Json {
   const restarts = retries.flatMap(({ restart, ...request }) => (restart ? [request] : []));
   return {
     ...after,
     retries: retries.filter(({ restart }) => !restart),
     ...(restarts.length > 0 && { restarts }),
+    ...(displaced !== undefined && { displaced }),
   };
 }
 
-/** Removes the requests and the placeholder `noBase` from the field `after`. */
+/** Removes the requests, a displaced trial and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
   if (!('retries' in after)) return { after };
-  const { retries: _retries, restarts: _restarts, ...base } = { restarts: null, ...after };
+  const {
+    retries: _retries,
+    restarts: _restarts,
+    displaced: _displaced,
+    ...base
+  } = { restarts: null, displaced: null, ...after };
   return base.hash === noBase.hash ? {} : { after: base };
 }
 
@@ -55,6 +61,7 @@ export function readRetries({ after }: JsonObject): readonly Retry[] | null | un
   if (!isObject(after) || after.retries === undefined) return undefined;
   const { retries, restarts = [] } = after;
   if (!isListOf(retries, isRetry) || !isListOf(restarts, isRestart)) return null;
+  if (retries.length + restarts.length === 0) return undefined;
   return [...retries, ...restarts.map((request) => ({ ...request, restart: true as const }))];
 }
 

@@ -146,8 +146,8 @@ export const guardTable = {
     button: 'Name it without a report',
   },
   'displaced-trial': {
-    words: ({ id }: { id: number }) =>
-      say`the running trial has overtaken trial ${id}, whose values only this leader has meanwhile: hand over when ${step('grove trial')} shows trial ${id} running again`,
+    words: ({ id, label }: { id: number; label: string }) =>
+      say`the running trial has overtaken trial ${id}, which the older program of ${label} would drop: hand over when ${step('grove trial')} shows trial ${id} running again`,
     risk: 'those values are lost until you apply your params file on the new leader',
     button: 'Hand over without that trial',
   },

@@ -343,17 +343,16 @@ function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
 // g[impl secret.prepared]
 /**
  * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
- * Null when the change itself can wrap them in one step. `displaced`: the trial that the running one has overtaken.
+ * Null when the change itself can wrap them in one step.
  */
 export function planKeys(
   current: Payload,
   change: Change,
   sealer: SecretSealer,
   stepMembers: number,
-  displaced?: Trial,
 ): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
   const keys = groveKeyOf(current);
-  const isFirst = keys === null && setsSecretForAll(current, change, displaced);
+  const isFirst = keys === null && setsSecretForAll(current, change);
   if (keys === null && !isFirst) return null;
   const isNew = isFirst || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
@@ -380,11 +379,11 @@ export function planKeys(
 }
 
 /** For a payload without a grove key, in which every secret has named readers. */
-function setsSecretForAll(current: Payload, change: Change, displaced: Trial | undefined): boolean {
+function setsSecretForAll(current: Payload, change: Change): boolean {
   const isNew = (name: string) => !secretsOf(current).some((secret) => secret.name === name);
   if (change.kind === 'secret')
     return change.for === null && (change.keepsReaders !== true || isNew(change.name));
-  const takenOver = valuesTakenOver(current, change, displaced);
+  const takenOver = valuesTakenOver(current, change);
   if (takenOver.some((value) => isSealed(value) && value.on === undefined && !value.readers)) return true;
   return (change.kind === 'settings' ? (change.secrets ?? []) : []).some(
     ({ name, on, for: named }) =>
@@ -393,14 +392,10 @@ function setsSecretForAll(current: Payload, change: Change, displaced: Trial | u
 }
 
 /** The tried values that the draft of a change sets: those of the trial that it promotes or joins. */
-export function valuesTakenOver(
-  current: Payload,
-  change: Change,
-  displaced: Trial | undefined,
-): Trial['set'] {
+export function valuesTakenOver(current: Payload, change: Change): Trial['set'] {
   if (change.kind === 'trial' && change.step === 'promote') return current.trial?.set ?? [];
   const isJoined = change.kind === 'settings' && change.waiting?.is === 'joined';
-  return isJoined ? ((displaced ?? current.trial)?.set ?? []) : [];
+  return isJoined ? ((current.displaced ?? current.trial)?.set ?? []) : [];
 }
 
 function removesMembers(change: Change): boolean {

@@ -21,9 +21,9 @@ type Options = DraftOptions & { readonly sealer: SecretSealer };
 // g[impl secret.prepared]
 /** Yields the number of public-key operations of each step. */
 export function* fillKeyCache(current: Payload, change: Change, options: Options): Generator<number> {
-  const { sealer, displaced } = options;
-  const { grove_id: groveId } = current;
-  const takenOver = valuesTakenOver(current, change, displaced).filter(isSealed);
+  const { sealer } = options;
+  const { grove_id: groveId, displaced } = current;
+  const takenOver = valuesTakenOver(current, change).filter(isSealed);
   const edits = secretEdits(change);
   const tried = edits.length > 0 ? [...(current.trial?.set ?? []), ...(displaced?.set ?? [])] : takenOver;
   for (const secret of [...tried, ...[...tried, ...edits].map((place) => valueAt(current, place))]) {
@@ -35,7 +35,7 @@ export function* fillKeyCache(current: Payload, change: Change, options: Options
     yield* wrapNewKey({ groveId, secret: name }, readers, sealer);
 
   const beginsTrial = change.kind === 'settings' && change.tryOn !== undefined;
-  const toTry = beginsTrial ? [...takenOver, ...edits].filter(({ on }) => on === undefined) : [];
+  const toTry = beginsTrial ? edits.filter(({ on }) => on === undefined) : [];
   for (const { name } of toTry) reserveKey(triedKeyName(name), sealer);
 
   let setsSecret = takenOver.length + toTry.length > 0;

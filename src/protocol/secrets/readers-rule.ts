@@ -12,7 +12,7 @@
 
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
-import { groupedBy, onLevels } from '../levels/places.ts';
+import { groupedBy, onLevels, trialsOf } from '../levels/places.ts';
 import { memoized } from '../memoized.ts';
 import { memberFingerprints } from '../payload/member-list.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
@@ -47,7 +47,7 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
   const candidates = leads.every((fp) => hadLed.includes(fp))
     ? withoutSettled(before, after)
     : allSecrets(after);
-  const earlierValues = earlierValuesAmong(earlier, before.trial);
+  const earlierValues = earlierValuesAmong(earlier, trialsOf(before));
   const readersIn = memoized((values: readonly SealedValue[]) => {
     const lists = values.map((old) => meantReaders(before, old));
     return setOf(lists.length > 1 ? lists.flat() : (lists[0] ?? []));
@@ -207,9 +207,11 @@ export function meantReaders(payload: Payload, secret: SealedValue): readonly st
     : (secret.readers ?? readersOf(payload, secret));
 }
 
-export function isForAll({ trial }: Payload, secret: SealedValue): boolean {
+export function isForAll(payload: Payload, secret: SealedValue): boolean {
   if (secret.on !== undefined) return false;
-  return (trial?.set.includes(secret) === true ? secret.readers : secret.for) === undefined;
+  return (
+    (trialsOf(payload).some(({ set }) => set.includes(secret)) ? secret.readers : secret.for) === undefined
+  );
 }
 
 function allSecrets(payload: Payload): readonly SealedValue[] {
@@ -222,14 +224,15 @@ function allSecrets(payload: Payload): readonly SealedValue[] {
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],
-  trial: Trial | undefined,
+  trials: readonly Trial[],
 ): (secret: SealedValue) => readonly SealedValue[] {
   const byName = groupedBy(earlier, ({ name }) => name);
-  const untried = memoized((all: readonly SealedValue[]) => all.filter(({ seq }) => seq !== trial?.id));
+  const isTried = (seq: number) => trials.some(({ id }) => id === seq);
+  const untried = memoized((all: readonly SealedValue[]) => all.filter(({ seq }) => !isTried(seq)));
   const byText = memoized((all: readonly SealedValue[]) => groupedBy(all, ({ value }) => value));
   return ({ name, on, value, seq }) => {
     const all = byName.get(name) ?? [];
-    const ofName = seq === trial?.id || untried(all).length === 0 ? all : untried(all);
+    const ofName = isTried(seq) || untried(all).length === 0 ? all : untried(all);
     const moved = value === '' ? undefined : byText(ofName).get(value);
     const same = [...new Set([...onLevels(ofName, [on]), ...(moved ?? [])])];
     return same.length > 0 ? same : ofName;

@@ -4,7 +4,9 @@
  * A hub carries the files of apps that it does not run, and whose signers it may not know. It finds their pins without parsing a
  * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.
  */
+
 import { appValues } from '../levels/assigned-apps.ts';
+import { withAllTried } from '../trials/displaced-trial.ts';
 import type { Payload } from '../types.ts';
 import { manifestBytesMax, type ObjectRef } from './manifest.ts';
 
@@ -30,6 +32,8 @@ export function sourcesInText(text: string): readonly ObjectRef[] {
 // g[impl source.named]
 /** The sources of all signed apps, on every level and on trial, each once. */
 export function namedSources(payload: Payload): readonly ObjectRef[] {
-  const found = appValues(payload).flatMap((app) => ('value' in app ? sourcesInText(app.value) : []));
+  const found = appValues(withAllTried(payload)).flatMap((app) =>
+    'value' in app ? sourcesInText(app.value) : [],
+  );
   return [...new Map(found.map((source) => [source.sha256, source])).values()];
 }

@@ -1,52 +1,44 @@
 /**
  * A waiting trial that the leader has set aside for a newer trial.
  *
- * A payload has room for one trial, and a trial may wait a week for its members' windows. While no member has begun it, taking it out of
- * the payload costs nothing. So a newer change may overtake it, and the leader keeps the displaced trial in its notes meanwhile.
+ * One trial runs at a time, and a trial may wait a week for its members' windows. While no member has begun it, setting it aside costs
+ * nothing. So a newer change may overtake it. The payload has it as `displaced` meanwhile, and so any next leader has it too.
  *
- * What must always hold: the displaced trial is in the payload or in the notes, because its job has ended in green. So it moves only in
- * the transaction of a publish, and the version that ends the newer trial has the displaced one again. No change in between may make
- * that version invalid.
+ * What must always hold: the version that ends the newer trial runs the displaced one again, because its job has ended in green. No
+ * change in between may make that version invalid.
  */
 
 import type { EditResult } from '../levels/draft-settings.ts';
-import { levelsOfMembers, passedOn } from '../levels/level-members.ts';
 import { levelsProblem } from '../levels/level-rules.ts';
-import { allValues, byPlace, differenceOf, isSealed, placeKey } from '../levels/places.ts';
+import { allValues, byPlace, differenceOf, placeKey } from '../levels/places.ts';
 import type { Refused } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import type { Change, Payload, Place, Trial } from '../types.ts';
 
 /** The trial that the change names in `waiting`. */
-export function waitingTrial(
-  current: Payload,
-  change: Change,
-  displaced: Trial | undefined,
-): Trial | undefined {
-  const trial = displaced ?? current.trial;
+export function waitingTrial(current: Payload, change: Change): Trial | undefined {
+  const trial = current.displaced ?? current.trial;
   return change.kind === 'settings' && change.waiting?.id === trial?.id ? trial : undefined;
 }
 
 /** The trial that is to run when no other does, once the change is published. */
-export function displacedAfter(
-  current: Payload,
-  change: Change,
-  displaced: Trial | undefined,
-): Trial | undefined {
-  if (change.kind === 'trial' && change.id === displaced?.id) return undefined;
+export function displacedAfter(current: Payload, change: Change): Trial | undefined {
+  const { displaced } = current;
   if (change.kind !== 'settings' || change.waiting === undefined) return displaced;
-  return change.waiting.is === 'displaced' ? waitingTrial(current, change, displaced) : undefined;
+  return change.waiting.is === 'displaced' ? waitingTrial(current, change) : undefined;
 }
 
 // g[impl trial.taken-up]
-/** Puts the displaced trial back into a draft that has no trial, or refuses a change that would spoil it. */
+/** Adds the displaced trial to a draft, as the running one if the draft has none. Refuses a change that would spoil it. */
 export function withDisplaced(current: Payload, next: Payload, displaced: Trial, seq: number): EditResult {
   const { asked: _asked, ...kept } = displaced;
   const takenUp = { ...next, trial: { ...kept, since: seq } };
   const place = touchedPlace(current, next, displaced);
   if (place !== undefined) return underDisplaced(place.name, displaced);
-  return levelsProblem(takenUp) ?? { ok: true, value: next.trial === undefined ? takenUp : next };
+  return (
+    levelsProblem(takenUp) ?? { ok: true, value: next.trial === undefined ? takenUp : { ...next, displaced } }
+  );
 }
 
 export function underDisplaced(name: string, { id }: Trial): Refused {
@@ -54,45 +46,39 @@ export function underDisplaced(name: string, { id }: Trial): Refused {
   return refuseWithSteps('operation_in_progress', wording, { name, displaced: id });
 }
 
-/** The guard of new readers cannot see a displaced secret, so the members of its group have to stay. */
 function touchedPlace(current: Payload, next: Payload, displaced: Trial): Place | undefined {
   const { set, unset } = differenceOf(allValues(current), allValues(next));
   const changed = byPlace([...set, ...unset, ...(next.trial?.set ?? []), ...(next.trial?.unset ?? [])]);
-  const membersOf = ({ groups }: Payload, { on }: Place) =>
-    groups?.find(({ name }) => name === on)?.members.join();
-  return (
-    [...displaced.set, ...displaced.unset].find((place) => changed.has(placeKey(place))) ??
-    displaced.set.find((value) => isSealed(value) && membersOf(current, value) !== membersOf(next, value))
-  );
+  return [...displaced.set, ...displaced.unset].find((place) => changed.has(placeKey(place)));
 }
 
-/** The displaced trial loses removed members, and passes own values on to a replacement, as a running one does. */
-export function withMembersOf(trial: Trial, before: Payload, after: Payload): Trial {
-  const staying = new Set(after.members.map(({ fp }) => fp));
-  let passed = trial;
-  for (const { fp, label } of before.members.filter((member) => !staying.has(member.fp))) {
-    const successor = after.members.find((member) => member.label.toLowerCase() === label.toLowerCase());
-    if (successor !== undefined) passed = passedOn({ trial: passed }, [fp], successor.fp).trial ?? passed;
-  }
-  return levelsOfMembers({ trial: passed }, after.members).trial ?? passed;
+// g[impl trial.made-way]
+/** How a trial that `next` no longer has in its place goes on. Undefined: it has ended. */
+export function madeWay(
+  { id, set, unset }: Trial,
+  { trial, displaced }: Payload,
+): 'displaced' | 'joined' | undefined {
+  if (displaced?.id === id) return 'displaced';
+  if (trial === undefined || trial.id < id) return undefined;
+  const [tried, removed] = [byPlace(trial.set), byPlace(trial.unset)];
+  const isJoined =
+    set.every((value) => tried.get(placeKey(value))?.value === value.value) &&
+    unset.every((place) => removed.has(placeKey(place)));
+  return isJoined ? 'joined' : undefined;
 }
 
-/** The draft without the values that it takes over from a waiting trial. They met the guards when that trial began. */
-export function withoutCarried(
-  current: Payload,
-  change: Change,
-  drafted: Payload,
-  displaced: Trial | undefined,
-): Payload {
-  const { trial } = drafted;
+/** The draft without the values that it takes over from a joined trial. They met the guards when that trial began. */
+export function withoutCarried(current: Payload, change: Change, drafted: Payload): Payload {
+  const [{ displaced }, { trial }] = [current, drafted];
   const isJoined = change.kind === 'settings' && change.waiting?.is === 'joined';
-  if (trial === undefined || !(isJoined || trial.id === displaced?.id)) return drafted;
+  if (trial === undefined || !isJoined) return drafted;
   const carried = byPlace((displaced ?? current.trial)?.set ?? []);
   return { ...drafted, trial: { ...trial, set: trial.set.filter((value) => !carried.has(placeKey(value))) } };
 }
 
-/** For planning only: a file also prunes the values of a displaced trial, and keeps their kinds. */
-export function withAllTried(held: Payload, displaced: Trial | undefined): Payload {
+/** For reading only: the payload with the displaced values among the tried ones. */
+export function withAllTried(held: Payload): Payload {
+  const { displaced } = held;
   if (held.trial === undefined || displaced === undefined) return held;
   return { ...held, trial: { ...held.trial, set: [...held.trial.set, ...displaced.set] } };
 }

@@ -1,5 +1,5 @@
 /**
- * What a leader stores about trials beside the payload: the plan of the newest trial, a displaced trial, and the values that have failed.
+ * What a leader stores about trials beside the payload: the plans of the newest and of a displaced trial, and the values that have failed.
  *
  * None is in the payload, because a standby of version 0.2.0 cannot take over a grove whose payload has a field that it does not
  * know. So the payload of a trial with waves never says `promotes`: a successor, which lacks the plan, must not skip the waves.
@@ -9,12 +9,11 @@ import { allValues, byPlace, differenceOf, placeKey, placeOf } from '../levels/p
 import type { SealedReason } from '../reports/report-apps.ts';
 import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
 import type { Setback } from './bake.ts';
-import { displacedAfter, withMembersOf } from './displaced-trial.ts';
+import { madeWay } from './displaced-trial.ts';
 
 export interface TrialNotes {
   readonly plan: KeptPlan | null;
-  /** The trial that the one of `plan` has overtaken. */
-  readonly displaced?: PlannedTrial | undefined;
+  readonly displacedPlan?: KeptPlan | undefined;
   /** Oldest first. */
   readonly failed: readonly FailedValue[];
   /** Names the term in which `failed` was last completed from the stored history. */
@@ -74,6 +73,7 @@ const messageCharactersMax = 500;
 /** The stored plan of this trial, or else as much of one as the payload shows. */
 export function planOf(notes: TrialNotes | undefined, { id, promotes, members }: Trial): KeptPlan {
   if (notes?.plan?.id === id) return notes.plan;
+  if (notes?.displacedPlan?.id === id) return notes.displacedPlan;
   return {
     id,
     begunBy: null,
@@ -82,14 +82,6 @@ export function planOf(notes: TrialNotes | undefined, { id, promotes, members }:
     ahead: [],
     ...(!promotes && { isLost: true }),
   };
-}
-
-/** The trial that `running` has overtaken. */
-export function displacedBy(
-  notes: TrialNotes | undefined,
-  running: Trial | undefined,
-): PlannedTrial | undefined {
-  return running !== undefined && notes?.plan?.id === running.id ? notes.displaced : undefined;
 }
 
 export function watchedWave(
@@ -107,11 +99,11 @@ export function asUnwatched(notes: TrialNotes): TrialNotes {
 
 /** Changes the plans of the newest and of the displaced trial. */
 export function withPlans(notes: TrialNotes, changed: (plan: KeptPlan) => KeptPlan): TrialNotes {
-  const { plan, displaced } = notes;
+  const { plan, displacedPlan } = notes;
   return {
     ...notes,
     plan: plan && changed(plan),
-    displaced: displaced && { ...displaced, plan: changed(displaced.plan) },
+    displacedPlan: displacedPlan && changed(displacedPlan),
   };
 }
 
@@ -127,19 +119,14 @@ export interface NotedPublish {
 export function nextTrialNotes(notes: TrialNotes, publish: NotedPublish): TrialNotes | null {
   const { change, before, after } = publish;
   if (change.kind === 'take-over') return notes.plan === null ? null : asUnwatched(notes);
-  const earlier = displacedBy(notes, before.trial);
-  const waitingPlan = earlier?.plan ?? (before.trial && planOf(notes, before.trial));
-  const kept = displacedAfter(before, change, earlier?.trial);
+  const waiting = before.displaced ?? before.trial;
   const next = {
-    plan: nextPlan(notes, publish, waitingPlan),
-    displaced:
-      kept && waitingPlan && kept.id !== after.trial?.id
-        ? { trial: withMembersOf(kept, before, after), plan: waitingPlan }
-        : undefined,
+    plan: nextPlan(notes, publish, waiting && planOf(notes, waiting)),
+    displacedPlan: after.displaced && planOf(notes, after.displaced),
     failed: nextFailures(notes.failed, publish),
   };
   const isSame =
-    next.plan === notes.plan && next.displaced === notes.displaced && next.failed === notes.failed;
+    next.plan === notes.plan && next.displacedPlan === notes.displacedPlan && next.failed === notes.failed;
   return isSame ? null : { ...notes, ...next };
 }
 
@@ -228,7 +215,8 @@ export function withAborted(
   { before, after, digestIn }: Succeeding,
 ): readonly FailedValue[] {
   const { trial } = before;
-  if (trial === undefined || trial.id === after.trial?.id) return known;
+  if (trial === undefined || trial.id === after.trial?.id || madeWay(trial, after) !== undefined)
+    return known;
   const kept = byPlace(allValues(after));
   const isInForce = (value: DigestedValue) => {
     const present = kept.get(placeKey(value));

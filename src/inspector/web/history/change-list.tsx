@@ -123,7 +123,7 @@ function sentencesOf(changes: readonly HistoryChange[], labelsMax: number): read
     if ('trial' in change) {
       const labels =
         change.change === 'trial-started' ? change.members.map(({ label }) => isolated(label)) : [];
-      note(trialWords[change.change](change.trial), ...labels);
+      note(trialWords[change.made_way ?? change.change](change.trial), ...labels);
     } else if ('group' in change) {
       const head = `${groupWords[change.change]} the group ${isolated(change.group)}`;
       note(head, ...('label' in change ? [isolated(change.label)] : []));
@@ -155,4 +155,6 @@ const trialWords = {
   'trial-resumed': (id: number) => `Trial of version ${id} resumed`,
   'trial-promoted': (id: number) => `Trial of version ${id} promoted`,
   'trial-aborted': (id: number) => `Trial of version ${id} aborted`,
+  displaced: (id: number) => `Trial of version ${id} overtaken: it goes on afterwards`,
+  joined: (id: number) => `Trial of version ${id} became part of the new trial`,
 } as const;
