@@ -135,7 +135,7 @@ function paramsOf(schema) {
 }
 
 /**
- * Fields that take anything are those that the node ignores.
+ * Fields that take anything and have no description are those that the node ignores.
  * @param {JsonSchema} schema
  * @returns {string[]}
  */

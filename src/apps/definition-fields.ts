@@ -172,13 +172,16 @@ export const commandField = z.preprocess(
 );
 
 /** `true`, `false` or a command. A union would report a mistake in the command without its place. */
-export const diagnoseField = z.unknown().transform((given, context) => {
-  const truth = truthIn(given);
-  if (typeof truth === 'boolean') return truth || undefined;
-  const command = commandField.safeParse(given);
-  for (const issue of command.error?.issues ?? []) context.addIssue({ ...issue });
-  return command.data;
-});
+export const diagnoseField = z
+  .unknown()
+  .describe('true, or a command')
+  .transform((given, context) => {
+    const truth = truthIn(given);
+    if (typeof truth === 'boolean') return truth || undefined;
+    const command = commandField.safeParse(given);
+    for (const issue of command.error?.issues ?? []) context.addIssue({ ...issue });
+    return command.data;
+  });
 
 function writtenSourceProblem(written: unknown): string | null {
   if (typeof written !== 'string') return 'must be a path, or a map from architectures to paths';
