@@ -304,11 +304,19 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       answer(result);
     });
   };
+  /** A request is prepared before its preview and again before its publish. One scan serves both. */
+  const scanned = new WeakSet<Payload>();
   function* workBefore(change: Change, secretValues: readonly string[]): KeyWork {
     const current = held();
     // A wave of enrolments would push the unread versions out of the history.
-    if (current !== null && (change.kind === 'settings' || change.kind === 'enrol'))
+    if (
+      current !== null &&
+      !scanned.has(current) &&
+      (change.kind === 'settings' || change.kind === 'enrol')
+    ) {
       yield* scanHistory(ports, current);
+      scanned.add(current);
+    }
     return yield* keyWork(resources, held, change, secretValues);
   }
   /** Calls `then` in the same turn if the change needs little work, so that such requests keep their order. */

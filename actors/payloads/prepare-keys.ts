@@ -74,8 +74,8 @@ function* prepareOn(
   });
   const plan = planKeys(current, change, sealer, keysPerTurn);
   for (const step of plan?.steps ?? []) {
-    step();
     yield;
+    step();
   }
   // A new key reaches the draft through the reserve alone, which knows whether another version has taken it.
   const prepared = plan?.prepared.isNew === false ? plan.prepared : undefined;
@@ -86,11 +86,12 @@ function* prepareOn(
     secretValues,
     sealer: { ...sealer, prepared },
   };
-  const filled = yield* inTurns(fillKeyCache(current, change, options));
-  const hasPaused = filled.hasPaused || (plan?.steps.length ?? 0) > 0;
+  const hasSteps = (plan?.steps.length ?? 0) > 0;
+  if (hasSteps) yield;
+  const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
   // A new standby changes every secret. Printing and validating those here halves the publisher's step.
-  if (filled.hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
-  return { prepared, hasPaused };
+  if (hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
+  return { prepared, hasPaused: hasPaused || hasSteps };
 }
 
 /** Joins steps that yield their number of keys into turns. */

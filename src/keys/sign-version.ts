@@ -4,18 +4,19 @@
  */
 import { hash, type KeyObject } from 'node:crypto';
 import { hashes, sign } from '@noble/ed25519';
-import { signatureDomains } from '../protocol/index.ts';
+import { memoized, signatureDomains } from '../protocol/index.ts';
 import { seedOf } from './ed25519-library.ts';
 
 // A signature hashes the payload twice, and a payload can have megabytes.
 hashes.sha512 = (message) => hash('sha512', message, 'buffer');
 
 const versionDomain = Buffer.from(signatureDomains.payload);
+const cachedSeedOf = memoized(seedOf);
 
 export function isVersion(message: Uint8Array): boolean {
   return versionDomain.equals(message.subarray(0, versionDomain.length));
 }
 
 export function signVersion(message: Uint8Array, privateKey: KeyObject): Buffer {
-  return Buffer.from(sign(message, seedOf(privateKey)));
+  return Buffer.from(sign(message, cachedSeedOf(privateKey)));
 }

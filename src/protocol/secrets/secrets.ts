@@ -5,7 +5,8 @@
 
 import { sha256Hex } from '../crypto/hash.ts';
 import type { Agree, Sealing } from '../crypto/hpke.ts';
-import { canonicalBytes } from '../encoding/canonical.ts';
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { canonicalText } from '../encoding/canonical.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { memoized } from '../memoized.ts';
 import { isFingerprint, isName, isParamKind, isSecretKind } from '../payload/names.ts';
@@ -102,8 +103,10 @@ export function paramRows(payload: Pick<Payload, 'params' | 'secrets'>): readonl
 }
 
 function digestOf(secret: Secret, keys: GroveKey | null): string {
-  return sha256Hex(canonicalBytes([secret, keys] as unknown as Json));
+  return sha256Hex(utf8Bytes(`[${canonicalText(secret as unknown as Json)},${keys && keysText(keys)}]`));
 }
+
+const keysText = memoized((keys: GroveKey) => canonicalText(keys as unknown as Json));
 
 const digestsWith = memoized(
   (_keys: GroveKey) => new Map<string, { readonly text: string; readonly digest: string }>(),
