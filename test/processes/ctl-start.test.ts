@@ -1,6 +1,6 @@
 /** What `seedling-ctl` loads, which is most of the time that a command takes. `npm run bench -- start` measures that time. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -29,4 +29,13 @@ it.each(['get', 'status'])('%s loads one bundle, without the libraries of other 
   expect(
     sources.filter((path) => /node_modules\/(yaml|mustache|xstate|@noble\/curves)\//.test(path)),
   ).toEqual([]);
+});
+
+it('the bundled build of the YAML library accepts any text behind !!binary, like the build for Node', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'grove-start-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'settings.yaml');
+  writeFileSync(file, 'logo: !!binary a-b_\n');
+  const checked = promisify(execFile)(process.execPath, [ctlProgram, 'check', file]);
+  await expect(checked).resolves.toMatchObject({ stderr: expect.not.stringContaining('error') });
 });

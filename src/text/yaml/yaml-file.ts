@@ -16,6 +16,7 @@ import {
   type Pair,
   Parser,
   type Scalar,
+  type ScalarTag,
 } from 'yaml';
 import { memoized, printable, utf8Length } from '../../protocol/index.ts';
 import { withoutByteOrderMark, withoutCodeFence } from '../index.ts';
@@ -39,6 +40,9 @@ interface EntriesLimit {
 }
 
 const entryMarks: ReadonlySet<string> = new Set([':', '-', ',', '?', '---', '...']);
+
+/** Callers read such a value as it is written. The library would decode it, and its builds differ in what they accept as base64. */
+const undecodedBinary: ScalarTag = { tag: 'tag:yaml.org,2002:binary', resolve: () => new Uint8Array() };
 
 export class YamlFile {
   /** Null when the text is no YAML, or empty. */
@@ -106,7 +110,7 @@ export class YamlFile {
       return null;
     }
     // `uniqueKeys` takes quadratic time: the library compares each key with all before it.
-    const composer = new Composer({ schema: 'core', uniqueKeys: false });
+    const composer = new Composer({ schema: 'core', customTags: [undecodedBinary], uniqueKeys: false });
     const documents = withoutStacks(() => [...composer.compose(tokens)]);
     const partsIn = memoized((document: Document.Parsed) => partsOf(document.contents));
     this.#reportNoBreakSpaces();
