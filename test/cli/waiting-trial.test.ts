@@ -243,6 +243,14 @@ describe('a trial that no member has begun', () => {
     ]);
   });
 
+  it('keeps a group for its value while it is displaced, when the last member leaves that group', async () => {
+    await run('group add north annex');
+    await commit({}, job, { groups: { north: { set: { port: '2' } } } });
+    await commit({ motto: '2' }, '--try-on 2 --bake 3m --promote');
+    expect((await json('trial')).trial.displaced.params).toContain('port');
+    expect(await run('group remove north annex')).toMatchObject({ exitCode: 0 });
+  });
+
   it('loses a new param to a flat file that prunes it while the trial is displaced', async () => {
     await commit({ motto: '2' }, slowly);
     const path = join(node.directory, 'flat.json');

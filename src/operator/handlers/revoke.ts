@@ -1,6 +1,6 @@
 /** `/grove/revoke`: removes members, and says what the removal drops and what it does not end. */
 
-import { refusalOf, shortFingerprint, someOf } from '../../protocol/index.ts';
+import { refusalOf, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { type Named, nameFinder } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
@@ -146,7 +146,7 @@ function describeRevoked(
   );
   for (const { name, members } of before.groups ?? [])
     for (const fp of members) had.get(fp)?.groups.add(name);
-  for (const { name, on = '' } of [...(before.values ?? []), ...(before.trial?.set ?? [])])
+  for (const { name, on = '' } of [...(before.values ?? []), ...(withAllTried(before).trial?.set ?? [])])
     had.get(on)?.values.add(name);
   const leading = control.leadingKeys().filter(({ is_destroyed }) => !is_destroyed);
   return [...had].map(([fingerprint, { label, groups, values }]) => {

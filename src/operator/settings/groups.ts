@@ -1,6 +1,6 @@
 /** Changes who is in a group. */
 
-import { groupsOf, refuseField } from '../../protocol/index.ts';
+import { groupsOf, refuseField, withAllTried } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
 import type { Caller } from '../change.ts';
@@ -50,7 +50,7 @@ export async function removeFromGroup(
   const name = group.value;
   if (request.members === undefined)
     return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
-  if (!isLeftEmpty(held.value, name, new Set(leaving.value))) {
+  if (!isLeftEmpty(withAllTried(held.value), name, new Set(leaving.value))) {
     const groups = [{ name, add: [], remove: leaving.value }];
     return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
   }

@@ -16,6 +16,7 @@ import {
   refuseWithSteps,
   say,
   step,
+  withAllTried,
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
@@ -243,9 +244,10 @@ function undoGroups(
   const [was, became] = [listsOf(before), listsOf(after)];
   const gone = new Set(unset.map(placeKey));
   const inUse = new Set(
-    [...(held.values ?? []).filter((value) => !gone.has(placeKey(value))), ...(held.trial?.set ?? [])].map(
-      ({ on }) => on,
-    ),
+    [
+      ...(held.values ?? []).filter((value) => !gone.has(placeKey(value))),
+      ...(withAllTried(held).trial?.set ?? []),
+    ].map(({ on }) => on),
   );
   const lists = new Map<string, readonly string[]>();
   const dropGroups: string[] = [];

@@ -193,8 +193,9 @@ const knownFields = {
 
 /** What `view` lacks of the level fields in `parsed`, and the kinds in it that this program does not know. */
 export function unknownLevels(parsed: JsonObject, view: Levels): readonly string[] {
-  return levelFields.flatMap((field) => {
-    if (!(field in parsed)) return [];
+  return [...levelFields, 'displaced' as const].flatMap((field) => {
+    const parent = field === 'displaced' ? parsed.after : parsed;
+    if (!isObject(parent) || !(field in parent)) return [];
     if (view[field] === undefined) return [`field ${field}`];
     const unknown = (entry: JsonObject, known: readonly string[]) =>
       Object.keys(entry).flatMap((key) => (known.includes(key) ? [] : [`field ${key} of ${field}`]));
@@ -209,7 +210,7 @@ export function unknownLevels(parsed: JsonObject, view: Levels): readonly string
       return entries(parsed.values)
         .filter((entry) => !understood.has(entry))
         .flatMap(ofValue);
-    const trial = parsed.trial as JsonObject;
+    const trial = parent[field] as JsonObject;
     return [
       ...unknown(trial, knownFields.trial),
       ...entries(trial.set).flatMap(ofValue),

@@ -6,7 +6,7 @@ import { isFingerprint, labelProblem } from '../payload/names.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
-import type { Group, Payload, Place, Value } from '../types.ts';
+import type { Group, Payload, Place, Trial, Value } from '../types.ts';
 import { editedGroups, joining } from './level-members.ts';
 import { groupsByMember } from './member-values.ts';
 import { afterTrial, allValues, inPlaceOrder, onLevels, usesLevels, withLevels } from './places.ts';
@@ -15,15 +15,28 @@ import { afterTrial, allValues, inPlaceOrder, onLevels, usesLevels, withLevels }
 const newcomer = '0'.repeat(64);
 
 // g[impl levels.one-value]
-/** The first rule that the payload breaks, now or after the promotion of its trial; null when it keeps all. */
+/** The first rule that the payload breaks, now or after the promotion of its trials; null when it keeps all. */
 export function levelsProblem(payload: Payload): Refused | null {
   if (!usesLevels(payload)) return null;
   const values = allValues(payload);
   const problem = namesProblem(payload) ?? valuesProblem(payload, values);
-  if (problem !== null || payload.trial === undefined) return problem;
-  const pending = valuesProblem(payload, afterTrial(values, payload.trial));
+  const { trial, displaced } = payload;
+  if (problem !== null || trial === undefined) return problem;
+  const running = promotionProblem(payload, values, trial);
+  if (running !== null || displaced === undefined) return running;
+  // A displaced trial follows the abort of the running one, or its promotion.
+  return (
+    promotionProblem(payload, values, displaced) ??
+    promotionProblem(payload, afterTrial(values, trial), displaced)
+  );
+}
+
+function promotionProblem(payload: Payload, values: readonly Value[], trial: Trial): Refused | null {
+  const pending = valuesProblem(payload, afterTrial(values, trial));
   if (pending === null) return null;
-  const wording = say`the trial could no longer be promoted, so ${run(step('grove trial abort'))} first: ${pending.reason.message}`;
+  const [which, ...args] =
+    trial === payload.displaced ? ['overtaken trial', '--id', `${trial.id}`] : ['trial'];
+  const wording = say`the ${which} could no longer be promoted, so ${run(step('grove trial abort', ...args))} first: ${pending.reason.message}`;
   return refuseWithSteps(pending.reason.code, wording, pending.reason.details);
 }
 

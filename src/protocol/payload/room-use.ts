@@ -2,6 +2,7 @@
 import { sizeOf } from '../encoding/json-size.ts';
 import { allValues, isSealed } from '../levels/places.ts';
 import { groveKeyOf } from '../secrets/secrets.ts';
+import { withAllTried } from '../trials/displaced-trial.ts';
 import type { Payload, Value } from '../types.ts';
 import { isFingerprint } from './names.ts';
 import { toJson } from './payload.ts';
@@ -28,7 +29,7 @@ const largestMax = 10;
 // g[impl capacity.shown]
 export function roomUseOf(payload: Payload): RoomUse {
   const room = roomOf(payload);
-  const { members, groups, trial } = toJson(payload);
+  const { members, groups, trial } = toJson(withAllTried(payload));
   const fields = { members, groups, trial, 'member-keys': groveKeyOf(payload) };
   const valuesBy = (nameOf: (value: Value) => string) =>
     allValues(payload).map((value) => ({ name: nameOf(value), bytes: sizeOf(value).bytes + ','.length }));

@@ -33,12 +33,11 @@ export function displacedAfter(current: Payload, change: Change): Trial | undefi
 /** Adds the displaced trial to a draft, as the running one if the draft has none. Refuses a change that would spoil it. */
 export function withDisplaced(current: Payload, next: Payload, displaced: Trial, seq: number): EditResult {
   const { asked: _asked, ...kept } = displaced;
-  const takenUp = { ...next, trial: { ...kept, since: seq } };
+  const value =
+    next.trial === undefined ? { ...next, trial: { ...kept, since: seq } } : { ...next, displaced };
   const place = touchedPlace(current, next, displaced);
   if (place !== undefined) return underDisplaced(place.name, displaced);
-  return (
-    levelsProblem(takenUp) ?? { ok: true, value: next.trial === undefined ? takenUp : { ...next, displaced } }
-  );
+  return levelsProblem(value) ?? { ok: true, value };
 }
 
 export function underDisplaced(name: string, { id }: Trial): Refused {

@@ -13,6 +13,7 @@ import {
   levelSecrets,
   listChanges,
   membersAwaitingKeys,
+  newcomerProblem,
   parseMessage,
   payloadLimits,
   payloadView,
@@ -380,6 +381,41 @@ describe('a trial', () => {
       expect(valuesIn(grove, 'key', [member, other])).toEqual(['open', 'open']);
     },
   );
+
+  // g[verify trial.overtaken]
+  describe('that is displaced', () => {
+    function overtakenBy(newer = text('motto', 'new')) {
+      const grove = north();
+      const groups = [group('east', leader), group('west', member)];
+      grove.change(edit({ groups, set: [text('zone', 'e', 'east')] }));
+      grove.change(edit({ set: [text('zone', 'n', 'north')], tryOn: on(member) }));
+      const waiting = { id: grove.payload.seq, is: 'displaced' } as const;
+      const said = grove.change(edit({ set: [newer], tryOn: on(member), aborts: waiting.id, waiting }));
+      return { grove, said, advice: `trial abort --id ${waiting.id}` };
+    }
+
+    it('refuses a new member that would keep the newer trial from ending', () => {
+      const { grove, advice } = overtakenBy();
+      expect(newcomerProblem(grove.payload, ['east', 'north'])?.reason.message).toContain(advice);
+    });
+
+    it('refuses a newer trial whose promotion would spoil it', () => {
+      const { said, advice } = overtakenBy(text('zone', 'w', 'west'));
+      expect(said).toContain(advice);
+    });
+
+    it('is an unknown part if this program cannot read all of it', () => {
+      const json = toJson(overtakenBy().grove.payload);
+      const after = json.after as { displaced: { [field: string]: Json } };
+      const partsWith = (fields: typeof after.displaced) =>
+        unknownParts({ ...json, after: { ...after, displaced: { ...after.displaced, ...fields } } });
+      expect([partsWith({}), partsWith({ members: [9] }), partsWith({ colour: 1 })]).toEqual([
+        [],
+        ['field displaced'],
+        ['field colour of displaced'],
+      ]);
+    });
+  });
 
   // g[verify levels.under-trial] g[verify levels.one-value] g[verify levels.removal]
   it('refuses what would spoil it, lets other changes go on, and counts its revoked members until it is resumed', () => {
