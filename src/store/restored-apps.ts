@@ -10,7 +10,7 @@ import type { RecordedApp, RejoinRoute } from '../ports/store-care.ts';
 import { isLater } from '../protocol/index.ts';
 import type { NodeRecord } from './healing/node-record.ts';
 import { recordedApps } from './healing/recorded-apps.ts';
-import { awaitVersion, restoreApps } from './healing/restore-state.ts';
+import { awaitVersion, restoreApps, unconfirmedIn } from './healing/restore-state.ts';
 import type { NodeStore } from './open-store.ts';
 
 // i[impl restore.apps]
@@ -39,6 +39,8 @@ export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly stri
   restoreApps(store, { definitions: local, apps: [...saved.values()] }, true, restore.at);
   // Below the recorded version, the backup's values would look like a change.
   awaitVersion(store, { ...record.way, backupSeq: restore.seq }, 1);
+  // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
+  store.keepNotes({ unconfirmedApps: unconfirmedIn(record).filter(({ name }) => saved.has(name)) });
   return ahead.map(({ name }) => name);
 }
 
@@ -66,7 +68,7 @@ function aheadOf(saved: RecordedApp | undefined, ran: RecordedApp): RecordedApp 
     Object.hasOwn(ran.follows, name) && (ran.isSigned || ran.follows[name] === saved.follows[name]);
   const given = (app: RecordedApp) => JSON.stringify([ran.isSigned && app.digest, followed(app)]);
   if (given(ran) === given(saved)) return null;
-  const own = saved.values.filter(({ name }) => !isFollowed(name));
+  const own = saved.values.filter(({ name, isOwn }) => !isFollowed(name) && (isOwn || !ran.isSigned));
   const values = new Map(
     [...(ran.isSigned ? ran.values : followed(ran)), ...own].map((one) => [one.name, one]),
   );

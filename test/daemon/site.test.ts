@@ -99,18 +99,20 @@ it.each(['healed', 'restored'])(
   'a %s member restarts the definition that it ran, while the assigned one goes on waiting',
   async (how) => {
     const { leader, site, dataDir, machine, key, start, read } = await leaderAndSite();
-    const assign = (template: string) => {
+    const assign = (template: string, follow = {}) => {
       const file = join(temporaryDirectory(), 'gate.signed');
       const render = [{ target: join(machine, 'gate.conf'), template }];
-      const gate = { app: 'gate', user: userInfo().username, window: 'hours', confirm: true, render };
+      const [user, params] = [userInfo().username, [{ name: 'word', default_value: 'one' }]];
+      const gate = { app: 'gate', user, window: 'hours', confirm: true, params, follow, render };
       writeFileSync(file, key.sign(`${JSON.stringify(gate)}\n`));
       return leader.attempt('set', 'app-gate', '--kind', 'app', '--file', file, '--on', 'site', '--wait');
     };
     const backup = join(temporaryDirectory(), 'backup');
     await leader.run('set', 'hours', 'always');
-    await assign('zero');
+    await assign('zero', { word: 'release' });
     await site.run('backup', backup);
-    await assign('one');
+    // This definition uses the default where the backup's follows the grove.
+    await assign('{{word}}');
     await leader.run('set', 'hours', 'never');
     expect((await assign('two')).exitCode).toBe(6);
     await site.close();

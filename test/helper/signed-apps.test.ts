@@ -533,13 +533,15 @@ describe('a signed app', () => {
     const window = 'quiet-hours';
     await assign(signed('one', { window }), { size: '1', [window]: closed });
     await followed();
-    await assign(signed('two', { window }), { size: '2' }, '--try-on', node.fingerprint);
+    const on_change = shell('cat web.conf >> runs; echo $WINDOW $WINDOW_END > told');
+    await assign(signed('two', { window, on_change }), { size: '2' }, '--try-on', node.fingerprint);
     expect((await attempt('trial', '--wait')).exitCode).toBe(6);
     expect(await run('apps', 'show', 'web')).toMatch(/state +waiting.*window opens/s);
     writeFileSync(path('web.conf'), 'edited');
     await soon(runs).toEqual(['one 1', 'one 1']);
     await run('set', window, 'always');
     await soon(() => row()?.phase.is).toBe('baking');
+    expect(read('told')).toMatch(/^open \d{10}\n$/);
     await run('set', window, closed);
     await run('trial', 'abort');
     await followed();

@@ -32,7 +32,13 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   if (unrecorded !== undefined) problems.push(problemOf('record-unwritable', { error: unrecorded }));
   if (rejoinRoute?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
   else if (rejoinRoute !== null && unwritable === null)
-    problems.push(problemOf('version-lost', { seq: rejoinRoute.confirmed.seq, hasGrove: standing !== null }));
+    problems.push(
+      problemOf('version-lost', {
+        seq: rejoinRoute.confirmed.seq,
+        hasGrove: standing !== null,
+        isRestored: rejoinRoute.backupSeq !== undefined,
+      }),
+    );
   // Nothing below can be read from a damaged database.
   if (damage !== null) return problems;
 

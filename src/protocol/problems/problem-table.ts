@@ -144,10 +144,13 @@ export const problemTable = {
   'version-lost': {
     gravity: 'grave',
     title: 'The apps wait for a version that the disk lost',
-    words: ({ seq, hasGrove }: { seq: number; hasGrove: boolean }) =>
-      hasGrove
+    words: ({ seq, hasGrove, isRestored }: { seq: number; hasGrove: boolean; isRestored?: boolean }) => {
+      if (isRestored && hasGrove)
+        return say`this node had version ${seq} before the restore, and no app changes a file until a member sends it or a later one. If no member has it any more, ${at({ on: 'leader' }, run(step('retry')))} on the leader. To run the backup's values without the grove, move the data directory away and restore again`;
+      return hasGrove
         ? say`the disk lost version ${seq}, and no app changes a file until a member sends it or a later one`
-        : say`the disk lost the grove: the node asks its members for version ${seq} or a later one, and no app changes a file until then. If none of their addresses is right any more, ${run(step('grove join', 'INVITE'))}`,
+        : say`the disk lost the grove: the node asks its members for version ${seq} or a later one, and no app changes a file until then. If none of their addresses is right any more, ${run(step('grove join', 'INVITE'))}`;
+    },
     memberIs: 'failing',
     ofMember: ({ fingerprint, label }) => ({
       reason: 'its disk lost a later version than it has now, so its apps wait',

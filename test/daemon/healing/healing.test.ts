@@ -90,37 +90,43 @@ describe('a member whose database is gone', () => {
   });
 
   // g[verify healing.cut-off]
-  it('undoes an unconfirmed change while it cannot reach its grove, and judges it again afterwards', async () => {
-    const { leader, site, dataDir, machine, start, read } = await leaderAndSite();
-    const [file, conf] = [join(temporaryDirectory(), 'wall.json'), join(machine, 'wall.conf')];
-    const wall = {
-      app: 'wall',
-      params: [{ name: 'rule', required: true }],
-      follow: { rule: 'rule' },
-      render: [{ target: conf, template: '{{rule}}' }],
-      confirm: { command: ['grep', '-q', 'open', conf], link: true, for: '0s', within: '3s' },
-    };
-    writeFileSync(file, JSON.stringify(wall));
-    await site.run('apps', 'apply', file);
-    await leader.run('set', 'rule', 'open');
-    await soon(() => expect(JSON.stringify(readRecord(dataDir))).toContain('"good":"open"'));
-    await leader.run('set', 'rule', 'shut');
-    await soon(() => expect(read('wall.conf')).toBe('shut'));
-    const cutPower = snapshotOf(dataDir, machine);
-    await Promise.all([site.close(), leader.close()]);
-    cutPower();
-    destroyDatabase(dataDir);
-    const healed = await start({ appsDir: dirname(file) });
-    await soon(() => expect(read('wall.conf')).toBe('open'));
-    expect([healed.system.standing, read('runs')]).toEqual([null, '']);
-    await again(leader);
-    await soon(() =>
-      expect([codesOf(healed), read('wall.conf')]).toEqual([
-        expect.arrayContaining(['app-rolled-back']),
-        'open',
-      ]),
-    );
-  });
+  it.each(['healed', 'restored'])(
+    'undoes an unconfirmed change while %s and cut off, and judges it again',
+    async (how) => {
+      const { leader, site, dataDir, machine, start, read } = await leaderAndSite();
+      const [file, conf] = [join(temporaryDirectory(), 'wall.json'), join(machine, 'wall.conf')];
+      const wall = {
+        app: 'wall',
+        params: [{ name: 'rule', required: true }],
+        follow: { rule: 'rule' },
+        render: [{ target: conf, template: '{{rule}}' }],
+        confirm: { command: ['grep', '-q', 'open', conf], link: true, for: '0s', within: '3s' },
+      };
+      writeFileSync(file, JSON.stringify(wall));
+      await site.run('apps', 'apply', file);
+      await leader.run('set', 'rule', 'open');
+      await soon(() => expect(JSON.stringify(readRecord(dataDir))).toContain('"good":"open"'));
+      if (how === 'restored') await site.run('backup', join(machine, 'backup'));
+      await leader.run('set', 'rule', 'shut');
+      await soon(() => expect(read('wall.conf')).toBe('shut'));
+      const cutPower = snapshotOf(dataDir, machine);
+      await Promise.all([site.close(), leader.close()]);
+      cutPower();
+      if (how === 'healed') destroyDatabase(dataDir);
+      else await site.run('restore', join(machine, 'backup'), '--replace');
+      const healed = await start({ appsDir: dirname(file) });
+      await soon(() => expect(read('wall.conf')).toBe('open'));
+      expect([healed.system.standing === null, read('runs')]).toEqual([how === 'healed', '']);
+      expect((await healed.attempt('status')).stderr).toContain(how === 'healed' ? 'join' : 'restore again');
+      await again(leader);
+      await soon(() =>
+        expect([codesOf(healed), read('wall.conf')]).toEqual([
+          expect.arrayContaining(['app-rolled-back']),
+          'open',
+        ]),
+      );
+    },
+  );
 
   // g[verify healing.cut-off]
   it('undoes an unconfirmed definition with the last good prepare, until its probation passes', async () => {

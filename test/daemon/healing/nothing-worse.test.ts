@@ -393,7 +393,9 @@ describe('a restore over the same node', () => {
     const { node, site, ran } = await restoredAfterRelease2('leader');
     await site.close();
     const leader = await again(node);
-    await leader.run('set', 'release', '3', '--accept', 'holding');
-    await ran('3;');
+    expect((await leader.attempt('status')).stdout).toContain('retry --on office');
+    await leader.run('retry', '--on', 'office', '--accept', 'holding');
+    await soon(() => expect(codesOf(leader)).not.toContain('version-lost'));
+    await ran('1;');
   });
 });
