@@ -5,7 +5,9 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { say } from './machines.mjs';
+import { packageOf, servePackage } from './signed-apps.mjs';
 
+/** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {import('./install-page.mjs').Packages} Packages */
 
@@ -86,11 +88,11 @@ async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
     printf hidden-word | seedling-ctl set token - --kind password
     seedling-ctl set app-sign --kind app --file sign.yaml --wait --all`);
 
+  leader.receive(deb);
   const state = 'seedling-ctl fingerprint; cat /var/lib/sign-runs /etc/sign';
   for (const machine of [member, leader]) {
     const before = await machine.run(state);
-    machine.receive(deb);
-    await machine.run(upgrade);
+    await (machine === member ? upgradeByRecipe(leader, member, deb) : machine.run(upgrade));
     assert.ok(!(await machine.run('seedling-ctl version')).includes(lastRelease));
     // A barrier: each machine reports this version only after any runs that its restart caused.
     await leader.run(`seedling-ctl set upgraded ${machine.name}; seedling-ctl rollout --wait --all`);
@@ -99,8 +101,24 @@ async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
     for (const each of [leader, member]) assert.equal(each.read('/etc/sign'), `${machine.name} hidden-word`);
   }
   say(
-    `a grove of version ${lastRelease} is upgraded machine by machine: no app runs for it, and later changes arrive`,
+    `a grove of version ${lastRelease} is upgraded, its site by the recipe and its leader by hand: no other app runs, and later changes arrive`,
   );
+}
+
+/**
+ * The way for a site that nobody can reach: its old node and helper run the recipe, in a trial of the old leader.
+ *
+ * @param {Machine} leader
+ * @param {Machine} member
+ * @param {string} deb
+ */
+async function upgradeByRecipe(leader, member, deb) {
+  const { version, recipe } = servePackage({ served: join(member.root, 'srv') }, deb, 1);
+  leader.write('upgrade-grove.yaml', recipe.replace('http://packages.example.org/', 'file:///srv/'));
+  await leader.run(`seedling-ctl apps sign upgrade-grove.yaml --key key
+    seedling-ctl set app-upgrade-grove --kind app --file upgrade-grove.yaml --on ${member.name} --try-on ${member.name} --bake 5s --promote`);
+  await leader.shows('seedling-ctl --json trial', /"state": ?"promoted"/, 600_000);
+  assert.equal(packageOf(member), `installed ${version}`);
 }
 
 /**
