@@ -33,14 +33,18 @@ const answersMs = 3_000;
 // g[impl transfer.holder]
 export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
   return callbackActor<EventObject, SeekInput>(
-    ({ input: { source, rounds, peer: likely }, sendBack, system, inbox }) => {
+    ({ input: { source, rounds, peer: likely, stalled }, sendBack, system, inbox }) => {
       const tell: (event: FetchEvent) => void = sendBack;
       const holding = sources.fetched(source);
       holding.via = [];
+      // A stalled peer comes last. It might otherwise win every round with a quick answer, and again send nothing.
+      const promising = () => [...fileLinks.peers()].filter(([peer]) => !stalled.includes(peer));
       const relaysBut = (holder: string | null) => {
         const { reports } = noticesOf(system);
         const nextHop = reports && nextHopOf(reports)?.fingerprint;
-        const peers = [...fileLinks.peers().keys()].filter((peer) => peer !== holder);
+        const peers = promising()
+          .map(([peer]) => peer)
+          .filter((peer) => peer !== holder);
         return [
           ...peers.filter((peer) => peer === nextHop),
           ...inTurn(
@@ -48,10 +52,11 @@ export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
             rounds,
             relaysMax,
           ),
+          ...stalled.filter((peer) => fileLinks.peers().has(peer)),
         ];
       };
       const giveUp = () => tell({ type: 'holder.unknown', relays: relaysBut(null) });
-      const linked = [...fileLinks.peers()];
+      const linked = promising();
       const asked = [
         ...new Set([...linked.filter(([peer]) => peer === likely), ...inTurn(linked, rounds, askedPeersMax)]),
       ];

@@ -25,11 +25,15 @@ export interface FetchContext extends FetchInput {
   readonly polls: number;
   /** How often a peer brought nothing in time. */
   readonly timeouts: number;
+  /** The peers that brought nothing in time, and have brought no object since. The most recent is last. */
+  readonly stalled: readonly string[];
 }
 
-export type SeekInput = Pick<FetchContext, 'source' | 'rounds' | 'peer'>;
+export type SeekInput = Pick<FetchContext, 'source' | 'rounds' | 'peer' | 'stalled'>;
 export type RestInput = Pick<FetchContext, 'source' | 'rounds' | 'timeouts'>;
 export type PeerInput = Pick<FetchContext, 'source' | 'peer'>;
+
+const stalledMax = 8;
 
 /** Each is the first value and the largest of a delay that doubles. */
 const backOffsMs = {
@@ -44,6 +48,7 @@ function backOff(name: keyof typeof backOffsMs, times: number): number {
   return Math.min(largestMs, firstMs * 2 ** times);
 }
 
+const otherStalled = ({ stalled, peer }: FetchContext) => stalled.filter((other) => other !== peer);
 const ofSource = ({ context: { source } }: { readonly context: FetchContext }): FetchInput => ({ source });
 const ofPeer = ({ context: { source, peer } }: { readonly context: FetchContext }): PeerInput => ({
   source,
@@ -78,13 +83,17 @@ export const fetchMachine = setup({
         },
       }) => ({ peer, relays, polls: 0 }),
     ),
-    noteProgress: assign(({ context, event }) => ({
-      polls: 0,
-      rounds: event.type === 'bytes.arrived' && !event.hasStored ? context.rounds : 0,
-    })),
+    noteProgress: assign(({ context, event }) =>
+      event.type === 'bytes.arrived' && !event.hasStored
+        ? { polls: 0 }
+        : { polls: 0, rounds: 0, stalled: otherStalled(context) },
+    ),
     countPoll: assign({ polls: ({ context }) => context.polls + 1 }),
     countRound: assign({ rounds: ({ context }) => context.rounds + 1 }),
-    countTimeout: assign({ timeouts: ({ context }) => context.timeouts + 1 }),
+    countTimeout: assign(({ context }) => ({
+      timeouts: context.timeouts + 1,
+      stalled: [...otherStalled(context), context.peer].slice(-stalledMax),
+    })),
     renewPatience: enqueueActions(({ enqueue }) => {
       enqueue.cancel('patience');
       enqueue.raise({ type: 'patience.over' }, { id: 'patience', delay: 'patience' });
@@ -100,7 +109,15 @@ export const fetchMachine = setup({
   },
 }).createMachine({
   id: 'fetch',
-  context: ({ input }) => ({ source: input.source, peer: '', relays: [], rounds: 0, polls: 0, timeouts: 0 }),
+  context: ({ input }) => ({
+    source: input.source,
+    peer: '',
+    relays: [],
+    rounds: 0,
+    polls: 0,
+    timeouts: 0,
+    stalled: [],
+  }),
   initial: 'checkingRoom',
   states: {
     checkingRoom: {
@@ -115,7 +132,7 @@ export const fetchMachine = setup({
       invoke: {
         id: 'seekHolder',
         src: 'seekHolder',
-        input: ({ context: { source, rounds, peer } }) => ({ source, rounds, peer }),
+        input: ({ context: { source, rounds, peer, stalled } }) => ({ source, rounds, peer, stalled }),
       },
       on: {
         'holder.found': { target: 'fromPeer.receiving', actions: 'noteHolder' },

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { everything, everythingBriefly } from '../../src/simulation/scenarios/everything.ts';
+import { travellingFiles } from '../../src/simulation/scenarios/files.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { unwellServices } from '../../src/simulation/scenarios/services.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
@@ -81,6 +82,14 @@ it('a site whose service dies while its hub restarts is heard again, and holds u
 
 it('a restored leader with a full disk may relay a payload that it had published before', () => {
   const { world, violations } = playScenario(everything, { seed: 15, nodes: 6 });
+  world.close();
+  expect(violations).toEqual([]);
+});
+
+// g[verify transfer.holder]
+it('a hub that answers first and sends nothing does not keep its sites from an honest hub', () => {
+  const lyingPeer = travellingFiles.find(({ name }) => name === 'files-lying-peer') ?? expect.unreachable();
+  const { world, violations } = playScenario(lyingPeer, { seed: 10 });
   world.close();
   expect(violations).toEqual([]);
 });
