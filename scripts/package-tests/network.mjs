@@ -1,6 +1,6 @@
 /** The recipes that can cut a member off: each gets a bad first value, a good one, and a bad one after that. */
 import assert from 'node:assert/strict';
-import { say } from './machines.mjs';
+import { say, until } from './machines.mjs';
 import { bootPair, copyRecipe } from './recipes.mjs';
 import { fillDisk } from './storage.mjs';
 
@@ -70,11 +70,10 @@ export async function tryStaticAddress(site, image) {
   await beginWith(pair, 'static-address.yaml', cutting);
   await isCutOff();
   await undone(pair, 'lan-');
-  assert.equal(await addresses(), `${member.address}/24`);
+  await betweenTries(addresses, `${member.address}/24`);
   say('after a first address that cuts the member off, its earlier configuration is back');
 
-  await leader.run('seedling-ctl grove param set lan-address 192.0.2.33/24 --on clinic-3');
-  await leader.shows('seedling-ctl grove rollout --wait && echo confirmed', /^confirmed$/m);
+  await cure(pair, 'lan-address 192.0.2.33/24 --on clinic-3');
   assert.equal(await addresses(), '192.0.2.33/24');
   await leader.run(`seedling-ctl grove param set ${cutting}`);
   await isCutOff();
@@ -98,12 +97,12 @@ export async function tryFullDisk(site, image) {
   await member.run('rm /etc/nftables.conf');
   await beginWith(pair, 'nftables.yaml', cutting);
   await undone(pair, '-net');
-  assert.equal(await member.run(rules), '');
+  await betweenTries(() => member.run(rules), '');
   say('a first firewall that cuts the member off is taken out of force, without an earlier file');
 
   /** @param {string} good the value that the undo has to bring back */
   async function cutOffWithFullDisk(good) {
-    await publish(`grove-net ${good}`, 0);
+    await cure(pair, `grove-net ${good}`);
     await leader.run(`seedling-ctl grove param set ${cutting}`);
     await member.shows('seedling-ctl apps list', /probation/);
     // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
@@ -162,4 +161,29 @@ async function beginWith({ leader, member }, recipe, words) {
  */
 function undone({ leader }, param) {
   return leader.shows('seedling-ctl grove rollout', new RegExp(`clinic-3.*undid .*${param}`), undoneWithinMs);
+}
+
+/**
+ * An undone first change is tried again within seconds, so one look at the machine may meet the next try.
+ *
+ * @param {() => Promise<string>} look
+ * @param {string} expected
+ */
+function betweenTries(look, expected) {
+  return until(`the undo leaves "${expected}"`, async () => (await look()) === expected, undoneWithinMs);
+}
+
+/**
+ * Publishes a good value, and waits until the member runs it. A further try of the bad value may cut the member off meanwhile.
+ *
+ * @param {Pair} pair
+ * @param {string} words of `grove param set`
+ */
+async function cure({ leader }, words) {
+  await leader.run(`seedling-ctl grove param set ${words}`);
+  await leader.shows(
+    'seedling-ctl grove rollout --wait --all && echo confirmed',
+    /^confirmed$/m,
+    undoneWithinMs,
+  );
 }
