@@ -99,7 +99,9 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
       expect(more).toEqual([]);
       machines[restore.machine] = await site.machine();
       for (const { machine } of [prepare, restore])
-        await on(machine).run('mkdir /etc/seedling && echo correct horse battery > /etc/seedling/passphrase');
+        await on(machine).run(
+          'mkdir -p /etc/seedling && echo correct horse battery > /etc/seedling/passphrase',
+        );
       await follow(prepare);
       await on('head-office').run('seedling-ctl grove param set motd later');
       await loseLeader();
