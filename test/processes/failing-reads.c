@@ -41,3 +41,13 @@ ssize_t pread64(int descriptor, void *buffer, size_t count, off64_t offset) {
 ssize_t read(int descriptor, void *buffer, size_t count) {
   return fails(descriptor) ? -1 : syscall(SYS_read, descriptor, buffer, count);
 }
+
+// Some builds of Node call these two in place of pread64.
+ssize_t pread(int descriptor, void *buffer, size_t count, off_t offset) {
+  return pread64(descriptor, buffer, count, offset);
+}
+
+ssize_t __pread_chk(int descriptor, void *buffer, size_t count, off_t offset, size_t room) {
+  if (count > room) abort();
+  return pread64(descriptor, buffer, count, offset);
+}
