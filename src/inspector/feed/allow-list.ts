@@ -306,7 +306,11 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     checks: fields(plain('health', 'recentFailures')),
   },
   files: { fetching: each('plain') },
-  fetch: { ...plain('source', 'peer', 'rounds', 'polls', 'timeouts'), relays: each('plain') },
+  fetch: {
+    ...plain('source', 'peer', 'rounds', 'polls', 'timeouts'),
+    relays: each('plain'),
+    stalled: each('plain'),
+  },
   health: { ...plain('app', 'isRetried', 'limitMs'), ...checkPlan },
   worker: {
     ...plain('app', 'installed', 'attempts', 'work', 'installAgain', 'failed', 'waitMs', 'verdict'),
