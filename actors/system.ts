@@ -69,7 +69,7 @@ import { guardDraft } from './payloads/guard-draft.ts';
 import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadCache, type PayloadCache } from './payloads/payload-cache.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
-import { type KeyWork, keyWork } from './payloads/prepare-keys.ts';
+import { keysForPreview } from './payloads/prepare-keys.ts';
 import { previewChange } from './payloads/preview-change.ts';
 import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
@@ -149,9 +149,7 @@ export interface GroveSystem {
   openSecret(payload: Payload, secret: SealedValue): string | null;
   /** The payload that the change would lead to; null when it changes nothing. Nothing is signed or stored. */
   preview(change: Change, secretValues: readonly string[]): Result<Payload | null, Refusal>;
-  /** The work on the keys of secrets that a change needs, for a caller of `ask` that takes its steps itself. */
-  keyWork?(change: Change): KeyWork;
-  /** Does that work and reads a new leader's history in turns, so that `preview` and `failures` are short. */
+  /** Wraps keys of secrets and reads a new leader's history in turns, so that `preview` and `failures` are short. */
   prepare?(change: Change, secretValues: readonly string[]): Promise<unknown>;
   /** What the publisher would object to `change`, whose preview is `after`. */
   objections?(change: Change, after: Payload | null): Objections;
@@ -304,9 +302,9 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       answer(result);
     });
   };
-  /** A request is prepared before its preview and again before its publish. One scan serves both. */
+  /** The history is needed for a request's preview and again for its publish. One scan serves both. */
   const scanned = new WeakSet<Payload>();
-  function* workBefore(change: Change, secretValues: readonly string[]): KeyWork {
+  function* scanBefore(change: Change): Generator<void> {
     const current = held();
     // A wave of enrolments would push the unread versions out of the history.
     if (
@@ -317,22 +315,15 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
       yield* scanHistory(ports, current);
       scanned.add(current);
     }
-    return yield* keyWork(resources, held, change, secretValues);
   }
-  /** Calls `then` in the same turn if the change needs little work, so that such requests keep their order. */
-  const prepared = async <Answer>(
-    change: Change,
-    values: readonly string[],
-    then: (keys: SecretInput['keys']) => Answer | Promise<Answer>,
-  ) => {
-    const isActive = () => supervisor.getSnapshot().status === 'active';
-    const steps = workBefore(change, values);
-    while (isActive()) {
-      const step = steps.next();
-      if (step.done) return then(step.value);
-      await nextTurn(ports.clock);
-    }
-    return then(undefined);
+  function* workBeforePreview(change: Change, secretValues: readonly string[]): Generator<void> {
+    yield* scanBefore(change);
+    yield* keysForPreview(resources, held, change, secretValues);
+  }
+  /** Calls `then` in the same turn if the work never pauses, so that such requests keep their order. */
+  const afterWork = async <Answer>(steps: Generator<void>, then: () => Answer | Promise<Answer>) => {
+    while (supervisor.getSnapshot().status === 'active' && !steps.next().done) await nextTurn(ports.clock);
+    return then();
   };
   const askApp: GroveSystem['askApp'] = ({ requestId, app, ask: wanted, actor }, answer) => {
     asks.set(requestId, { ask: wanted, actor });
@@ -391,12 +382,10 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     },
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
     ask: askWithSecret,
-    keyWork: (change) => keyWork(resources, held, change),
-    prepare: (change, secretValues) => prepared(change, secretValues, () => {}),
+    prepare: (change, secretValues) => afterWork(workBeforePreview(change, secretValues), () => {}),
     request: (event, value) => {
-      const send = (keys?: SecretInput['keys']) =>
-        new Promise<SettledRequest>((resolve) => askWithSecret(event, resolve, { value, keys }));
-      return event.type === 'publish' ? prepared(event.change, [value ?? []].flat(), send) : send();
+      const send = () => new Promise<SettledRequest>((resolve) => askWithSecret(event, resolve, { value }));
+      return event.type === 'publish' ? afterWork(scanBefore(event.change), send) : send();
     },
     askApp,
     requestApp: (asked) => new Promise((resolve) => askApp(asked, resolve)),

@@ -6,6 +6,9 @@
  * So after a start the publisher holds all changes until members have said which payload they have, and again whenever one claims a
  * newer payload. The wait has a time-out, and an operator can skip it, because the members may be off or may lie.
  *
+ * In a large grove a change can need thousands of wrapped keys, which take seconds. Its draft then pauses after each hundred, and the
+ * change returns to the head of the queue. There it can be withdrawn or held like any other, and the node serves its links.
+ *
  * What must always hold: changes are published one at a time, each on top of the last; a payload is on the disk before a byte of it is
  * sent; and a refused change uses no number and no signature.
  */
@@ -45,6 +48,8 @@ export interface PublishRequest {
   readonly term?: 'at-once' | 'after-listening';
   /** A member has told this leader that a later leader removed it. */
   readonly isToldRemoved?: true;
+  /** The change has waited until the time-out. It is not held again, or a lying member could stop it at each pause of its draft. */
+  readonly isOverdue?: true;
 }
 
 type TermPublish = Publish & Pick<PublishRequest, 'term' | 'isToldRemoved'>;
@@ -66,6 +71,8 @@ export interface PublishStored {
 export type PublishDone =
   | PublishStored
   | { readonly type: 'draft.unchanged' }
+  /** A part of the work is done. The same request goes on with the next part. */
+  | { readonly type: 'draft.paused' }
   /** Nothing was numbered, signed or stored. */
   | { readonly type: 'draft.refused'; readonly refusal: Refusal };
 
@@ -107,10 +114,7 @@ export const publisherMachine = setup({
       return (context.settled || enough) && !isBehind(context);
     },
     isBehind: ({ context }) => isBehind(context),
-    isForced: ({ context }) =>
-      context.queue.some((request) =>
-        request.term === undefined ? accepts(request, 'holding') : request.term === 'at-once',
-      ),
+    isForced: ({ context }) => context.queue.some(skipsHold),
     beginsTerm: ({ context }) => context.request?.term !== undefined,
     isFull: ({ context }) => context.queue.length >= publishQueueMax,
     hasRequest: ({ context }) => context.queue.length > 0,
@@ -165,6 +169,7 @@ export const publisherMachine = setup({
       request: context.queue[0] ?? null,
       queue: context.queue.slice(1),
     })),
+    requeue: assign(({ context }) => ({ request: null, queue: [requestOf(context), ...context.queue] })),
     hear: assign(({ context, event }) => {
       if (event.type !== 'member.heard' || !isListed(context.members, event.fingerprint)) return {};
       // A member that is still joining has no payload to report.
@@ -183,6 +188,9 @@ export const publisherMachine = setup({
     noteSettled: assign({ settled: true, recovering: [] }),
     /** Stops waiting for the reported payload, which may never arrive. */
     giveUp: assign({ heardNewest: null }),
+    markOverdue: assign(({ context }) => ({
+      queue: context.queue.map((request) => ({ ...request, isOverdue: true as const })),
+    })),
     // g[impl leader.one-at-a-time]
     // Ignores late reports about older payloads of our own, because the next draft would use their number again.
     takeStanding: assign(({ context, event }) =>
@@ -238,7 +246,7 @@ export const publisherMachine = setup({
         { guard: 'isForced', target: 'ready', actions: 'giveUp' },
       ],
       on: { 'members.sought': { actions: 'noteSettled' } },
-      after: { holdTimeout: { target: 'ready', actions: 'giveUp' } },
+      after: { holdTimeout: { target: 'ready', actions: ['giveUp', 'markOverdue'] } },
       exit: 'noteSettled',
     },
     // g[impl leader.hold-again]
@@ -258,12 +266,15 @@ export const publisherMachine = setup({
       on: {
         'publish.stored': { target: 'ready', actions: ['takeStanding', 'reportPublished'] },
         'draft.unchanged': { target: 'ready', actions: 'reportUnchanged' },
+        'draft.paused': { target: 'yielding', actions: 'requeue' },
         'draft.refused': [
           { guard: 'beginsTerm', target: 'ready', actions: ['dropQueue', 'reportRefused'] },
           { target: 'ready', actions: 'reportRefused' },
         ],
       },
     },
+    // g[impl secret.prepared]
+    yielding: { after: { nextTurn: 'ready' } },
   },
 });
 
@@ -298,6 +309,11 @@ export function publishedOf(
 
 export function requestIn({ type: _type, ...request }: TermPublish): PublishRequest {
   return request;
+}
+
+function skipsHold(request: PublishRequest): boolean {
+  if (request.isOverdue) return true;
+  return request.term === undefined ? accepts(request, 'holding') : request.term === 'at-once';
 }
 
 /** A payload that the leader took back may have removed a member that reported. */

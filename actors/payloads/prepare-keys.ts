@@ -7,7 +7,6 @@ import {
   fillKeyCache,
   levelSecrets,
   openReserve,
-  type PreparedKeys,
   planKeys,
   publishQueueMax,
 } from '../../src/protocol/index.ts';
@@ -18,52 +17,63 @@ import { leaderSealer } from './secret-sealer.ts';
 /** So many keys take some 20 ms. */
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
-/** Of changes that need the same new key, one is published in each round. */
+/** A preview begins again after each version that is published meanwhile. */
 const roundsMax = publishQueueMax;
 
 export type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
 
-/** Work that yields whenever the event loop should have a turn. */
-export type KeyWork = Generator<void, PreparedKeys | undefined>;
+/** A change, with the options of its draft that decide which keys it needs. */
+interface PlannedDraft {
+  readonly change: Change;
+  readonly secretValues: readonly string[];
+  readonly leavesOut?: boolean;
+}
 
 // g[impl secret.prepared]
 /**
- * Fills the key cache for a change, and returns the grove key in force if many members lack it. It never yields for few keys in a
- * small grove. Other versions may be published between its turns, so it ends only when the cache fits the payload that `held` gives
- * then. The caller drafts in that same turn.
+ * Fills the key cache for a draft on top of `base`.
+ * Yields whenever the event loop should have a turn, which is never for few keys in a small grove.
  */
-export function* keyWork(
+export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
+  yield* prepareOn(needs, base, planned);
+  // The draft and the commit are the longest step, and get a turn of their own.
+  if (isLarge(base)) yield;
+}
+
+/**
+ * Like `keysForDraft`, outside the publisher. Other versions may be published between the turns, so the work ends only when the cache
+ * fits the payload that `held` gives then.
+ */
+export function* keysForPreview(
   needs: KeyNeeds,
   held: () => Payload | null,
   change: Change,
-  secretValues: readonly string[] = [],
-): KeyWork {
+  secretValues: readonly string[],
+): Generator<void> {
   let earlier: Payload | null = null;
   for (let round = 0; round < roundsMax; round += 1) {
     const current = held();
-    if (current === null || !mayNeedManyKeys(needs, current, secretValues)) break;
-    openReserve(current, earlier);
-    const { prepared, hasPaused } = yield* prepareOn(needs, current, change, secretValues);
-    // The draft and the commit are the longest step, and get a turn of their own.
-    if (current.members.length > sharedTurnMembersMax && (round === 0 || hasPaused)) yield;
-    if (held() === current) return prepared;
+    if (current === earlier || current?.leader_fp !== needs.ports.signer.fingerprint) return;
+    const { hasPaused } = yield* prepareOn(needs, current, { change, secretValues }, earlier);
+    if (isLarge(current) && (round === 0 || hasPaused)) yield;
     earlier = current;
   }
-  return undefined;
 }
 
-function mayNeedManyKeys({ ports }: KeyNeeds, current: Payload, secretValues: readonly string[]): boolean {
-  if (current.leader_fp !== ports.signer.fingerprint) return false;
-  const secretsCount = current.secrets.length + levelSecrets(current).length + secretValues.length;
-  return secretsCount * current.members.length > keysPerTurn;
+function isLarge({ members }: Payload): boolean {
+  return members.length > sharedTurnMembersMax;
 }
 
+/** `earlier`: a payload on top of which the same change has reserved keys. */
 function* prepareOn(
   { ports, work, reportedKey }: KeyNeeds,
   current: Payload,
-  change: Change,
-  secretValues: readonly string[],
-) {
+  { change, secretValues, leavesOut = false }: PlannedDraft,
+  earlier: Payload | null = null,
+): Generator<void, { readonly hasPaused: boolean }> {
+  const secretsCount = current.secrets.length + levelSecrets(current).length + secretValues.length;
+  if (secretsCount * current.members.length <= keysPerTurn) return { hasPaused: false };
+  openReserve(current, earlier);
   const { signer, clock } = ports;
   // Reports come and go between the steps, and a planned step needs the keys that the plan saw.
   const seen = new Map<string, string | null>();
@@ -72,26 +82,18 @@ function* prepareOn(
     seen.set(fingerprint, key);
     return key;
   });
-  const plan = planKeys(current, change, sealer, keysPerTurn);
+  const plan = planKeys(current, change, sealer, keysPerTurn, leavesOut);
   for (const step of plan?.steps ?? []) {
     yield;
     step();
   }
-  // A new key reaches the draft through the reserve alone, which knows whether another version has taken it.
-  const prepared = plan?.prepared.isNew === false ? plan.prepared : undefined;
-  const options = {
-    now: clock.now(),
-    signer,
-    limits: work.limits,
-    secretValues,
-    sealer: { ...sealer, prepared },
-  };
+  const options = { now: clock.now(), signer, limits: work.limits, secretValues, leavesOut, sealer };
   const hasSteps = (plan?.steps.length ?? 0) > 0;
   if (hasSteps) yield;
   const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
   // A new standby changes every secret. Printing and validating those here halves the publisher's step.
   if (hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
-  return { prepared, hasPaused: hasPaused || hasSteps };
+  return { hasPaused: hasPaused || hasSteps };
 }
 
 /** Joins steps that yield their number of keys into turns. */

@@ -20,7 +20,7 @@ import {
   unacceptedGuards,
   versionOf,
 } from '../../src/protocol/index.ts';
-import type { Change, Refusal, Version } from '../../src/protocol/types.ts';
+import type { Change, Payload, Refusal, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { messageOf, trialNotesAfter } from '../trial/trial-memory.ts';
@@ -30,6 +30,7 @@ import { noteChosenLabel } from './chosen-labels.ts';
 import { commitPayload } from './commit.ts';
 import { guardDraft } from './guard-draft.ts';
 import type { CachedPayload } from './payload-cache.ts';
+import { keysForDraft } from './prepare-keys.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
@@ -37,11 +38,33 @@ type PublishNeeds = Needs<
   'store' | 'clock' | 'signer' | 'random'
 >;
 
+/** The work on one change. It yields where it pauses, and signs and stores nothing before its last step. */
+type Publishing = Generator<void, PublishDone>;
+
+/** Each call takes one step of a request. A request begins anew if another payload has been stored during its pause. */
 export function publishChange(needs: PublishNeeds) {
+  const begin = publishInSteps(needs);
+  const paused = new WeakMap<
+    PublishRequest,
+    { readonly baseHash?: string | undefined; readonly steps: Publishing }
+  >();
+  return (input: PublishInput): PublishDone => {
+    const { request, current } = input;
+    const begun = paused.get(request);
+    paused.delete(request);
+    const steps = begun !== undefined && begun.baseHash === current?.hash ? begun.steps : begin(input);
+    const step = steps.next();
+    if (step.done) return step.value;
+    paused.set(request, { baseHash: current?.hash, steps });
+    return { type: 'draft.paused' };
+  };
+}
+
+function publishInSteps(needs: PublishNeeds) {
   const { ports, shelf: cache, lost } = needs;
   /** This program knows every part of a payload that it drafted itself. */
   let drafted: CachedPayload | null = null;
-  return ({ request, current }: PublishInput): PublishDone => {
+  return function* ({ request, current }: PublishInput): Publishing {
     // g[impl leader.expect-seq]
     const seqs = { current: current?.seq ?? 0, expected: request.expectSeq ?? current?.seq ?? 0 };
     if (seqs.current !== seqs.expected) return refused(refusalOf('came-first', seqs));
@@ -52,19 +75,23 @@ export function publishChange(needs: PublishNeeds) {
     if (chosen?.ok === false) return { type: 'draft.refused', refusal: chosen.reason };
     const base = { payload: before?.payload ?? null, ...chosen?.value };
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
-    const now = ports.clock.now();
     const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
-    const isKeyExposed =
-      before !== null &&
-      ports.store.replacedPayloads().some(({ undone }) => exposesGroveKey(undone, before.payload));
+    const secretValues = [value].flat();
+    const wanted = changeOf(request, ports, base.after);
+    // A member may bring a replaced payload during a pause, so the draft asks again.
+    const leavesOut = () =>
+      base.leavesOut === true || (before !== null && isKeyExposed(ports, before.payload));
+    if (base.payload !== null && wanted.kind !== 'init')
+      yield* keysForDraft(needs, base.payload, { change: wanted, secretValues, leavesOut: leavesOut() });
+    const now = ports.clock.now();
     const taken: Uint8Array[] = [];
-    const draft = draftPayload(base.payload, changeOf(request, ports, base.after), {
+    const draft = draftPayload(base.payload, wanted, {
       now,
       signer: ports.signer,
       limits: needs.work.limits,
-      leavesOut: base.leavesOut === true || isKeyExposed,
+      leavesOut: leavesOut(),
       sealer: { prepared: keys, taken, ...leaderSealer(ports, base.payload, needs.reportedKey) },
-      secretValues: [value].flat(),
+      secretValues,
       formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
       ...(isBehindLost ? { seqAbove: lost.seq } : {}),
     });
@@ -121,6 +148,10 @@ export function publishChange(needs: PublishNeeds) {
       };
     }, notStored);
   };
+}
+
+function isKeyExposed({ store }: PublishNeeds['ports'], payload: Payload): boolean {
+  return store.replacedPayloads().some(({ undone }) => exposesGroveKey(undone, payload));
 }
 
 function notStored(detail: string): PublishDone {

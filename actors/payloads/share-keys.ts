@@ -5,12 +5,11 @@
 
 import { bookkeeperName } from '../../machines/index.ts';
 import type { Clock, GroveStore } from '../../src/ports/index.ts';
-import { awaitedReaders, groveKeyOf, type PreparedKeys } from '../../src/protocol/index.ts';
+import { awaitedReaders, groveKeyOf } from '../../src/protocol/index.ts';
 import type { Payload, RequestActor } from '../../src/protocol/types.ts';
 import { lastingInbox } from '../inbox.ts';
 import { noticesOf } from '../notice-board.ts';
-import { type GroveSystem, nodeSystemOf } from '../system.ts';
-import type { KeyWork } from './prepare-keys.ts';
+import type { GroveSystem } from '../system.ts';
 
 interface SharingParts {
   readonly system: GroveSystem;
@@ -23,7 +22,6 @@ interface SharingParts {
 const lookMs = 5_000;
 /** Long enough that a lasting failure does not use up the supervisor's restarts. */
 const retryMs = 30_000;
-const change = { kind: 'share-keys' } as const;
 const nobody: ReadonlySet<string> = new Set();
 
 // g[impl secret.shared-later]
@@ -46,23 +44,15 @@ export function shareKeys(parts: SharingParts): { close(): void } {
     const known = noticesOf(system.supervisor.system).reports?.known;
     const isAnyHeard = [...lackingKeys()].some((fingerprint) => known?.get(fingerprint) !== undefined);
     timer.clear();
-    if (isAnyHeard) prepare(nodeSystemOf(system).keyWork(change));
+    if (isAnyHeard) publish();
     else lookLater();
   }
 
-  function prepare(work: KeyWork): void {
-    timer.set(retryMs, look);
-    const step = work.next();
-    timer.clear();
-    if (step.done) publish(step.value);
-    else timer.set(0, () => prepare(work));
-  }
-
-  function publish(keys: PreparedKeys | undefined): void {
+  function publish(): void {
     isPublishing = true;
     requests += 1;
-    const wanted = { change, expectSeq: null, force: false, actor } as const;
-    system.ask({ type: 'publish', requestId: `share-keys.${requests}`, ...wanted }, lookAgain, { keys });
+    const wanted = { change: { kind: 'share-keys' }, expectSeq: null, force: false, actor } as const;
+    system.ask({ type: 'publish', requestId: `share-keys.${requests}`, ...wanted }, lookAgain);
   }
 
   function lookAgain(): void {

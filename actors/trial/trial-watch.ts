@@ -16,8 +16,6 @@ import { type JudgingNode, postedVerdicts } from '../gossip/member-verdicts.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import type { KeyNeeds } from '../payloads/prepare-keys.ts';
-import { stepKeys } from './step-keys.ts';
 import { keepOfWave } from './watched-wave.ts';
 
 /** Reports that arrive within this time are judged together. */
@@ -25,9 +23,7 @@ const settleMs = 100;
 /** The polling interval: a member that falls silent causes no event. */
 const lookMs = 2_000;
 
-export function watchTrialActor(
-  needs: Needs<'shelf' | 'reporter' | 'log', 'clock' | 'store' | 'verifier'> & KeyNeeds,
-) {
+export function watchTrialActor(needs: Needs<'shelf' | 'reporter' | 'log', 'clock' | 'store' | 'verifier'>) {
   const { ports, shelf: cache, reporter } = needs;
   const { clock, store, verifier } = ports;
   return callbackActor<ReportsChanged, WatchInput>(({ input, receive, sendBack, self, system, inbox }) => {
@@ -35,7 +31,6 @@ export function watchTrialActor(
     let lastSent = '';
     let bake: Bake | null = null;
     const timer = inbox.timer(clock, 'judgement.due');
-    const awaitsKeys = stepKeys(needs, () => payloadOf(node), inbox.timer(clock, 'keys.due'), look);
     let isSoon = false;
 
     function lookIn(delayMs: number): void {
@@ -69,7 +64,7 @@ export function watchTrialActor(
       const leftMs = (judgement.bake?.endsMs ?? 0) - nowMs;
       if (leftMs > 0 && leftMs < lookMs) lookIn(Math.ceil(leftMs));
       const text = JSON.stringify(judgement);
-      if (text === lastSent || awaitsKeys(judgement)) return;
+      if (text === lastSent) return;
       lastSent = text;
       sendBack({ type: 'trial.judged', judgement, now: nowMs } satisfies TrialJudged);
     }
@@ -87,13 +82,9 @@ export function judgementOf(node: JudgingNode, clock: Clock): TrialJudgement | n
   return running === null ? null : judgeTrial(running.trial, running.grove, running.nowMs, running);
 }
 
-function payloadOf(node: JudgingNode) {
-  const { standing } = noticesOf(node.supervisor.system).supervisor;
-  return standing === null ? null : (node.shelf.get(standing.version)?.payload ?? null);
-}
-
 function runningTrialOf(node: JudgingNode, clock: Clock) {
-  const payload = payloadOf(node);
+  const { standing } = noticesOf(node.supervisor.system).supervisor;
+  const payload = standing && node.shelf.get(standing.version)?.payload;
   if (payload?.trial === undefined) return null;
   const grove = postedVerdicts(node, clock);
   return grove === null

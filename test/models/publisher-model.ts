@@ -54,9 +54,7 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
   const seq = held?.seq ?? 0;
   const open = queue.length + (current === null ? 0 : 1);
   const id =
-    ['p', 'q', 'r', 's'].find((name) =>
-      [...queue.map((waiting) => waiting.id), current].every((other) => other !== name),
-    ) ?? 'more';
+    ['p', 'q', 'r', 's'].find((name) => [...queue, current].every((other) => other?.id !== name)) ?? 'more';
   const may: Possible<PublisherMachine>[] = [];
   if (open < (reach === 'graph' ? 2 : 4)) {
     may.push(possible('publish', publish(id)), possible('publish by force', publish(id, true)));
@@ -92,7 +90,7 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
   return [...may, ...answers({ memory, surroundings }, grows)];
 }
 
-/** Answers of `publishChange`: stored, refused, or nothing changed. */
+/** Answers of `publishChange`: stored, refused, paused, or nothing changed. */
 function answers(
   { memory, surroundings }: Pick<Moment<PublisherMachine, PublisherMemory>, 'memory' | 'surroundings'>,
   grows: boolean,
@@ -101,6 +99,7 @@ function answers(
   const refusal = { code: 'internal', message: 'no' } as const;
   const may: Possible<PublisherMachine>[] = [
     { label: 'nothing changes', event: { type: 'draft.unchanged' }, answers: true },
+    { label: 'paused', event: { type: 'draft.paused' }, answers: true },
     { label: 'refused', event: { type: 'draft.refused', refusal }, answers: true },
   ];
   if (!grows) return may;
@@ -134,7 +133,7 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
       name: `a takeover ${term}`,
       input: { ownFingerprint: own, standing: standing(before) },
       before: [possible('take over', { ...publish('take-over', term !== 'at-once'), term })],
-      only: /^(publish|a holds [56]$|all are linked|recovered$|refused|stored|after)/,
+      only: /^(publish|a holds [56]$|all are linked|recovered$|refused|paused|stored|after)/,
     })),
     ...starts,
   ],
@@ -151,9 +150,9 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
     heard: context.heard.toSorted(),
     recovering: context.recovering.toSorted(),
     spoken: context.heardNewest?.seq ?? 0,
-    queue: context.queue.map(({ requestId, force, term }) => ({
+    queue: context.queue.map(({ requestId, force, term, isOverdue }) => ({
       id: requestId,
-      forced: term === undefined ? force : term === 'at-once',
+      forced: isOverdue ?? (term === undefined ? force : term === 'at-once'),
     })),
   }),
   matters: ({ context }) => context.settled,

@@ -30,7 +30,9 @@ export interface PublisherMemory {
   readonly spoken: number;
   readonly queue: readonly Waiting[];
   /** The request that is being published. */
-  readonly current: string | null;
+  readonly current: Waiting | null;
+  /** A draft has paused, and the event loop has not had its turn yet. */
+  readonly yields: boolean;
 }
 
 type PublisherHappening = Happening<PublisherEvent>;
@@ -48,6 +50,7 @@ export function beginPublisher(standing: Standing | null, own: string, after: Ha
     spoken: 0,
     queue: [],
     current: null,
+    yields: false,
   };
   const next = settle(memory, false);
   judgeHold(next, after);
@@ -58,7 +61,10 @@ export function judgePublisher(before: PublisherMemory, happening: PublisherHapp
   const { event, rows, planned, after } = happening;
   const heard = hear(before, event);
   judgeAnswers(before, heard, happening);
-  const next = takeNext(settle(heard, planned), rows);
+  const next = takeNext(
+    planned ? settle({ ...heard, yields: false }, !heard.yields) : settle(heard, false),
+    rows,
+  );
   judgeHold(next, after);
   return next;
 }
@@ -99,12 +105,14 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
       demand(event.standing.version.seq > seqOf(held), 'no number is published twice');
       return { ...take(memory, event.standing), current: null };
     case 'members.sought':
-      return memory.current === null && holds(memory) ? { ...memory, settled: true, recovering: [] } : memory;
+      return isIdle(memory) && holds(memory) ? { ...memory, settled: true, recovering: [] } : memory;
     case 'draft.unchanged':
       return { ...memory, current: null };
+    case 'draft.paused':
+      return { ...memory, current: null, yields: true, queue: [memory.current ?? [], queue].flat() };
     case 'draft.refused':
       // A node whose takeover failed does not lead, and must sign nothing.
-      return { ...memory, current: null, queue: memory.current === 'take-over' ? [] : queue };
+      return { ...memory, current: null, queue: memory.current?.id === 'take-over' ? [] : queue };
     default:
       return memory;
   }
@@ -115,7 +123,7 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
  * ended.
  */
 function settle(memory: PublisherMemory, waited: boolean): PublisherMemory {
-  if (memory.current !== null) return memory;
+  if (!isIdle(memory)) return memory;
   const others = Math.max(memory.members.length - 1, 0);
   const reported = memory.members.filter((member) =>
     [...memory.heard, ...memory.recovering].includes(member),
@@ -124,13 +132,15 @@ function settle(memory: PublisherMemory, waited: boolean): PublisherMemory {
   const enough = memory.settled || memory.heard.length >= hearingsMin || hasAll;
   if (enough && !isBehind(memory)) return { ...memory, settled: true, recovering: [] };
   const over = waited || memory.queue.some(({ forced }) => forced);
-  return over ? { ...memory, settled: true, recovering: [], spoken: 0 } : memory;
+  // No change waits for a second time-out.
+  const queue = memory.queue.map(({ id, forced }) => ({ id, forced: forced || waited }));
+  return over ? { ...memory, queue, settled: true, recovering: [], spoken: 0 } : memory;
 }
 
 function takeNext(memory: PublisherMemory, rows: readonly Row[]): PublisherMemory {
   const [first, ...queue] = memory.queue;
   const published = rows.flatMap((row) => ('act' in row ? [row.with as PublishInput] : []));
-  const isNext = memory.current === null && !holds(memory) && first !== undefined;
+  const isNext = isIdle(memory) && !holds(memory) && first !== undefined;
   demand(
     published.length <= 1 && (isNext || published.length === 0),
     'changes are published one after another',
@@ -141,7 +151,7 @@ function takeNext(memory: PublisherMemory, rows: readonly Row[]): PublisherMemor
   const { request, current } = change;
   demand(request.requestId === first.id, 'changes are published in the order they came');
   demand(isSame(current, memory.held), 'a change is made to the payload that is held');
-  return { ...memory, queue, current: first.id };
+  return { ...memory, queue, current: first };
 }
 
 /** Every request has one answer, of the kind that its end calls for. */
@@ -153,7 +163,7 @@ function judgeAnswers(
   const said = to(rows, 'parent').map(
     (answer) => `${answer.type} ${(answer as { requestId?: string }).requestId}`,
   );
-  const id = before.current;
+  const id = before.current?.id;
   const expected: { readonly [type: string]: string } = {
     'publish.stored': `payload.published ${id}`,
     'draft.refused': `publish.refused ${id}`,
@@ -168,7 +178,13 @@ function judgeAnswers(
 
 function judgeHold(memory: PublisherMemory, after: Happening<never>['after']): void {
   const waits = after.planned.some(({ event }) => event.type.startsWith('xstate.after.holdTimeout'));
-  demand(waits === (memory.current === null && holds(memory)), 'a wait for members has an end');
+  demand(waits === (isIdle(memory) && holds(memory)), 'a wait for members has an end');
+  const resumes = after.planned.some(({ event }) => event.type.startsWith('xstate.after.nextTurn'));
+  demand(resumes === memory.yields, 'a paused draft goes on in the next turn');
+}
+
+function isIdle({ current, yields }: PublisherMemory): boolean {
+  return current === null && !yields;
 }
 
 function take(memory: PublisherMemory, { version, members }: Standing): PublisherMemory {

@@ -49,7 +49,7 @@ export interface SecretSealer {
   randomBytes(length: number): Uint8Array;
   /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. */
   withheldFrom?(secret: SealedValue): readonly string[];
-  /** Keys that were wrapped before the change, see `planKeys`. */
+  /** From a program that calls `planKeys` itself. A node finds its wrapped keys in the key cache. */
   readonly prepared?: PreparedKeys | undefined;
   /** New keys that were wrapped before the change, by the name of a secret with named readers, of the grove key, or `triedKeyName`. */
   readonly reserved?: Map<string, Uint8Array> | undefined;
@@ -343,18 +343,19 @@ function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
 // g[impl secret.prepared]
 /**
  * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
- * Null when the change itself can wrap them in one step.
+ * Null when the change itself can wrap them in one step. `leavesOut`: as in the options of the draft.
  */
 export function planKeys(
   current: Payload,
   change: Change,
   sealer: SecretSealer,
   stepMembers: number,
+  leavesOut = false,
 ): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
   const keys = groveKeyOf(current);
   const isFirst = keys === null && setsSecretForAll(current, change);
   if (keys === null && !isFirst) return null;
-  const isNew = isFirst || removesMembers(change);
+  const isNew = isFirst || leavesOut || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
   const withheld = new Set(shared && withheldReaders(sealer, shared));
   const revoked = new Set(change.kind === 'revoke' ? [change.fp, ...(change.others ?? [])] : []);
@@ -404,7 +405,13 @@ function removesMembers(change: Change): boolean {
 
 function openGroveKey(current: Payload, own: OwnKey): Uint8Array | null {
   const wrapped = wrappedFor(current, {}, own.fingerprint);
-  return wrapped === null ? null : openKey(current.grove_id, { name: groveKeyName }, wrapped, own);
+  const key = wrapped === null ? null : openKey(current.grove_id, { name: groveKeyName }, wrapped, own);
+  const entry = groveKeyOf(current);
+  if (key === null || entry === null) return null;
+  const known = keyCache.groveKeys.get(entry);
+  if (known !== undefined && isSame(known, key)) return known;
+  keyCache.groveKeys.set(entry, key);
+  return key;
 }
 
 /** The secrets that go on with the changed members, leader and standbys, without those that are unset. */

@@ -1,12 +1,12 @@
 /**
- * Results of the public-key work on secrets that have a key of their own.
+ * Results of the public-key work on secrets.
  *
- * A large grove has thousands of such secrets. `apply` compares all of them, and a new standby needs the key of each, which takes
- * seconds. A draft is one step of the publisher and cannot pause, so `fill-key-cache.ts` does that work beforehand, in short steps.
+ * A large grove has thousands of secrets with a key of their own. `apply` compares all of them, and a new standby needs the key of each, which takes
+ * seconds. `draftPayload` cannot pause, so `fill-key-cache.ts` does that work beforehand, in short steps.
  *
  * What must always hold: a draft decides the same with an empty cache. An entry lives only as long as the payload or request that has its key.
  */
-import type { Payload, SealedValue, Secret, SecretEdit, WrappedKey } from '../types.ts';
+import type { Payload, SealedValue, Secret, SecretEdit, SecretEntry, WrappedKey } from '../types.ts';
 
 export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
   readonly groveId: string;
@@ -18,6 +18,8 @@ export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
 export const keyCache = {
   /** By this node's entry among the readers, which stays the same object while other readers come and go. */
   opened: new WeakMap<WrappedKey, OpenedSecret>(),
+  /** By the payload's entry for the grove key. Each opening gives this same object, by which `wrapped` finds its entries. */
+  groveKeys: new WeakMap<SecretEntry, Uint8Array>(),
   /** By the key of a secret and the fingerprint of a reader. */
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /** A secret with its next readers. A draft that takes this object finds it printed, measured and validated already. */

@@ -1,4 +1,4 @@
-/** The released way to wrap the grove key before a change. A node now takes the steps of `keyWork` itself. */
+/** The released way to wrap the grove key before a change. The publisher now does that itself. */
 import type { NodePorts } from '../../../actors/grove-ports.ts';
 import { leaderSealer } from '../../../actors/payloads/secret-sealer.ts';
 import { nextTurn } from '../../../actors/timers.ts';

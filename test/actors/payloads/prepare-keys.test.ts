@@ -1,13 +1,11 @@
 /** How a leader of a large grove wraps keys of secrets before the change that needs them. */
 import { createHash, createPrivateKey, randomBytes, randomUUID } from 'node:crypto';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { NodePorts } from '../../../actors/grove-ports.ts';
 import { carryWork } from '../../../actors/payloads/carry-grove.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
-import { keyWork } from '../../../actors/payloads/prepare-keys.ts';
+import { keysForDraft, keysForPreview } from '../../../actors/payloads/prepare-keys.ts';
 import { leaderSealer } from '../../../actors/payloads/secret-sealer.ts';
-import type { Timer } from '../../../actors/timers.ts';
-import { stepKeys } from '../../../actors/trial/step-keys.ts';
 import { createNodeSigner } from '../../../src/keys/index.ts';
 import { nodeSealing } from '../../../src/keys/node-sealing.ts';
 import {
@@ -17,9 +15,7 @@ import {
   levelSecrets,
   openSecret,
   openValue,
-  type PreparedKeys,
   type Sealing,
-  type TrialJudgement,
 } from '../../../src/protocol/index.ts';
 import type { Change, Payload } from '../../../src/protocol/types.ts';
 import { example, noon } from '../../protocol/fixtures.ts';
@@ -88,40 +84,40 @@ class LargeGrove {
 
   /** The number of wrapped keys, and the largest number wrapped without a pause. */
   change(change: Change, ...secretValues: string[]): { total: number; longest: number } {
-    const prepared = this.#take(keyWork(this.#needs, () => this.payload, change, secretValues));
-    return this.#publish(change, secretValues, prepared);
+    this.#take(keysForDraft(this.#needs, this.payload, { change, secretValues }));
+    return this.#publish(change, secretValues);
   }
 
-  /** The step that the leader takes by itself after the members' last answers. `meanwhile` is published before each turn. */
-  passTrial(wave?: string[], meanwhile?: Change) {
+  /** The step that the leader takes by itself after the members' last answers. */
+  passTrial(wave?: string[]) {
     const id = this.payload.trial?.id ?? 0;
     this.change({ kind: 'trial', id, step: 'ask' });
     const next = wave && { widening: { name: 'rest', members: wave, plannedCount: 1 } };
-    const judgement = { id, verdict: 'confirmed', bake: { phase: 'over' }, promotes: true, ...next };
-    const due: (() => void)[] = [];
-    const timer = { set: (_delayMs, handle) => void due.push(handle) } as Timer;
-    const ready = vi.fn();
-    expect(
-      stepKeys(this.#needs, () => this.payload, timer, ready)(judgement as unknown as TrialJudgement),
-    ).toBe(true);
-    for (const turn of due) {
-      this.#endStep();
-      if (meanwhile !== undefined) this.#publish(meanwhile);
-      turn();
-    }
-    expect(ready).toHaveBeenCalledOnce();
-    return this.#publish({ kind: 'trial', id, step: wave ? 'widen' : 'promote', ...next });
+    return this.change({ kind: 'trial', id, step: wave ? 'widen' : 'promote', ...next });
   }
 
-  /** Prepares all changes on the same payload, turn by turn, and publishes each as soon as it is ready. Returns the versions. */
+  /** Prepares a preview while `meanwhile` is published before each turn, and then drafts the change. */
+  previewWhile(change: Change, meanwhile: Change) {
+    [this.#total, this.#longest] = [0, 0];
+    for (const _pause of keysForPreview(this.#needs, () => this.payload, change, [])) {
+      this.#endStep();
+      this.#publish(meanwhile);
+    }
+    return this.#publish(change);
+  }
+
+  /** Prepares previews of all changes on the same payload, turn by turn, and publishes each as soon as it is ready. Returns the versions. */
   changeTogether(...changes: Change[]) {
-    const due = changes.map((change) => ({ change, work: keyWork(this.#needs, () => this.payload, change) }));
+    const due = changes.map((change) => ({
+      change,
+      work: keysForPreview(this.#needs, () => this.payload, change, []),
+    }));
     const versions: Payload[] = [];
     for (const { change, work } of due) {
       const step = work.next();
       this.#endStep();
       if (step.done) {
-        this.#publish(change, [], step.value);
+        this.#publish(change);
         versions.push(this.payload);
       } else due.push({ change, work });
     }
@@ -152,9 +148,9 @@ class LargeGrove {
     return step.value;
   }
 
-  #publish(change: Change, secretValues: string[] = [], prepared?: PreparedKeys) {
+  #publish(change: Change, secretValues: string[] = []) {
     const taken: Uint8Array[] = [];
-    const sealer = { ...leaderSealer(this.#ports, this.payload), prepared, taken };
+    const sealer = { ...leaderSealer(this.#ports, this.payload), taken };
     const draft = draftPayload(this.payload, change, { now: noon, signer: leader, sealer, secretValues });
     if (!draft.ok || draft.value.unchanged) throw new Error('the change is published');
     for (const key of taken) keyCache.spent.add(key);
@@ -279,7 +275,8 @@ describe('the keys of secrets in a large grove', () => {
         tryOn: { ...tryOn, members: everybody.slice(0, 140) },
       };
       expect(grove.change(joining).longest).toBeLessThan(130);
-      const { total, longest } = grove.passTrial(undefined, { kind: 'republish' });
+      const promotion: Change = { kind: 'trial', id: grove.payload.seq, step: 'promote' };
+      const { total, longest } = grove.previewWhile(promotion, { kind: 'republish' });
       expect(total).toBeLessThanOrEqual(membersCount);
       expect(longest).toBe(100);
     },

@@ -18,6 +18,7 @@ export const eventSubjects: { readonly [type in EventType | 'step.answered']: Su
   candidate: 'version',
   'candidate.judged': 'version',
   'candidate.verified': 'version',
+  'draft.paused': 'version',
   'draft.unchanged': 'version',
   'fork.detected': 'version',
   found: 'version',

@@ -1,0 +1,123 @@
+/** The publisher of a large grove wraps keys in parts, however a change reaches it. */
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { nodeSealing } from '../../../src/keys/node-sealing.ts';
+import type { GroveStore } from '../../../src/ports/index.ts';
+import { assert, openSecret, payloadView, undoneChanges } from '../../../src/protocol/index.ts';
+import type { Change } from '../../../src/protocol/types.ts';
+import { operator, signerOf, TestGrove, type TestNode, until } from '../test-grove.ts';
+
+const sites = Array.from({ length: 150 }, (_, index) => signerOf(index + 2));
+const [first, second, third] = [signerOf(2), signerOf(3), signerOf(4)];
+
+let grove: TestGrove;
+let leader: TestNode;
+let directory: string;
+/** The number of keys that the leader has wrapped in each turn of its event loop. */
+let turns: number[];
+
+beforeEach(async () => {
+  grove = new TestGrove();
+  directory = grove.directory();
+  turns = [];
+  const setTimer = grove.manual.setTimeout.bind(grove.manual);
+  vi.spyOn(grove.manual, 'setTimeout').mockImplementation((callback, delayMs) =>
+    setTimer(() => {
+      turns.push(0);
+      callback();
+    }, delayMs),
+  );
+  leader = grove.node(1, { directory });
+  await leader.found();
+  await leader.change(
+    { kind: 'secret', name: 'pin', secretKind: 'password', for: null },
+    { secretValue: '7' },
+  );
+  const newcomers = sites.map(({ fingerprint: fp }) => ({ fp, wanted: 'site', isNumbered: true }));
+  await leader.change({ kind: 'enrol', newcomers });
+  grove.advance(60_000);
+  await restartLeader();
+});
+afterEach(() => grove.close());
+
+/** The leader starts with a report of each site. The sites are off, so it holds its changes until the time-out. */
+async function restartLeader(): Promise<void> {
+  await leader.stop();
+  const reports = (store: GroveStore) => {
+    const [row] = store.reports();
+    assert(row !== undefined, 'the leader has stored its own report');
+    return sites.map(({ fingerprint, publicKey: key }) => ({
+      ...row,
+      fingerprint,
+      report: { ...row.report, key },
+    }));
+  };
+  const agreeOnce: typeof nodeSealing.agreeOnce = (publicKey) => {
+    turns.push((turns.pop() ?? 0) + 1);
+    return nodeSealing.agreeOnce(publicKey);
+  };
+  leader = grove.node(1, {
+    directory,
+    wrapSigner: (signer) => ({ ...signer, sealing: { ...nodeSealing, agreeOnce } }),
+    wrapStore: (store) => ({ ...store, reports: () => reports(store) }),
+  });
+}
+
+const ask = (requestId: string, change: Change) =>
+  leader.system.request({
+    type: 'publish',
+    requestId,
+    change,
+    expectSeq: null,
+    force: false,
+    actor: operator,
+  });
+const revoke = ({ fingerprint: fp }: typeof first) => ask(fp, { kind: 'revoke', fp });
+const wrapped = () => turns.splice(0).filter((count) => count > 0);
+const payloadAt = (seq: number) => payloadView(leader.store.payloadAt(seq)?.signed.payload ?? {});
+const readers = (payload = payloadAt(leader.seq)) =>
+  [first, second, third].map((site) => openSecret(payload, 'pin', site).ok);
+
+// g[verify secret.prepared] g[verify secret.revoked]
+it('two removals that waited together each get a new key, in parts', async () => {
+  await until(grove, Promise.all([revoke(first), revoke(second)]));
+  expect([wrapped(), readers()]).toEqual([
+    [100, 50, 100, 49],
+    [false, false, true],
+  ]);
+  const [between, last] = [payloadAt(leader.seq - 1), payloadAt(leader.seq)];
+  const earlierKeys = { ...between, secrets: [...between.secrets.slice(0, 1), ...last.secrets.slice(1)] };
+  expect(readers(earlierKeys)).toEqual([false, false, false]);
+});
+
+// g[verify secret.prepared] g[verify undone.new-key]
+it('a grove key that a lost invitation has exposed is replaced in parts', async () => {
+  await leader.change({ kind: 'share-keys' });
+  expect(wrapped()).toEqual([100, 50]);
+  const held = payloadAt(leader.seq);
+  const lost = { ...held, members: [...held.members, { fp: 'f'.repeat(64), label: 'invited' }] };
+  leader.store.noteReplaced({
+    seq: held.seq + 1,
+    hash: 'a'.repeat(64),
+    state: 'undone',
+    noticedAt: held.created_at,
+    heardFrom: null,
+    undone: undoneChanges(lost, held, held),
+  });
+  await leader.set('motd', 'kia ora');
+  expect([wrapped(), readers()]).toEqual([
+    [100, 51],
+    [true, true, true],
+  ]);
+});
+
+// g[verify leader.withdraw]
+it('a change can be withdrawn between its parts, and the next one is published', async () => {
+  grove.advance(60_000);
+  const answers = Promise.all([revoke(first), revoke(second)]);
+  leader.system.supervisor.send({ type: 'request.withdraw', requestId: first.fingerprint });
+  expect(await until(grove, answers)).toMatchObject([
+    { reason: { details: { withdrawn: true } } },
+    { ok: true },
+  ]);
+  expect(readers()).toEqual([true, false, true]);
+});
