@@ -13,6 +13,10 @@ import { whenStoreFails } from '../store-failure.ts';
 const skewMs = 5 * 60_000;
 /** A restored node has fetched the newest version within this time of its first link. */
 const catchUpMs = 24 * 60 * 60_000;
+/** After a restore, the first peer has this long to greet. The machine may be a new one, whose service is down meanwhile. */
+const greetingMs = 10_000;
+/** And this long to send the version that it has named, on a slow line. */
+const versionMs = 5 * 60_000;
 
 export class Absence {
   readonly #ports: Pick<NodePorts, 'store' | 'clock'>;
@@ -55,6 +59,18 @@ export class Absence {
     const { clock } = this.#ports;
     const startMs = clock.now() - (clock.monotonicMs() - this.#startedMs);
     return this.#wasMissed(this.#greeting, seq, () => (parseTimestamp(at) ?? 0) < startMs - skewMs);
+  }
+
+  // g[impl window.restored]
+  /** Whether a node that was restored without a record may soon have newer values. `isVerifying`: a definition is being verified. */
+  expectsNewer(isVerifying: boolean): boolean {
+    const { store, clock } = this.#ports;
+    const { restore } = store.notes();
+    const held = store.inForce()?.payload;
+    if (restore == null || restore.hasRecord || held === undefined || held.members.length < 2) return false;
+    const waitedMs = clock.monotonicMs() - this.#startedMs;
+    if (restore.greeting === undefined) return waitedMs < greetingMs;
+    return (restore.greeting.seq > held.seq || isVerifying) && waitedMs < versionMs;
   }
 
   // g[impl window.restored]

@@ -155,9 +155,11 @@ function change(
   // g[impl window.waits]
   // The window may close before the app's turn comes, so the change must not begin by queueing for it.
   if (waitsFor !== undefined && window?.state.is === 'open' && parts.pace.wouldQueue(wanted.definition))
-    return postpone(parts, app, plan, otherAppsLookMs, 'for the change of another app');
+    return postpone(parts, app, plan, lookAgainMs, 'for the change of another app');
   if (awaitsBystanders(parts, decided.value))
-    return postpone(parts, app, plan, otherAppsLookMs, 'for the first health checks of the other apps');
+    return postpone(parts, app, plan, lookAgainMs, 'for the first health checks of the other apps');
+  if (awaitsNewerThanBackup(parts, decided.value))
+    return postpone(parts, app, plan, lookAgainMs, 'for the newest version, after a restore');
   const refusal =
     run === 'install' ? installProblem(row, wanted, plan, awaitedSecrets(parts, wanted, plan)) : null;
   if (refusal !== null) return { type: 'change.refused', refusal };
@@ -367,7 +369,7 @@ function triedParamsAfter(
   return [...params, ...triedDefinition(assignment, row, names)];
 }
 
-const otherAppsLookMs = 1_000;
+const lookAgainMs = 1_000;
 
 // g[impl trial.bystanders]
 function awaitsBystanders({ reporter, bystanders }: ChangeNeeds, { decision, request }: Decided): boolean {
@@ -376,6 +378,20 @@ function awaitsBystanders({ reporter, bystanders }: ChangeNeeds, { decision, req
   const trial = reporter.ownTrial();
   // An operator's run makes the list too, but does not wait for it.
   return trial !== null && bystanders.of(trial) === null && request === undefined;
+}
+
+// g[impl window.restored]
+/** The service may still run newer values than the backup has. Going back and forth would restart it twice, and may downgrade its data. */
+function awaitsNewerThanBackup(
+  { windows }: ChangeNeeds,
+  { row, decision, request, assignment }: Decided,
+): boolean {
+  const isFirstRun = row.owed === 'run' && decision.run !== null && request === undefined;
+  return (
+    isFirstRun &&
+    row.definition.window !== undefined &&
+    windows.absence.expectsNewer(assignment?.is === 'offered')
+  );
 }
 
 function postpone(

@@ -94,8 +94,12 @@ export function rejoinDelay({ rejoinRoute, rejoins = 0 }: SupervisorContext): nu
 /** Completes every step while the apps wait: it ends the wait when the step allows that, and otherwise keeps events from the actuator. */
 export function withWaitingApps(before: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if ((step.changes.appsWait ?? before.appsWait) !== true) return step;
-  const { rejoinRoute = null, unwritable = null, standing } = { ...before, ...step.changes };
-  const isBack = rejoinRoute !== null && standing !== null && hasCaughtUp(rejoinRoute, standing, step);
+  const { rejoinRoute = null, unwritable = null, standing, revoked } = { ...before, ...step.changes };
+  const isBack =
+    rejoinRoute !== null &&
+    standing !== null &&
+    !(revoked && isFromOlderBackup(rejoinRoute)) &&
+    hasCaughtUp(rejoinRoute, standing, step);
   const goesOn = (isBack || rejoinRoute === null) && unwritable === null;
   const effects: SupervisorEffect[] = step.effects.filter((effect) => effect.do !== 'paramActuator');
   if (isBack) effects.push({ do: 'bookkeeper', event: { type: 'rejoin.ended' } });
@@ -111,6 +115,12 @@ export function withWaitingApps(before: SupervisorContext, step: SupervisorStep)
 }
 
 const factsChanged: SupervisorEffect = { do: 'reports', event: { type: 'facts.changed' } };
+
+// g[impl window.restored-in-place]
+/** A version that removes this node has no values for it, so its apps would follow those of the backup. */
+function isFromOlderBackup({ confirmed, backupSeq = confirmed.seq }: RejoinRoute): boolean {
+  return backupSeq !== confirmed.seq;
+}
 
 /** A leader that was restored may never have the confirmed version. Its operator then ends the wait with a retry in a newer payload. */
 function hasCaughtUp(

@@ -10,7 +10,7 @@ import type { RecordedApp, RejoinRoute } from '../ports/store-care.ts';
 import { isLater } from '../protocol/index.ts';
 import type { NodeRecord } from './healing/node-record.ts';
 import { recordedApps } from './healing/recorded-apps.ts';
-import { awaitVersion, restoreApps, unconfirmedIn } from './healing/restore-state.ts';
+import { holdApps, restoreApps, unconfirmedIn } from './healing/restore-state.ts';
 import type { NodeStore } from './open-store.ts';
 
 // i[impl restore.apps]
@@ -28,7 +28,7 @@ export function markAppsRestored(store: NodeStore, at: string): readonly string[
 /** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
 export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly string[] {
   const { restore, lostApps } = store.notes();
-  if (restore == null || !('way' in record) || !canCatchUp(store, record)) return [];
+  if (restore == null || !('way' in record) || !canCatchUp(store, record.way)) return [];
   store.keepNotes({ restore: { ...restore, hasRecord: true } });
   const { definitions, apps } = recordedApps(store.apps);
   const saved = new Map([...apps, ...(lostApps ?? [])].map((app) => [app.name, app]));
@@ -38,23 +38,19 @@ export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly stri
   const local = definitions.filter(({ name }) => saved.get(name)?.isSigned === false);
   restoreApps(store, { definitions: local, apps: [...saved.values()] }, true, restore.at);
   // Below the recorded version, the backup's values would look like a change.
-  awaitVersion(store, { ...record.way, backupSeq: restore.seq }, 1);
+  // That version becomes no floor, because an operator may restore nodes to give up its whole term.
+  holdApps(store, { ...record.way, backupSeq: restore.seq });
   // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
   store.keepNotes({ unconfirmedApps: unconfirmedIn(record).filter(({ name }) => saved.has(name)) });
   return ahead.map(({ name }) => name);
 }
 
-/** A node that is alone or revoked has nobody to get its version from, and a record that is older than the backup knows nothing more. */
-function canCatchUp(
-  store: NodeStore,
-  { is, way }: { readonly is: string; readonly way: RejoinRoute },
-): boolean {
+/** A node without other members has nobody to get its version from, and a record that is older than the backup knows nothing more. */
+function canCatchUp(store: NodeStore, way: RejoinRoute): boolean {
   const held = store.inForce();
   return (
     held?.payload.grove_id === way.groveId &&
-    store.recording.leads() === (is === 'leader') &&
-    held.payload.members.length > 1 &&
-    !way.isRevoked &&
+    (way.hasPeers ?? held.payload.members.length > 1) &&
     !isLater({ ...held.current, hash: '' }, { ...way.confirmed, hash: '' })
   );
 }

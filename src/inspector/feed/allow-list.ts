@@ -76,7 +76,7 @@ const change = fields({
   unset: each('plain'),
 });
 const publishRequest = fields({
-  ...plain('requestId', 'expectSeq', 'force'),
+  ...plain('requestId', 'expectSeq', 'force', 'isOverdue'),
   accept: each('plain'),
   change,
   actor: requestActor,

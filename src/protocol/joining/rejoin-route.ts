@@ -16,6 +16,8 @@ export interface RejoinRoute {
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   /** Members whose dials are answered: a hub may be unable to dial anybody. */
   readonly callers: readonly string[];
+  /** Whether the confirmed version lists another node. Absent in a record of 0.5.0. */
+  readonly hasPeers?: boolean;
   /** After a restore: the version of the backup. */
   readonly backupSeq?: number;
 }

@@ -92,6 +92,7 @@ function rejoinRouteOf(
     recoveryKey,
     beginner,
     confirmed: isBehind ? earlier.confirmed : { ...held, createdAt: payload.created_at },
+    hasPeers: revokedAtSeq !== null || payload.members.length > 1 || (isBehind && earlier.hasPeers === true),
     targets: targetsOf(members, leaders),
     callers: [...new Set([...leaders, ...met])].slice(0, callersMax),
   };

@@ -27,12 +27,17 @@ export function restoreLeader(store: NodeStore, record: LeaderRecord, at: string
 // g[impl healing.floor]
 /** `seqMax`: the floor in the term of the recorded version. */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
-  const { groveId, beginner, confirmed, targets } = rejoinRoute;
+  const { groveId, beginner, confirmed } = rejoinRoute;
   const floor = { groveId, leaderFingerprint: beginner, seqMax };
   store.recording.keepFloor(confirmed.line === undefined ? floor : { ...floor, line: confirmed.line });
+  holdApps(store, rejoinRoute);
+}
+
+/** Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it. */
+export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
   store.keepNotes({ wayBack: rejoinRoute });
   const book = new Map(store.peers().map((row) => [row.fingerprint, row]));
-  for (const { fingerprint, address } of targets) {
+  for (const { fingerprint, address } of rejoinRoute.targets) {
     const row = book.get(fingerprint) ?? { fingerprint, label: null, addresses: [], ...neverMet };
     if (row.addresses.some((known) => known.address === address)) continue;
     book.set(fingerprint, { ...row, addresses: [...row.addresses, { address, source: 'verified' }] });

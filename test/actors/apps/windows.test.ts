@@ -412,6 +412,21 @@ describe('a restore without a record', () => {
     expect([site.hooks.files.text('/etc/shop'), seen()?.state]).toEqual(['2', 'applying']);
   });
 
+  it.each([
+    ['goes straight to the newest values if a peer answers', true, ['2']],
+    ["brings the service up with the backup's values if no peer answers", false, ['1']],
+  ])('%s', async (_title, isLeaderOn, expected) => {
+    await install();
+    const backup = site.store.image();
+    await set('quiet-hours', 'always');
+    await set('release', '2');
+    await set('quiet-hours', 'Sun');
+    if (!isLeaderOn) await leader.stop();
+    const before = runs.length;
+    await restore(backup);
+    expect(runs.slice(before)).toEqual(expected);
+  });
+
   it('takes a change that waits in the backup only if its window has opened since', async () => {
     await install();
     await set('quiet-hours', '12:03-12:04');

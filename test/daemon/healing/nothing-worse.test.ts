@@ -350,7 +350,10 @@ it.each([
 
 // g[verify window.restored-in-place]
 describe('a restore over the same node', () => {
-  async function restoredAfterRelease2(on: 'leader' | 'site') {
+  async function restoredAfterRelease2(
+    on: 'leader' | 'site',
+    last?: (leader: OperatedNode, site: OperatedNode) => Promise<unknown>,
+  ) {
     const log = join(temporaryDirectory(), 'log');
     const on_change = ['sh', '-c', `echo $PARAM_RELEASE$PARAM_PIN >>${log}; test $PARAM_RELEASE != bad`];
     const follow = { release: 'release', pin: 'pin' };
@@ -367,6 +370,7 @@ describe('a restore over the same node', () => {
     await leader.run('set', 'release', '2', '--wait');
     await leader.run('set', 'hours', 'never');
     expect((await leader.attempt('set', 'release', 'bad', '--wait')).exitCode).toBe(6);
+    await last?.(leader, site);
     await node.close();
     await node.run('restore', join(machine, 'backup'), '--replace');
     writeFileSync(log, '');
@@ -388,6 +392,57 @@ describe('a restore over the same node', () => {
       await ran('2;2;bad;2;');
     },
   );
+
+  async function handOver(leader: OperatedNode, site: OperatedNode) {
+    await leader.run('hand-over', 'site');
+    await soon(() => expect(payloadOf(leader).leader_fp).toBe(site.fingerprint));
+  }
+
+  it.each(['site', 'leader'] as const)('keeps what the %s ran after a hand-over', async (on) => {
+    const { node, site, ran } = await restoredAfterRelease2(on, handOver);
+    const restored = await again(node);
+    await ran('2;');
+    await (on === 'site' ? restored : site).run('set', 'hours', 'always');
+    await ran('2;bad;2;');
+  });
+
+  it('lets a former leader go on whose successor is lost', async () => {
+    const { node, site, ran } = await restoredAfterRelease2('leader', handOver);
+    await site.close();
+    const leader = await again(node);
+    await leader.run('retry', '--on', 'office', '--accept', 'holding');
+    await ran('1;');
+  });
+
+  it('keeps what a revoked member ran, also when it then leaves', async () => {
+    const { leader, site, machine, conf, shows } = await groveWithTill('site');
+    // Only a grove whose leader can change sends a former member its removal again.
+    await leader.run('standby', 'add', 'site');
+    await site.run('backup', join(machine, 'backup'));
+    await leader.run('set', 'release', '2', '--wait');
+    await leader.run('revoke', 'site');
+    await soon(() => expect(codesOf(site)).toContain('revoked'));
+    await site.close();
+    await site.run('restore', join(machine, 'backup'), '--replace');
+    const restored = await again(site);
+    await soon(() => expect(codesOf(restored)).toEqual(expect.arrayContaining(['revoked', 'version-lost'])));
+    rmSync(conf);
+    await restored.run('leave');
+    await shows('2');
+  });
+
+  it('keeps what a leader ran whose backup is older than its first member', async () => {
+    const { leader, site, machine, shows, read } = await groveWithTill('leader');
+    await leader.run('revoke', 'site');
+    await leader.run('backup', join(machine, 'backup'));
+    await leader.run('invite', site.fingerprint, 'site');
+    await leader.run('set', 'release', '2');
+    await shows('2');
+    await leader.close();
+    await leader.run('restore', join(machine, 'backup'), '--replace');
+    expect(codesOf(await again(leader))).toContain('version-lost');
+    expect(read()).toBe('2');
+  });
 
   it('lets a leader go on whose newer version no member brings back', async () => {
     const { node, site, ran } = await restoredAfterRelease2('leader');
