@@ -161,7 +161,7 @@ export interface GroveSystem {
   noteLeftOut?(before: Payload, after: Payload, places: readonly Place[]): readonly Place[];
   /** What a new grove led by `leader`, this node, takes over from the payload. The leaders in `lost` get no keys. */
   carryGrove(from: Payload, leader: Member, lost?: readonly string[]): Result<CarriedGrove, Refusal>;
-  /** The same as work that yields between its turns. */
+  /** `carryGrove` in steps, which yield to the event loop. */
   carryWork?(from: Payload, leader: Member, lost: readonly string[]): ReturnType<typeof carryWork>;
   /** Returns to the grove in the store, after a `leave` that kept its rows. */
   resumeGrove(actor: RequestActor): void;

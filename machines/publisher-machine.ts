@@ -71,7 +71,7 @@ export interface PublishStored {
 export type PublishDone =
   | PublishStored
   | { readonly type: 'draft.unchanged' }
-  /** A part of the work is done. The same request goes on with the next part. */
+  /** Nothing is signed yet. Calling `publishChange` with the same request continues the draft. */
   | { readonly type: 'draft.paused' }
   /** Nothing was numbered, signed or stored. */
   | { readonly type: 'draft.refused'; readonly refusal: Refusal };

@@ -35,7 +35,7 @@ export function checkRoomActor(needs: RoomNeeds) {
 /** The bytes by which the disk is too small for this source beside the running fetches, after unneeded blocks have gone. */
 export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding): number {
   const { ports } = needs;
-  // The manifest may take of the node's room: without it, nobody could say how much is missing.
+  // The manifest may use the node's reserved space, because only the manifest tells how many bytes are missing.
   if (holding.manifest === null) return Math.max(0, holding.lackingBytes - ports.blocks.freeBytes());
   const neededBytes = bytesToCome(needs, holding);
   const missing = () => Math.max(0, neededBytes + nodeBytes - ports.blocks.freeBytes());

@@ -17,7 +17,7 @@ interface Slice {
   readonly length: number;
 }
 
-/** The chart hears of progress at most this often. */
+/** The shortest interval between two progress events for the fetch machine. */
 const progressEveryMs = 5_000;
 /** The remaining objects are being received for another source, whose fetch may end without them. */
 const claimedRetryMs = 1_000;

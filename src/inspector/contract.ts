@@ -163,7 +163,7 @@ export type FeedFrame =
       readonly type: 'round';
       readonly now: number;
       readonly refreshed: number;
-      /** How long the round took, and so how old its first answer may be. */
+      /** The duration of the round, which bounds the age of its first answer. */
       readonly took_ms?: number;
     }
   /** The next round is not due yet. */

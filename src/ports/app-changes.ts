@@ -30,7 +30,7 @@ export interface AppTask {
   readonly knownSecrets?: readonly string[];
   /** For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that they have rewritten. */
   readonly filesOfOthers?: readonly string[];
-  /** Where the objects of the definition's sources come from. They are verified, whoever gives them. */
+  /** Where the objects of the definition's sources come from. Objects from any origin are verified. */
   readonly readObject?: ReadObject | undefined;
   /** An upgrade may bring an earlier journal back, so no object of the app's store is collected. */
   readonly keepsObjects?: boolean;

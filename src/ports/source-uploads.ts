@@ -3,7 +3,7 @@ import type { ObjectRef } from '../protocol/sources/manifest.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
 
 export interface LackingObject extends ObjectRef {
-  /** How many of its first bytes the node has already. */
+  /** The number of leading bytes that the node has already stored. */
   readonly offset: number;
 }
 

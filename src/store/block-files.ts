@@ -1,4 +1,4 @@
-/** The block store of a data directory: one file for each block or manifest in `files/`, named by its hash. The database knows nothing of them. */
+/** The block store of a data directory: one file for each block or manifest in `files/`, named by its hash. The database does not list these files. */
 import { createHash } from 'node:crypto';
 import {
   existsSync,

@@ -142,7 +142,7 @@ function* installAll(
   let obstacle = yield* whenUnlocked(run, steps);
   let stale: Obstacle | null = null;
   if (obstacle?.kind === 'failed') {
-    // One source that is away must not keep the packages of the others from being installed.
+    // One unreachable apt source must not block the packages of the other sources.
     stale = yield* whenUnlocked(run, () => act(run, updateLists));
     obstacle = stale?.kind === 'final' ? stale : yield* whenUnlocked(run, steps);
   }

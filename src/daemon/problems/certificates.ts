@@ -88,7 +88,7 @@ function mayHaveCertificate(place: Value): boolean {
   return place.kind !== 'app' && place.value.search(certificateBlock) !== -1;
 }
 
-/** A chain begins with the site's certificate. A bundle of authorities often has some that have ended, and works all the same. */
+/** A chain begins with the site's certificate. A bundle of authorities often contains expired certificates, and still works. */
 function endOf(text: string): number {
   const [first, ...others] = text.match(certificateBlock) ?? [];
   const certificate = first === undefined ? null : parseCertificate(first);

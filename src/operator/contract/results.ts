@@ -146,7 +146,7 @@ export interface KeyRevoked {
 }
 
 export interface RevokedMember extends NamedMember {
-  /** The groups that it was in. */
+  /** The removed member's groups. */
   readonly groups: readonly string[];
   /** The names of its own values, which are dropped. */
   readonly values: readonly string[];
