@@ -19,5 +19,6 @@ export { replacedNews } from './replaced-events.ts';
 export { joinMachine } from './supervisor/join-machine.ts';
 export { supervisorMachine } from './supervisor/supervisor-machine.ts';
 export { verifiedOfPublished } from './supervisor/supervisor-payloads.ts';
+export { overridesMembers } from './supervisor/supervisor-take-over.ts';
 export { trialMachine } from './trial/trial-machine.ts';
 export { abortedByChange, abortedWithoutReason, unwatchedReason } from './trial/trial-steps.ts';

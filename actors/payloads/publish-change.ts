@@ -3,6 +3,7 @@
  * stored.
  */
 
+import { overridesMembers } from '../../machines/index.ts';
 import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher-machine.ts';
 import {
   assert,
@@ -81,7 +82,8 @@ function publishInSteps(needs: PublishNeeds) {
     // A member may bring a replaced payload during a pause, so the draft asks again.
     const leavesOut = () =>
       base.leavesOut === true || (before !== null && isKeyExposed(ports, before.payload));
-    if (base.payload !== null && wanted.kind !== 'init')
+    // In a pause, a stolen leader could end a recovery with a removal, or restart it with each new version.
+    if (base.payload !== null && wanted.kind !== 'init' && !overridesMembers({ change: wanted }))
       yield* keysForDraft(needs, base.payload, { change: wanted, secretValues, leavesOut: leavesOut() });
     const now = ports.clock.now();
     const taken: Uint8Array[] = [];

@@ -228,7 +228,7 @@ export const supervisorMachine = base
         { target: '.failed', actions: ['noteFailure', 'dismissPublisher', 'abandonJoin'] },
       ],
       'store.reopen-due': { guard: 'mayHeal', target: '.healing' },
-      shutdown: '.stopping',
+      shutdown: { target: '.stopping', actions: 'dismissPublisher' },
     },
     states: {
       deciding: {

@@ -16,7 +16,7 @@ export function isTakeOver(event: SupervisorEvent): event is Publish {
 }
 
 /** With the recovery key or `--although-removed`, a takeover does not wait for members and ignores reports of this node's removal. */
-export function overridesMembers({ change }: Publish): boolean {
+export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
   return change.kind === 'take-over' && (change.recovery !== undefined || change.althoughRemoved === true);
 }
 
