@@ -70,7 +70,8 @@ export class Absence {
     if (restore == null || restore.hasRecord || held === undefined || held.members.length < 2) return false;
     const waitedMs = clock.monotonicMs() - this.#startedMs;
     if (restore.greeting === undefined) return waitedMs < greetingMs;
-    return (restore.greeting.seq > held.seq || isVerifying) && waitedMs < versionMs;
+    const isAwaited = restore.greeting.seq > held.seq || isVerifying;
+    return isAwaited && waitedMs < versionMs && this.#isCatchingUp(restore.greeting);
   }
 
   // g[impl window.restored]
@@ -79,17 +80,21 @@ export class Absence {
    * run if its window has opened since, at `opensMs`, or if a later version has hurried it.
    */
   mayHaveRun(seq: number, opensMs: () => number): boolean {
-    const { store, clock } = this.#ports;
+    const { store } = this.#ports;
     const { restore } = store.notes();
     if (restore == null || restore.hasRecord) return false;
     const isDatedEarlier = () => {
-      if (restore.greeting === undefined || Math.abs(clock.now() - restore.greeting.atMs) > catchUpMs)
-        return false;
+      if (!this.#isCatchingUp(restore.greeting)) return false;
       const [version] = store.history({ limit: 1, beforeSeq: seq + 1 });
       return version !== undefined && payloadView(version.signed.payload).created_at < restore.at;
     };
     if (seq > restore.seq) return this.#wasMissed(restore.greeting, seq, isDatedEarlier);
     return (restore.greeting?.seq ?? 0) > restore.seq || opensMs() <= (parseTimestamp(restore.at) ?? 0);
+  }
+
+  /** The note of a restore is never removed, so its age has to end its effects. */
+  #isCatchingUp(greeting: FirstGreeting | undefined): boolean {
+    return greeting !== undefined && Math.abs(this.#ports.clock.now() - greeting.atMs) <= catchUpMs;
   }
 
   #wasMissed(greeting: FirstGreeting | undefined, seq: number, isDatedEarlier: () => boolean): boolean {

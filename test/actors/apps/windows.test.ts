@@ -427,6 +427,19 @@ describe('a restore without a record', () => {
     expect(runs.slice(before)).toEqual(expected);
   });
 
+  it('delays no run days later for a version that the first peer named and never sent', async () => {
+    await install();
+    await site.stop();
+    const store = openStore({ directory: options.directory ?? '' });
+    const atMs = site.clock.now() - 2 * day;
+    const greeting = { seq: 900, isLeader: false, atMs };
+    store.keepNotes({ restore: { at: formatTimestamp(atMs), seq: 1, greeting } });
+    store.apps.owe('shop', 'run');
+    store.close();
+    await reboot();
+    expect(runs).toEqual(['1']);
+  });
+
   it('takes a change that waits in the backup only if its window has opened since', async () => {
     await install();
     await set('quiet-hours', '12:03-12:04');
