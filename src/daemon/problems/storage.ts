@@ -20,7 +20,7 @@ const membersMax = 10;
 // g[impl healing.told]
 export function storageProblems(parts: ControlSources): readonly Problem[] {
   const { system, store, clock } = parts;
-  const { standing, rejoinRoute = null } = system.supervisor.getSnapshot().context;
+  const { standing, revoked, rejoinRoute = null } = system.supervisor.getSnapshot().context;
   const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
   const problems: Problem[] = [];
   if (damage !== null)
@@ -37,6 +37,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
         seq: rejoinRoute.confirmed.seq,
         hasGrove: standing !== null,
         isRestored: rejoinRoute.backupSeq !== undefined,
+        isRevoked: revoked || rejoinRoute.isRevoked,
       }),
     );
   // Nothing below can be read from a damaged database.

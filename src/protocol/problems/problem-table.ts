@@ -144,7 +144,10 @@ export const problemTable = {
   'version-lost': {
     gravity: 'grave',
     title: 'The apps wait for a version that the disk lost',
-    words: ({ seq, hasGrove, isRestored }: { seq: number; hasGrove: boolean; isRestored?: boolean }) => {
+    words: (facts: { seq: number; hasGrove: boolean; isRestored?: boolean; isRevoked?: boolean }) => {
+      const { seq, hasGrove, isRestored, isRevoked } = facts;
+      if (isRestored && isRevoked)
+        return say`this node was revoked after its backup, and no app changes a file until it is invited again. To go on without the grove, with the values that the apps last ran, ${run(step('grove leave'))}`;
       if (isRestored && hasGrove)
         return say`this node had version ${seq} before the restore, and no app changes a file until a member sends it or a later one. If no member has it any more, ${at({ on: 'leader' }, run(step('retry')))} on the leader. To run the backup's values without the grove, move the data directory away and restore again`;
       return hasGrove

@@ -414,10 +414,15 @@ describe('a restore over the same node', () => {
     await ran('1;');
   });
 
-  it('keeps what a revoked member ran, also when it then leaves', async () => {
+  // Only a grove whose leader can change sends a former member its removal again.
+  it.each([
+    ['revoked', 'leaves'],
+    ['revoked', 'is invited again'],
+    ['suspected-revoked', 'leaves'],
+    ['suspected-revoked', 'is invited again'],
+  ])('keeps what a member ran that is %s, also when it then %s', async (code, way) => {
     const { leader, site, machine, conf, shows } = await groveWithTill('site');
-    // Only a grove whose leader can change sends a former member its removal again.
-    await leader.run('standby', 'add', 'site');
+    if (code === 'revoked') await leader.run('standby', 'add', 'site');
     await site.run('backup', join(machine, 'backup'));
     await leader.run('set', 'release', '2', '--wait');
     await leader.run('revoke', 'site');
@@ -425,9 +430,10 @@ describe('a restore over the same node', () => {
     await site.close();
     await site.run('restore', join(machine, 'backup'), '--replace');
     const restored = await again(site);
-    await soon(() => expect(codesOf(restored)).toEqual(expect.arrayContaining(['revoked', 'version-lost'])));
+    await soon(() => expect(codesOf(restored)).toEqual(expect.arrayContaining([code, 'version-lost'])));
+    expect(JSON.stringify(restored.control.status().problems)).not.toContain('retry');
     rmSync(conf);
-    await restored.run('leave');
+    await (way === 'leaves' ? restored.run('leave') : leader.run('invite', site.fingerprint, 'site'));
     await shows('2');
   });
 
@@ -440,8 +446,11 @@ describe('a restore over the same node', () => {
     await shows('2');
     await leader.close();
     await leader.run('restore', join(machine, 'backup'), '--replace');
-    expect(codesOf(await again(leader))).toContain('version-lost');
+    const restored = await again(leader);
+    expect(codesOf(restored)).toContain('version-lost');
     expect(read()).toBe('2');
+    await restored.run('retry', '--on', 'office');
+    await shows('1');
   });
 
   it('lets a leader go on whose newer version no member brings back', async () => {
