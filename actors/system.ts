@@ -13,6 +13,7 @@ import {
   diagnosesName,
   healthOfApp,
   isAnyAppOperating,
+  overridesMembers,
   replacedName,
   reportsName,
   sendFrom,
@@ -69,7 +70,7 @@ import { guardDraft } from './payloads/guard-draft.ts';
 import { restoreOwnRows } from './payloads/own-values.ts';
 import { createPayloadCache, type PayloadCache } from './payloads/payload-cache.ts';
 import { type PayloadWork, plainWork } from './payloads/payload-work.ts';
-import { keysForPreview } from './payloads/prepare-keys.ts';
+import { keysForOverride, keysForPreview } from './payloads/prepare-keys.ts';
 import { previewChange } from './payloads/preview-change.ts';
 import { storedGrove } from './payloads/stored-grove.ts';
 import { floorOf } from './payloads/verify-candidate.ts';
@@ -291,10 +292,11 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     const isActive = supervisor.getSnapshot().status === 'active';
     desk.take(event.requestId, answer, isActive ? () => supervisor.send(event) : null);
   };
-  const held = () => {
+  const heldEntry = () => {
     const { standing } = supervisor.getSnapshot().context;
-    return standing === null ? null : (cache.get(standing.version)?.payload ?? null);
+    return standing === null ? null : cache.get(standing.version);
   };
+  const held = () => heldEntry()?.payload ?? null;
   const askWithSecret: GroveSystem['ask'] = (event, answer, secret) => {
     if (secret !== undefined) secretInputs.set(event.requestId, secret);
     ask(event, (result) => {
@@ -385,7 +387,12 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     prepare: (change, secretValues) => afterWork(workBeforePreview(change, secretValues), () => {}),
     request: (event, value) => {
       const send = () => new Promise<SettledRequest>((resolve) => askWithSecret(event, resolve, { value }));
-      return event.type === 'publish' ? afterWork(scanBefore(event.change), send) : send();
+      if (event.type !== 'publish') return send();
+      const { change } = event;
+      return afterWork(
+        overridesMembers(event) ? keysForOverride(resources, heldEntry, change) : scanBefore(change),
+        send,
+      );
     },
     askApp,
     requestApp: (asked) => new Promise((resolve) => askApp(asked, resolve)),

@@ -12,6 +12,8 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { baseOfChange } from './base-of-change.ts';
+import type { CachedPayload } from './payload-cache.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** So many keys take some 20 ms. */
@@ -60,6 +62,23 @@ export function* keysForPreview(
   }
 }
 
+/**
+ * The publisher never pauses a takeover that overrides the members, so its keys are wrapped before it is requested. No peer can
+ * prolong this work: it is done once, and its new keys are then reserved for whichever payload is in force.
+ */
+export function* keysForOverride(
+  needs: KeyNeeds,
+  held: () => CachedPayload | null,
+  change: Change,
+): Generator<void> {
+  const before = held();
+  const base = before && baseOfChange(change, before, needs.ports);
+  if (!base?.ok) return;
+  const { payload, leavesOut = false } = base.value;
+  yield* prepareOn(needs, payload, { change, secretValues: [], leavesOut });
+  openReserve(held()?.payload ?? payload, payload);
+}
+
 function isLarge({ members }: Payload): boolean {
   return members.length > sharedTurnMembersMax;
 }
@@ -82,13 +101,15 @@ function* prepareOn(
     seen.set(fingerprint, key);
     return key;
   });
-  const plan = planKeys(current, change, sealer, keysPerTurn, leavesOut);
-  for (const step of plan?.steps ?? []) {
-    yield;
-    step();
-  }
+  let hasSteps = false;
+  // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed one.
+  for (const isRenewed of new Set([false, leavesOut]))
+    for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)?.steps ?? []) {
+      yield;
+      step();
+      hasSteps = true;
+    }
   const options = { now: clock.now(), signer, limits: work.limits, secretValues, leavesOut, sealer };
-  const hasSteps = (plan?.steps.length ?? 0) > 0;
   if (hasSteps) yield;
   const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
   // A new standby changes every secret. Printing and validating those here halves the publisher's step.

@@ -13,6 +13,7 @@ import {
   type InitChange,
   isLater,
   keyCache,
+  openReserve,
   refusalOf,
   refuseWithSteps,
   say,
@@ -75,6 +76,7 @@ function publishInSteps(needs: PublishNeeds) {
     const chosen = isPlain ? null : baseOfChange(request.change, before, ports);
     if (chosen?.ok === false) return { type: 'draft.refused', refusal: chosen.reason };
     const base = { payload: before?.payload ?? null, ...chosen?.value };
+    if (chosen !== null && before !== null) openReserve(chosen.value.payload, before.payload);
     const isBehindLost = lost !== null && current !== null && isLater(lost, current);
     const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
     const secretValues = [value].flat();

@@ -2,7 +2,13 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { nodeSealing } from '../../../src/keys/node-sealing.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
-import { assert, openSecret, payloadView, undoneChanges } from '../../../src/protocol/index.ts';
+import {
+  assert,
+  openSecret,
+  payloadView,
+  recoveryBytes,
+  undoneChanges,
+} from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
 import { operator, signerOf, TestGrove, type TestNode, until } from '../test-grove.ts';
 
@@ -91,8 +97,6 @@ it('two removals that waited together each get a new key, in parts', async () =>
 
 // g[verify secret.prepared] g[verify undone.new-key]
 it('a grove key that a lost invitation has exposed is replaced in parts', async () => {
-  await leader.change({ kind: 'share-keys' });
-  expect(wrapped()).toEqual([100, 50]);
   const held = payloadAt(leader.seq);
   const lost = { ...held, members: [...held.members, { fp: 'f'.repeat(64), label: 'invited' }] };
   leader.store.noteReplaced({
@@ -103,7 +107,28 @@ it('a grove key that a lost invitation has exposed is replaced in parts', async 
     heardFrom: null,
     undone: undoneChanges(lost, held, held),
   });
-  await leader.set('motd', 'kia ora');
+  await leader.change({ kind: 'share-keys' });
+  expect([wrapped(), readers()]).toEqual([
+    [100, 50, 100, 51],
+    [true, true, true],
+  ]);
+});
+
+// g[verify secret.prepared] g[verify recovery.from]
+it('a recovery that leaves a member out gets its new key in parts, also if a version comes first', async () => {
+  const recoveryKey = signerOf(999);
+  await leader.change({ kind: 'recovery-key', key: recoveryKey.publicKey });
+  const { seq: from, grove_id } = payloadAt(leader.seq);
+  await leader.change({ kind: 'invite', member: { fp: 'f'.repeat(64), label: 'thief' } });
+  wrapped();
+  const grant = recoveryKey.sign(
+    recoveryBytes({ groveId: grove_id, recovery: 1, leaderFingerprint: leader.fingerprint }),
+  );
+  const answers = [
+    ask('recovery', { kind: 'take-over', from, recovery: { number: 1, grant } }),
+    ask('other', { kind: 'republish' }),
+  ];
+  expect(await until(grove, Promise.all(answers))).toMatchObject([{ ok: true }, { ok: true }]);
   expect([wrapped(), readers()]).toEqual([
     [100, 51],
     [true, true, true],
