@@ -99,6 +99,27 @@ it('a file with --promote ends with 4 when the waiting trial of its values needs
   });
 });
 
+// i[verify ctl.green-is-published]
+describe.each([
+  ['overtakes', { motto: '2' }, {}],
+  ['only changes a group beside', {}, { groups: { north: { members: ['annex'] } } }],
+])('a file that %s a trial that needs a person', (_how, values, levels) => {
+  beforeEach(async () => {
+    await commit({ release: '2' }, '--try-on 2');
+  });
+
+  it('ends with 4 if it has the values of that trial', async () => {
+    expect(await commit(values, job, levels)).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('not promoted by itself'),
+    });
+  });
+
+  it('passes without the values of that trial', async () => {
+    expect([0, 6]).toContain((await commit({ ...values, release: undefined }, job, levels)).exitCode);
+  });
+});
+
 // g[verify trial.message]
 it('a promotion has the message of its trial', async () => {
   await commit({ motto: '2' }, `${job} --message Tuesday`);
@@ -290,6 +311,17 @@ describe('a trial that no member has begun', () => {
     expect((await commit({ port: '2' })).exitCode).toBe(6);
     await openWindows();
     expect(node.own.param('release')).toBe('2');
+  });
+
+  // i[verify ctl.green-is-published]
+  it('fails the job of a file with its values when it is taken up paused', async () => {
+    await commit({ motto: '2' }, '--try-on annex --bake 3m --promote');
+    await node.own.change({ kind: 'revoke', fp: westport.fingerprint });
+    expect(await commit({ motto: '3' })).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining(`trial ${id}, which is paused`),
+    });
+    expect(node.own.param('motto')).toBe('3');
   });
 
   it('is taken up paused when one of its members was revoked meanwhile', async () => {

@@ -26,6 +26,7 @@ import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource, tableReader } from '../apply/read-source.ts';
 import { readVersion } from '../apply/read-version.ts';
 import { type AppliedChange, inFileOrder, isOfValue, showApplied } from '../apply/show-applied.ts';
+import { failIfStalled, trialsOfFile } from '../apply/stalled-trial.ts';
 import { inTurn, promoteWhenPassed } from '../apply/take-turns.ts';
 import {
   mayOnlyRead,
@@ -204,10 +205,12 @@ async function applyFile(
     if (payload.trial !== undefined && answer.trial === payload.trial.id)
       await promoteWhenPassed(context, answer.trial, optionsNow);
     const values = await awaitedValues(context, plan.request.set, answer, options);
-    await failIfFrozen(answer, async () => {
+    const awaitRest = async () => {
       await finishPublish(context, result as Json, seq, { ...optionsNow(), values, showOutcome }, warnings);
       if (regrouped !== null && options.wait === true) await awaitGroups(context, regrouped, optionsNow());
-    });
+    };
+    const unawaited = trialsOfFile(payload, plan.request).filter((id) => id !== answer.trial);
+    await failIfFrozen(answer, () => failIfStalled(context, unawaited, options, awaitRest));
     return failIfLeftOut(answer);
   }
   showConcerned(output, answer);

@@ -1,0 +1,59 @@
+/**
+ * A file's values may stand in an earlier trial that the command does not wait for, because the file overtakes that trial or only changes
+ * groups beside it. The job must not be green if those values never reach the other members without a person.
+ */
+import { byPlace, placeKey, trialsOf } from '../../protocol/index.ts';
+import type { Payload, Place } from '../../protocol/types.ts';
+import type { PlannedRequest } from '../../settings/index.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { safe, sentenceCharactersMax } from '../output.ts';
+import type { PublishOptions } from '../publish-options.ts';
+
+/** The ids of the trials with a place that the file sets or removes. Such a trial outlives the file only if both want the same there. */
+export function trialsOfFile(payload: Payload, { set, unset, prune }: PlannedRequest): readonly number[] {
+  const removed = unset.map((given) => (typeof given === 'string' ? { name: given } : given));
+  const named = byPlace<Place>([...set, ...removed]);
+  return trialsOf(payload)
+    .filter(
+      (trial) =>
+        (prune === true && trial.unset.length > 0) ||
+        [...trial.set, ...trial.unset].some((place) => named.has(placeKey(place))),
+    )
+    .map(({ id }) => id);
+}
+
+// i[impl ctl.green-is-published]
+/** Awaits the rest of the file, and replaces its exit code 0 or 6 if one of the trials `ids` then needs a person. */
+export async function failIfStalled(
+  context: CommandContext,
+  ids: readonly number[],
+  { wait, promote }: PublishOptions,
+  awaitRest: () => Promise<void>,
+): Promise<void> {
+  if (ids.length === 0 || wait !== true || promote !== true) return awaitRest();
+  try {
+    await awaitRest();
+  } catch (error) {
+    if (error instanceof CtlError && error.exitCode === exitCodes.awaitsWindow)
+      await checkTrial(context, ids);
+    throw error;
+  }
+  await checkTrial(context, ids);
+}
+
+async function checkTrial({ request }: CommandContext, ids: readonly number[]): Promise<void> {
+  const { trial } = await request('/grove/trial');
+  if (trial === null || !ids.includes(trial.id) || trial.ended_seq !== null) return;
+  const { id, state, reason, text, promotes } = trial;
+  const start = `some of the file's values are only in trial ${id}, which`;
+  if (state === 'paused') {
+    const message = `${start} is paused: ${safe(reason ?? text, sentenceCharactersMax)}. See \`seedling-ctl trial\``;
+    throw new CtlError(exitCodes.unfollowed, 'trial_paused', message, {
+      details: { trial: id, reason, members: [] },
+    });
+  }
+  if (promotes) return;
+  const message = `${start} is not promoted by itself: run this again when \`seedling-ctl trial\` shows that it has passed`;
+  throw new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details: { trial: id } });
+}
