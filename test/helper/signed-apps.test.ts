@@ -566,6 +566,19 @@ describe('a signed app', () => {
     expect([row(), runs()]).toEqual([null, ['one 1', 'one 1', 'two 2', 'one 1', 'tried 1', 'one 1']]);
   });
 
+  // i[verify window.diagnose]
+  it('says that a definition with diagnose waits while its trial is displaced', async () => {
+    const { assign, followed, attempt, node } = await start();
+    const closed = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3);
+    await assign(signed('one', { window: 'hours' }), { hours: closed });
+    await followed();
+    const tried = signed('two', { window: 'hours', diagnose: ['true'] });
+    await assign(tried, {}, '--try-on', node.fingerprint);
+    expect((await attempt('trial', '--wait')).exitCode).toBe(6);
+    await assign(tried, { motto: 'new' }, '--try-on', node.fingerprint);
+    expect((await attempt('diagnose', 'web', '--on', node.fingerprint)).stderr).toContain('waits in trial');
+  });
+
   it('does not wait for its spread when the leader undoes a definition', async () => {
     const { assign, followed, run } = await start();
     for (const value of [signed('one', { spread: '1d' }), signed('two')]) {

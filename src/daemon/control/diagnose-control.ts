@@ -16,7 +16,7 @@ import {
   refuse,
   upstreamOf,
 } from '../../protocol/index.ts';
-import type { Refusal, Result } from '../../protocol/types.ts';
+import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { awaitFirstReports } from './older-programs.ts';
@@ -74,16 +74,22 @@ export async function diagnoseMember(
 // i[impl window.diagnose]
 function noCommandAdvice(parts: ControlSources, { fp, label, evidence }: JudgedMember, app: string): string {
   const payload = currentPayload(parts);
-  const value = payload && readableValues(payload, fp).get(paramOfApp(app))?.value;
-  const assigned = value ? assignedDefinition(value) : null;
-  if (!assigned?.ok || assigned.definition.diagnose === undefined)
-    return ': add `diagnose` to its definition';
+  if (payload === null || !assignsDiagnose(payload, fp, app))
+    return payload?.displaced && assignsDiagnose({ ...payload, trial: payload.displaced }, fp, app)
+      ? ` yet: the definition that has one waits in trial ${payload.displaced.id}, which goes on after the running one`
+      : ': add `diagnose` to its definition';
   const listed = listedApp(evidence.heard?.report, app);
   const opensAt =
     listed?.state === 'refused' || listed?.state === 'held' ? undefined : listed?.window?.opensAt;
   return opensAt === undefined
     ? ` yet: the definition that has one waits or was refused, see \`seedling-ctl members ${label}\``
     : ` yet: the definition that has one waits for its window (opens ${openingText(opensAt)}). \`seedling-ctl retry ${app} --on ${label}\` skips the window, and runs the whole change now`;
+}
+
+function assignsDiagnose(payload: Payload, fingerprint: string, app: string): boolean {
+  const value = readableValues(payload, fingerprint).get(paramOfApp(app))?.value;
+  const assigned = value ? assignedDefinition(value) : null;
+  return assigned?.ok === true && assigned.definition.diagnose !== undefined;
 }
 
 // g[impl diagnose.route]
