@@ -109,4 +109,14 @@ it('each site ends the week with the newest green commit', { timeout: 6 * deadli
   await leader.ask('set', 'hours', 'always');
   await expect.poll(() => shown('shop'), patiently).toEqual(['2 81']);
   expect((await leader.ctl('history', '--limit', '1')).stdout).toMatch(/Thursday.*Monday/);
+
+  // A script resumes the trial after each restart, and comes after the promotion.
+  await leader.ask('set', 'motto', 'fourth', '--try-on', '1', '--bake', '1h');
+  await leader.stop('SIGKILL');
+  leader = await place.start('office');
+  await leader.ask('trial', 'promote', '--accept', 'not-passed');
+  expect(await leader.ctl('trial', 'resume')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.not.stringContaining('runs'),
+  });
 });

@@ -112,6 +112,8 @@ async function takeStep(
       : `${steps[step].done} trial ${id}, version ${seq}`,
   );
   showWarnings(context.output, answerWarnings(answer));
-  const followsTrial = step === 'resume' || step === 'widen' || (step === 'promote' && options.wait === true);
+  // A needless resume also succeeds after the promotion, so it does not show that the trial runs.
+  const isRunning = step === 'widen' || (step === 'resume' && changes.length > 0);
+  const followsTrial = isRunning || (step !== 'abort' && options.wait === true);
   await finishPublish(context, answer, seq, options, [], followsTrial ? id : null);
 }
