@@ -23,7 +23,7 @@ export const publisherDelays = {
   /** The longest time that a leader waits after a start for members to report their versions. */
   holdTimeout: 30_000,
   /** Between two parts of a long draft, the event loop serves the links once. */
-  nextTurn: 0,
+  nextTurn: 1,
 };
 
 export const trialDelays = {

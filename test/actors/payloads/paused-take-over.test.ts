@@ -40,7 +40,7 @@ const takeOver = (options: { althoughRemoved?: true } = {}) =>
 it('a takeover that overrides the members is not stopped by a removal that arrives next', async () => {
   // A busy machine, on which messages arrive before the next turn.
   vi.spyOn(standby.clock, 'setTimeout').mockImplementation((callback, delayMs) =>
-    grove.manual.setTimeout(callback, delayMs || 1_000),
+    grove.manual.setTimeout(callback, delayMs <= 1 ? 1_000 : delayMs),
   );
   const answer = takeOver({ althoughRemoved: true });
   await leader.change({ kind: 'revoke', fp: standby.fingerprint }, { force: true });
