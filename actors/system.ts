@@ -31,6 +31,7 @@ import {
   isLater,
   type Objections,
   parseTimestamp,
+  refusalOf,
   refusedPayloadMs,
 } from '../src/protocol/index.ts';
 import type {
@@ -170,8 +171,15 @@ export interface GroveSystem {
   tellDismissed(): void;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
   ask(event: OperatorRequest, answer: (result: SettledRequest) => void, secret?: SecretInput): void;
-  /** Like `ask`, as a promise that never rejects. `secretValues`: of the secrets that are set; they stay out of events. */
-  request(event: OperatorRequest, secretValues?: SecretInput['value']): Promise<SettledRequest>;
+  /**
+   * Like `ask`, as a promise that never rejects. `secretValues`: of the secrets that are set; they stay out of events.
+   * `isWithdrawn` is called just before the supervisor gets a change. From then on, `request.withdraw` withdraws the change.
+   */
+  request(
+    event: OperatorRequest,
+    secretValues?: SecretInput['value'],
+    isWithdrawn?: () => boolean,
+  ): Promise<SettledRequest>;
   /** Sends a request about an app. Commands that it starts may still run after the answer. */
   askApp(asked: AppAsked, answer: (result: SettledRequest) => void): void;
   requestApp(asked: AppAsked): Promise<SettledRequest>;
@@ -385,13 +393,13 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
     ask: askWithSecret,
     prepare: (change, secretValues) => afterWork(workBeforePreview(change, secretValues), () => {}),
-    request: (event, value) => {
+    request: (event, value, isWithdrawn) => {
       const send = () => new Promise<SettledRequest>((resolve) => askWithSecret(event, resolve, { value }));
       if (event.type !== 'publish') return send();
       const { change } = event;
-      return afterWork(
+      return afterWork<SettledRequest>(
         overridesMembers(event) ? keysForOverride(resources, heldEntry, change) : scanBefore(change),
-        send,
+        () => (isWithdrawn?.() ? refusalOf('withdrawn') : send()),
       );
     },
     askApp,

@@ -20,6 +20,7 @@ import {
   type Offer,
   publishHearingsMin,
   publishQueueMax,
+  refusalOf,
 } from '../src/protocol/index.ts';
 import type { Change, Refusal, RequestActor, Retry, Version } from '../src/protocol/types.ts';
 import { toSupervisor } from './actor-of-node.ts';
@@ -156,11 +157,7 @@ export const publisherMachine = setup({
         type: 'publish.refused',
         requestId: withdrawn.requestId,
         actor: withdrawn.actor,
-        refusal: {
-          code: 'requirements_invalid',
-          message: 'the change was withdrawn before it was published',
-          details: { withdrawn: true },
-        },
+        refusal: refusalOf('withdrawn').reason,
       } satisfies PublisherToSupervisor);
     }),
     /** The node does not lead. The supervisor stops this actor, and answers the changes that waited. */

@@ -1,6 +1,7 @@
 /** Changes that the node has not answered yet. Ctrl-C withdraws them, so that an ended command publishes nothing later. */
 import { randomBytes } from 'node:crypto';
 import type { OperatorClient } from '../operator/index.ts';
+import { refusalOf } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 
 type Params = { readonly [name: string]: Json };
@@ -18,8 +19,10 @@ export function requestId(): string {
 export class ChangesUnderWay {
   readonly #answers = new Map<string, Promise<unknown>>();
   readonly #note: (text: string) => void;
+  readonly #interrupted: AbortSignal | undefined;
 
-  constructor(note: (text: string) => void) {
+  constructor(note: (text: string) => void, interrupted?: AbortSignal) {
+    this.#interrupted = interrupted;
     this.#note = note;
   }
 
@@ -27,6 +30,7 @@ export class ChangesUnderWay {
   async request(client: OperatorClient, method: string, params: Params): Promise<Answer> {
     const { request_id: name, ...unnamed } = params;
     if (typeof name !== 'string') return client.request(method, params);
+    if (this.#interrupted?.aborted) return refusalOf('withdrawn');
     const answer = await this.#requestNamed(client, method, params, name);
     // A node of an earlier version refuses the field before it does anything.
     const isUnknown = !answer.ok && answer.reason.details?.field === 'request_id';
@@ -47,11 +51,13 @@ export class ChangesUnderWay {
 
   // i[impl ctl.interrupted]
   /** Resolves with false if there was nothing to withdraw. The commands end with the answers to their requests. */
-  async withdraw(client: OperatorClient): Promise<boolean> {
+  async withdraw(client: OperatorClient, onBegin?: () => void): Promise<boolean> {
     const underWay = [...this.#answers];
-    if (underWay.length > 0) this.#note('Withdrawing the request …');
+    if (underWay.length === 0) return false;
+    onBegin?.();
+    this.#note('Withdrawing the request …');
     for (const [name] of underWay) await client.request('/grove/withdraw', { request_id: name });
     await Promise.allSettled(underWay.map(([, answer]) => answer));
-    return underWay.length > 0;
+    return true;
   }
 }

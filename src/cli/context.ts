@@ -16,6 +16,8 @@ export interface CtlIo {
   readonly columns?: number | undefined;
   /** Ends `events --follow`, with exit code 0, and withdraws a change that still waits in the node. */
   readonly signal?: AbortSignal;
+  /** Called when `signal` finds a change under way. Only the node's answer tells whether that change is published. */
+  readonly onWithdrawal?: (note: (text: string) => void) => void;
   /** Aborted when nobody reads `stdout` any more. */
   readonly readerGone?: AbortSignal;
   /** Called before an upload, whose garbage would make the heap grow. */

@@ -22,7 +22,7 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
   let failure: unknown = null;
   let client: Promise<ClosableOperatorClient> | null = null;
   const note = (text: string) => outputFor(io, argv.includes('--json')).note(text);
-  const underWay = new ChangesUnderWay(note);
+  const underWay = new ChangesUnderWay(note, io.signal);
   /** The code of connections takes longer to load than everything else, and help needs none. */
   const connectNow = async (options: GlobalOptions) => {
     // A command that connects again repeats its tries itself, and has a deadline to keep.
@@ -61,7 +61,7 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
   const hangUp = (): void =>
     void client
       ?.then(async (connected) => {
-        if (!(await underWay.withdraw(connected))) connected.close();
+        if (!(await underWay.withdraw(connected, () => io.onWithdrawal?.(note)))) connected.close();
       })
       .catch(() => {});
   io.signal?.addEventListener('abort', hangUp);

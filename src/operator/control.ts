@@ -403,6 +403,11 @@ export interface NodeControl extends TrialControl, SignersControl {
   preview(change: Change, secretValues?: readonly string[]): Result<Payload | null, Refusal>;
   /** Opens and seals the secrets of a large change in short turns, so that its `preview` does not stall the node. */
   prepare?(change: Change, secretValues: readonly string[]): Promise<unknown>;
+  /** Runs a method's handler. A withdrawal of `requestId` meanwhile also stops a change that the handler has not executed yet. */
+  withdrawable?<Outcome extends Result<unknown, Refusal>>(
+    requestId: string,
+    handle: () => Promise<Outcome>,
+  ): Promise<Outcome>;
   /** What the publisher would object to `change`, whose preview is `after`. */
   objections?(change: Change, after: Payload | null): Objections;
   /** The text of a secret of this payload; null when this node cannot open it. It must reach no answer, event or log. */

@@ -74,9 +74,13 @@ export function implement(
   name: MethodName,
   handle: (call: CompleteCall, params: never) => Result<unknown, Refusal> | Promise<Result<unknown, Refusal>>,
 ): unknown {
-  return defineMethod<z.ZodType>(name, contract[name].params, async (call, params) =>
-    asJson(await handle(call, params as never)),
-  );
+  return defineMethod<z.ZodType>(name, contract[name].params, (call, params) => {
+    const run = async () => asJson(await handle(call, params as never));
+    const { request_id } = params as { readonly request_id?: string };
+    return request_id === undefined || name === '/grove/withdraw'
+      ? run()
+      : call.control.withdrawable(request_id, run);
+  });
 }
 
 type MethodUnless<Name extends string, Undeclared> = [Undeclared] extends [never]

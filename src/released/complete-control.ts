@@ -32,6 +32,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     troubles: () => ({ members: [], apps: [] }),
     signers: () => refusalOf('no-reports'),
     prepare: async () => {},
+    withdrawable: (_requestId, handle) => handle(),
     objections: () => [],
     wayBack: () => null,
     trialOutputs: () => [],

@@ -131,9 +131,10 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     execute: (command, actor) =>
       command.type === 'withdraw'
         ? named.withdraw(command.requestId)
-        : named.run('requestId' in command ? command.requestId : undefined, (requestId) =>
-            execute(parts, command, requestId, actor),
+        : named.run('requestId' in command ? command.requestId : undefined, (requestId, isWithdrawn) =>
+            execute(parts, command, requestId, actor, isWithdrawn),
           ),
+    withdrawable: (name, handle) => named.handle(name, handle),
     subscribe: (since, deliver) => system.events.subscribe(since, deliver),
     newestEvent: () => system.events.newest,
     audit: (limit) => store.audit(limit),
@@ -143,30 +144,47 @@ export function createNodeControl(given: GivenSources): CompleteControl {
   };
 }
 
+interface NamedRequest {
+  /** The id under which the supervisor knows a command. A handler has none. */
+  readonly requestId?: string;
+  readonly settled: Promise<Result<unknown, Refusal>>;
+  isWithdrawn: boolean;
+}
+
 // i[impl grove.withdraw]
 /** Requests under way that their clients gave a name, so that they can be withdrawn. */
 class NamedRequests {
   readonly #system: GroveSystem;
-  readonly #underWay = new Map<
-    string,
-    { readonly requestId: string; readonly settled: Promise<SettledRequest> }
-  >();
+  readonly #underWay = new Map<string, NamedRequest>();
+  readonly #handled = new Map<string, NamedRequest>();
 
   constructor(system: GroveSystem) {
     this.#system = system;
   }
 
+  /** A handler may prepare its change for seconds before it calls `run`. */
+  async handle<Outcome extends Result<unknown, Refusal>>(
+    name: string,
+    start: () => Promise<Outcome>,
+  ): Promise<Outcome> {
+    if (this.#handled.has(name)) return start();
+    const settled = start();
+    this.#handled.set(name, { settled, isWithdrawn: false });
+    return settled.finally(() => this.#handled.delete(name));
+  }
+
   async run(
     name: string | undefined,
-    start: (requestId: string) => Promise<SettledRequest>,
+    start: (requestId: string, isWithdrawn?: () => boolean) => Promise<SettledRequest>,
   ): Promise<SettledRequest> {
     const requestId = nanoid();
     if (name === undefined) return start(requestId);
     if (this.#underWay.has(name)) {
       return refuseField('request_id', 'another request of this name is under way');
     }
-    const settled = start(requestId);
-    this.#underWay.set(name, { requestId, settled });
+    const isWithdrawn = () => [this.#handled, this.#underWay].some((all) => all.get(name)?.isWithdrawn);
+    const settled = start(requestId, isWithdrawn);
+    this.#underWay.set(name, { requestId, settled, isWithdrawn: false });
     const result = await settled;
     this.#underWay.delete(name);
     return result;
@@ -174,11 +192,13 @@ class NamedRequests {
 
   /** The withdrawn request also gets its own answer: refused, or done if the publish finished first. */
   async withdraw(name: string): Promise<SettledRequest> {
-    const request = this.#underWay.get(name);
+    const request = this.#underWay.get(name) ?? this.#handled.get(name);
     if (request === undefined) {
       return { ok: false, reason: { code: 'not_found', message: 'no request of this name is under way' } };
     }
-    this.#system.supervisor.send({ type: 'request.withdraw', requestId: request.requestId });
+    request.isWithdrawn = true;
+    const { requestId } = request;
+    if (requestId !== undefined) this.#system.supervisor.send({ type: 'request.withdraw', requestId });
     const settled = await request.settled;
     const withdrawn = !settled.ok && settled.reason.details?.withdrawn === true;
     return { ok: true, value: { withdrawn } satisfies ResultOf<'/grove/withdraw'> };
@@ -190,6 +210,7 @@ async function execute(
   command: Exclude<GroveCommand, { readonly type: 'withdraw' }>,
   requestId: string,
   actor: RequestActor,
+  isWithdrawn?: () => boolean,
 ): Promise<SettledRequest> {
   const { system, store, clock } = parts;
   // Enrolments and embedding programs come here without a method.
@@ -214,6 +235,7 @@ async function execute(
           actor,
         },
         command.secretValues ?? command.secretValue,
+        isWithdrawn,
       );
     }
     case 'join': {

@@ -19,6 +19,11 @@ const refusalTable = {
     message: `another change came first: the grove is at version ${current}, not ${expected}`,
     details: { current_seq: current },
   }),
+  withdrawn: () => ({
+    code: 'requirements_invalid',
+    message: 'the change was withdrawn before it was published',
+    details: { withdrawn: true },
+  }),
   'no-member': (fingerprint: string) => ({
     code: 'not_found',
     message: `no member has the fingerprint ${printable(fingerprint, 64)}: see \`members\``,

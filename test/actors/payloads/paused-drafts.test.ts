@@ -68,15 +68,12 @@ async function restartLeader(): Promise<void> {
   });
 }
 
-const ask = (requestId: string, change: Change) =>
-  leader.system.request({
-    type: 'publish',
-    requestId,
-    change,
-    expectSeq: null,
-    force: false,
-    actor: operator,
-  });
+const ask = (requestId: string, change: Change, isWithdrawn?: () => boolean) =>
+  leader.system.request(
+    { type: 'publish', requestId, change, expectSeq: null, force: false, actor: operator },
+    undefined,
+    isWithdrawn,
+  );
 const revoke = ({ fingerprint: fp }: typeof first) => ask(fp, { kind: 'revoke', fp });
 const wrapped = () => turns.splice(0).filter((count) => count > 0);
 const payloadAt = (seq: number) => payloadView(leader.store.payloadAt(seq)?.signed.payload ?? {});
@@ -145,4 +142,24 @@ it('a change can be withdrawn between its parts, and the next one is published',
     { ok: true },
   ]);
   expect(readers()).toEqual([true, false, true]);
+});
+
+// g[verify leader.withdraw]
+it('a recovery can be withdrawn while its keys are wrapped', async () => {
+  const recoveryKey = signerOf(999);
+  await leader.change({ kind: 'recovery-key', key: recoveryKey.publicKey });
+  const { seq: from, grove_id } = payloadAt(leader.seq);
+  await leader.change({ kind: 'invite', member: { fp: 'f'.repeat(64), label: 'thief' } });
+  const grant = recoveryKey.sign(
+    recoveryBytes({ groveId: grove_id, recovery: 1, leaderFingerprint: leader.fingerprint }),
+  );
+  let isWithdrawn = false;
+  const answer = ask(
+    'recovery',
+    { kind: 'take-over', from, recovery: { number: 1, grant } },
+    () => isWithdrawn,
+  );
+  isWithdrawn = true;
+  expect(await until(grove, answer)).toMatchObject({ reason: { details: { withdrawn: true } } });
+  expect(leader.seq).toBe(from + 1);
 });
