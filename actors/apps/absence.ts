@@ -11,6 +11,8 @@ import { whenStoreFails } from '../store-failure.ts';
 
 /** The clocks of the leader and a member may differ by this much on an ordinary day. */
 const skewMs = 5 * 60_000;
+/** The dials after a start are answered within this time of each other. */
+const firstLinksMs = 10_000;
 /** A restored node has fetched the newest version within this time of its first link. */
 const catchUpMs = 24 * 60 * 60_000;
 /** After a restore, the first peer has this long to greet. The machine may be a new one, whose service is down meanwhile. */
@@ -39,18 +41,25 @@ export class Absence {
 
   /** `seq`: the version that the peer holds. */
   noteGreeting(fingerprint: string | undefined, seq: number): void {
-    if (this.#greeting !== undefined) return;
     const { store, clock } = this.#ports;
+    const earlier = this.#greeting;
+    if (earlier !== undefined && !this.#mayGiveWay(earlier)) return;
     whenStoreFails(
       () => {
-        const isLeader = fingerprint === store.inForce()?.payload.leader_fp;
-        this.#greeting = { seq, isLeader, atMs: clock.now() };
+        const held = store.inForce()?.payload;
+        if (earlier !== undefined && seq <= (held?.seq ?? 0)) return;
+        this.#greeting = { seq, isLeader: fingerprint === held?.leader_fp, atMs: clock.now() };
         const { restore } = store.notes();
-        if (restore != null && restore.greeting === undefined)
+        if (restore != null && restore.greeting?.atMs === earlier?.atMs)
           store.keepNotes({ restore: { ...restore, greeting: this.#greeting } });
       },
       (detail) => this.#log.warn('the first greeting after the start could not be noted', { detail }),
     );
+  }
+
+  /** After a power cut, sites that have missed the same versions may greet each other before any other peer does. */
+  #mayGiveWay({ seq, isLeader, atMs }: FirstGreeting): boolean {
+    return !isLeader && seq <= this.#startSeq && Math.abs(this.#ports.clock.now() - atMs) <= firstLinksMs;
   }
 
   // g[impl restart.late]

@@ -322,6 +322,26 @@ describe('a restart', () => {
     await restart();
     expect([runs, seen()?.state]).toEqual([['1', '1'], 'up-to-date']);
   });
+
+  // g[verify restart.late]
+  it('waits for the window also if a member that has missed it too greets first', async () => {
+    await install();
+    const neighbour = grove.node(3);
+    await leader.change({ kind: 'invite', member: neighbour.member });
+    await neighbour.join(leader);
+    grove.advance(minute);
+    await site.stop();
+    grove.network.cut(leader.transport, neighbour.transport);
+    await restart();
+    site = grove.node(2, options);
+    grove.network.cut(leader.transport, site.transport);
+    grove.advance(500);
+    expect(site.eventsOfType('grove.peer-connected')).toMatchObject([{ fp: neighbour.fingerprint }]);
+    grove.network.heal(leader.transport, site.transport);
+    await site.join(leader);
+    grove.advance(minute);
+    expect([runs, seen()?.window_opens_at]).toEqual([[], '2026-05-07T12:30:00+00:00']);
+  });
 });
 
 // g[verify window.told]
