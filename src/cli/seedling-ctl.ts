@@ -4,17 +4,17 @@ import { exitCodes } from './exit.ts';
 import { terminalColumns } from './output.ts';
 import { runCtl } from './program.ts';
 
-/** A large grove's leader may check a published change for 20 seconds before it answers. */
-const withdrawalMs = 30_000;
-const giveUp = (): void => process.exit(130);
-let afterGrace = giveUp;
+let noteUnanswered = (): void => {};
 
 const interrupted = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM'] as const) {
   process.once(name, () => {
     interrupted.abort();
     // Ends the process even if a question on the terminal is still open.
-    setTimeout(() => afterGrace(), 1_000).unref();
+    setTimeout(() => {
+      noteUnanswered();
+      process.exit(130);
+    }, 1_000).unref();
   });
 }
 // When the reader closes the pipe early (`| head`), the command goes on, so that its exit code still says how a change ended.
@@ -37,12 +37,7 @@ process.exitCode = await runCtl(process.argv.slice(2), {
   columns: terminalColumns(env.COLUMNS, stdout.columns ?? stderr.columns),
   signal: interrupted.signal,
   onWithdrawal: (note) => {
-    afterGrace = () => {
-      note(
-        'The change may still be published. Wait for the answer, or press Ctrl-C again and see `history`.',
-      );
-      setTimeout(giveUp, withdrawalMs).unref();
-    };
+    noteUnanswered = () => note('The change may still be published: see `seedling-ctl history`.');
   },
   readerGone: readerGone.signal,
   // Not at the start: once a flag has changed, V8 compiles Node's own modules anew.
