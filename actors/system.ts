@@ -330,7 +330,7 @@ export function createGroveSystem(options: GroveSystemOptions): NodeSystem {
     yield* scanBefore(change);
     yield* keysForPreview(resources, held, change, secretValues);
   }
-  /** Calls `then` in the same turn if the work never pauses, so that such requests keep their order. */
+  /** Calls `then` synchronously if `steps` never yields, which preserves the order of small requests. */
   const afterWork = async <Answer>(steps: Generator<void>, then: () => Answer | Promise<Answer>) => {
     while (supervisor.getSnapshot().status === 'active' && !steps.next().done) await nextTurn(ports.clock);
     return then();

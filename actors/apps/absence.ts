@@ -15,9 +15,9 @@ const skewMs = 5 * 60_000;
 const firstLinksMs = 10_000;
 /** A restored node has fetched the newest version within this time of its first link. */
 const catchUpMs = 24 * 60 * 60_000;
-/** After a restore, the first peer has this long to greet. The machine may be a new one, whose service is down meanwhile. */
+/** The time-out for the first greeting after a restore. It is short, because a replacement machine runs no service yet. */
 const greetingMs = 10_000;
-/** And this long to send the version that it has named, on a slow line. */
+/** The time-out for the version that the greeting announced, which may cross a slow line. */
 const versionMs = 5 * 60_000;
 
 export class Absence {

@@ -38,7 +38,7 @@ interface PlannedDraft {
  */
 export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
   yield* prepareOn(needs, base, planned);
-  // The draft and the commit are the longest step, and get a turn of their own.
+  // Serve the links before the draft and the commit, which block the event loop longest.
   if (isLarge(base)) yield;
 }
 

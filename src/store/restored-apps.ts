@@ -45,7 +45,7 @@ export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly stri
   return ahead.map(({ name }) => name);
 }
 
-/** A node without other members has nobody to get its version from, and a record that is older than the backup knows nothing more. */
+/** Catching up needs a peer to send the recorded version, and a record at least as recent as the backup. */
 function canCatchUp(store: NodeStore, way: RejoinRoute): boolean {
   const held = store.inForce();
   return (

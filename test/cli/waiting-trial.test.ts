@@ -108,7 +108,7 @@ describe.each([
     await commit({ release: '2' }, '--try-on 2');
   });
 
-  it('ends with 4 if it has the values of that trial', async () => {
+  it('exits with 4 if the file contains values of the stalled trial', async () => {
     expect(await commit(values, job, levels)).toMatchObject({
       exitCode: 4,
       stderr: expect.stringContaining('not promoted by itself'),

@@ -10,7 +10,7 @@ import { CtlError, exitCodes } from '../exit.ts';
 import { safe, sentenceCharactersMax } from '../output.ts';
 import type { PublishOptions } from '../publish-options.ts';
 
-/** The ids of the trials with a place that the file sets or removes. Such a trial outlives the file only if both want the same there. */
+/** The ids of the trials with a place that the file sets or removes. Applying the file aborts such a trial unless their values agree. */
 export function trialsOfFile(payload: Payload, { set, unset, prune }: PlannedRequest): readonly number[] {
   const removed = unset.map((given) => (typeof given === 'string' ? { name: given } : given));
   const named = byPlace<Place>([...set, ...removed]);

@@ -1,4 +1,4 @@
-/** The released way to wrap the grove key before a change. The publisher now does that itself. */
+/** The released way to wrap the grove key before a change. A node's publisher uses `keysForDraft` instead. */
 import type { NodePorts } from '../../../actors/grove-ports.ts';
 import { leaderSealer } from '../../../actors/payloads/secret-sealer.ts';
 import { nextTurn } from '../../../actors/timers.ts';
