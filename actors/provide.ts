@@ -4,6 +4,7 @@ import type { AnyActorLogic } from 'xstate';
 import {
   actuatorMachine,
   applierMachine,
+  catchUpMachine,
   dialAttemptMachine,
   dialMachine,
   fetchMachine,
@@ -30,6 +31,13 @@ import { probesActor } from './apps/probes-actor.ts';
 import { recordRunActor } from './apps/record-actor.ts';
 import { appRegistryActor } from './apps/registry-actor.ts';
 import { recordStartActor } from './apps/start-actor.ts';
+import {
+  askForListsActor,
+  askForVersionActor,
+  reviewAppsActor,
+  verifyDefinitionActor,
+} from './catch-up/catch-up-actors.ts';
+import { historyActor } from './catch-up/history-actor.ts';
 import { checkRoomActor } from './files/block-room.ts';
 import { fileKeeperActor } from './files/file-keeper.ts';
 import { fileServerActor } from './files/file-server.ts';
@@ -108,11 +116,20 @@ function provideSupervisor() {
     },
     actors: { watchTrial: actorOfEachNode(watchTrialActor) },
   });
+  const catchUp = catchUpMachine.provide({
+    actors: {
+      reviewApps: actorOfEachNode(reviewAppsActor),
+      askForLists: actorOfEachNode(askForListsActor),
+      askForVersion: actorOfEachNode(askForVersionActor),
+      verifyDefinition: actorOfEachNode(verifyDefinitionActor),
+    },
+  });
   const paramActuator = actuatorMachine.provide({
     actors: {
       registry: actorOfEachNode(appRegistryActor),
       offerDefinitions: actorOfEachNode(offerDefinitionsActor),
       app: provideApp(),
+      catchUp,
     },
   });
   const sourcesOf = oncePerNode(({ sources }) => sources);
@@ -130,6 +147,7 @@ function provideSupervisor() {
       enrolments: actorOfEachNode(enrolmentsActor),
       probes: actorOfEachNode(probesActor),
       diagnoses: actorOfEachNode(diagnosesActor),
+      history: actorOfEachNode(historyActor),
       departGrove: actorOfEachNode(departGroveActor),
       reopenStore: actorOfEachNode(reopenStoreActor),
       readKeptGrove: actorOfEachNode(readKeptGroveActor),

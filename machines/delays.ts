@@ -84,6 +84,15 @@ export const appDelays = {
   filesPause: 60_000,
 };
 
+export const catchUpDelays = {
+  /** Interval at which the apps that are behind after a restore are reviewed. */
+  reviewPause: 1_000,
+  /** Peers of older releases never list their versions. A list that comes later still counts. */
+  listsTimeout: 5_000,
+  /** An earlier version usually comes as a patch, but may be a whole payload on a slow line. */
+  versionTimeout: 3 * 60_000,
+};
+
 /** The back-off after `attempts` (1 or more) failures of an operation. */
 export function retryDelay(attempts: number): number {
   const { operationRetry, operationRetryMax } = appDelays;

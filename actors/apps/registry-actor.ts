@@ -42,7 +42,7 @@ type Handled = {
 };
 
 type RegistryNeeds = Needs<
-  'asks' | 'fetches' | 'files' | 'health' | 'reporter' | 'pace' | 'windows' | 'log',
+  'asks' | 'detours' | 'fetches' | 'files' | 'health' | 'reporter' | 'pace' | 'windows' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'
 >;
 
@@ -55,6 +55,8 @@ export function appRegistryActor(parts: RegistryNeeds) {
   let newest: unknown = null;
   return callbackActor<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self, inbox }) => {
     newest = self;
+    // A detour must not outlive the catch-up that ends it.
+    parts.detours.clear();
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;
 
@@ -134,6 +136,7 @@ export function appRegistryActor(parts: RegistryNeeds) {
             },
             inbox,
           );
+          if (parts.windows.absence.isCatchingUp()) tell({ type: 'restore.found' });
           return null;
         },
         (detail) => detail,

@@ -1,6 +1,7 @@
 /** What an app's maintenance window means for one decision. `src/apps/rules/window-gate.ts` has the rule. */
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import {
+  bringsNews,
   isHurried,
   replacesTried,
   type Trigger,
@@ -9,6 +10,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import type { Needs } from '../node-resources.ts';
+import { catchUpIn } from './absence.ts';
 import { readApp } from './app-values.ts';
 import { type WindowState, windowLookMs } from './app-windows.ts';
 import { isLastGood } from './last-good.ts';
@@ -67,16 +69,21 @@ export function windowOf(
 /** A restore without a record has put the service back to its backup, so what the service may have run since must not wait for a window again. */
 function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trigger: Trigger): boolean {
   const app = row.definition.name;
+  const { restore } = store.notes();
+  if (restore == null) return false;
+  const catchUp = catchUpIn(restore);
+  const behind = catchUp.behind.find((one) => one.app === app);
+  if (behind?.hasFailed && bringsNews(trigger) && windows.absence.isCatchingUp()) return true;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
   // If the values with which it caught up have failed or were only tried, the backup's are still the last good ones.
   const isStillBehind =
     (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
-  const restoredSeq = store.notes().restore?.seq ?? 0;
+  const reachedSeq = Math.max(restore.seq, behind?.afterSeq ?? catchUp.seq);
   return store.apps
     .pendingOf(app)
     .filter(({ appParam }) => trigger.plan.values.some(({ name }) => name === appParam))
     .map(({ pendingSeq, appliedSeq }) =>
-      isStillBehind && appliedSeq !== null && appliedSeq > restoredSeq ? appliedSeq : pendingSeq,
+      isStillBehind && appliedSeq !== null && appliedSeq > reachedSeq ? appliedSeq : pendingSeq,
     )
     .concat(assignment?.is === 'accepted' ? assignment.seq : [])
     .some((seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(app)));

@@ -9,6 +9,7 @@ import {
   diagnosesName,
   endpointName,
   enrolmentsName,
+  historyName,
   probesName,
   replacedName,
   reportsName,
@@ -17,6 +18,7 @@ import {
 import type {
   DiagnosisHeard,
   EnrolmentHeard,
+  HistoryHeard,
   PeerToWire,
   ProbeHeard,
   SendVersion,
@@ -32,10 +34,12 @@ import {
   countedValues,
   type DiagnosisMessage,
   type EnrolmentMessage,
+  encodeHistory,
   encodeProbe,
   encodeRoster,
   fingerprintOfKey,
   formatTimestamp,
+  type HistoryMessage,
   isListed,
   jsonValuesMax,
   LinkChunks,
@@ -77,6 +81,7 @@ type SideMessage =
   | SetAsideMessage
   | DiagnosisMessage
   | EnrolmentMessage
+  | HistoryMessage
   | RosterMessage;
 
 export function wireActor(needs: WireNeeds) {
@@ -189,7 +194,10 @@ export function wireActor(needs: WireNeeds) {
               linkId: link.id,
               message: event,
             });
-          else if (event.type === 'replaced' || event.type === 'set-aside') {
+          else if (event.type === 'history') {
+            const heard: HistoryHeard = { type: 'history.heard', linkId: link.id, message: event };
+            if (greeting !== null) sendFrom(self, system.get(historyName), heard);
+          } else if (event.type === 'replaced' || event.type === 'set-aside') {
             const heard = { type: 'replaced.heard', linkId: link.id, message: event };
             if (greeting !== null) sendFrom(self, system.get(replacedName), heard);
           } else if (event.type === 'chunk') {
@@ -236,6 +244,8 @@ export function wireActor(needs: WireNeeds) {
         } else if (event.type === 'hello' && carriesFiles && !hasGreeted) {
           hasGreeted = true;
           link.send(lineOfHello({ ...event, files: true }));
+        } else if (event.type === 'history') {
+          link.send(encodeHistory(event));
         } else if (event.type === 'probe') {
           link.send(encodeProbe(event));
         } else {

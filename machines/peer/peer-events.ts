@@ -14,6 +14,7 @@ import type {
   VersionMessage,
 } from '../../src/protocol/types.ts';
 import type { DiagnosisMessage, DiagnosisSubject } from '../../src/protocol/wire/diagnosis.ts';
+import type { HistoryMessage } from '../../src/protocol/wire/history-message.ts';
 import type { ProbeMessage } from '../../src/protocol/wire/probe-message.ts';
 
 export type CandidateOutcome =
@@ -84,6 +85,7 @@ export type PeerToWire =
   | SetAsideMessage
   | ProbeMessage
   | DiagnosisMessage
+  | HistoryMessage
   | EnrolmentMessage
   | PeersMessage
   | AbortMessage
@@ -107,6 +109,14 @@ export type DiagnosisHeard = {
   readonly type: 'diagnosis.heard';
   readonly linkId: string;
   readonly message: DiagnosisMessage;
+};
+
+// Wire → history.
+/** A peer asks about this node's earlier versions, or answers such a question. */
+export type HistoryHeard = {
+  readonly type: 'history.heard';
+  readonly linkId: string;
+  readonly message: HistoryMessage;
 };
 
 // Wire → probes.

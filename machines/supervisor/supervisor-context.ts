@@ -141,6 +141,7 @@ export type ServiceName =
   | 'replaced'
   | 'probes'
   | 'diagnoses'
+  | 'history'
   | 'files'
   | 'enrolments'
   | 'dialLoop'

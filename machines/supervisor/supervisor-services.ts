@@ -26,6 +26,7 @@ const services: readonly ServiceName[] = [
   'replaced',
   'probes',
   'diagnoses',
+  'history',
   'enrolments',
   'dialLoop',
   'files',

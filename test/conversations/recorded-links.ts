@@ -102,6 +102,7 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
     case 'roster':
     case 'probe':
     case 'diagnosis':
+    case 'history':
     case 'enrolment':
       return message.type;
   }

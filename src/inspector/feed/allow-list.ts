@@ -298,6 +298,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     apps: each('plain'),
     broken: each('plain'),
     refusedRounds: 'plain',
+    catchesUp: 'plain',
     asked: each(fields(plain('app', 'requestId'))),
   },
   app: {
@@ -305,6 +306,7 @@ export const contextShapes: { readonly [machine: string]: Fields } = {
     seed: appSeed,
     checks: fields(plain('health', 'recentFailures')),
   },
+  catchUp: {},
   files: { fetching: each('plain') },
   fetch: {
     ...plain('source', 'peer', 'rounds', 'polls', 'timeouts'),

@@ -48,6 +48,13 @@ export function judgeDescent(held: Payload, heldHash: string, next: Payload): De
   return shared !== null && shared <= held.seq ? 'left-out' : 'doubted';
 }
 
+// g[impl history.verified]
+/** Whether `current` may build on `earlier`. A payload from before a recovery does not count, because a thief may have signed it. */
+export function mayPrecede(earlier: Payload, earlierHash: string, current: Payload): boolean {
+  if (earlier.seq >= current.seq || isAcrossRecovery(earlier, current)) return false;
+  return lineOf(earlier) === lineOf(current) || judgeDescent(earlier, earlierHash, current) !== 'left-out';
+}
+
 /** By their terms, both payloads build on no payload above this number. Null: the terms do not tell. */
 export function lastSharedSeq(held: Payload, next: Payload): number | null {
   if (lineOf(held) === lineOf(next)) return null;

@@ -55,6 +55,7 @@ import type {
 } from '../types.ts';
 import { parseAbortReason } from './abort-reasons.ts';
 import { type DiagnosisMessage, diagnosisLineBytesMax, readDiagnosis } from './diagnosis.ts';
+import { type HistoryMessage, readHistory } from './history-message.ts';
 import { type ChunkMessage, readChunk } from './link-chunks.ts';
 import { peekCapacity } from './peek-type.ts';
 import { type ProbeMessage, readProbe } from './probe-message.ts';
@@ -78,6 +79,7 @@ export type MessageResult = Result<
   | ChunkMessage
   | DiagnosisMessage
   | EnrolmentMessage
+  | HistoryMessage
   | RosterMessage
   | UnknownMessage,
   MalformedLine
@@ -99,7 +101,7 @@ export function lineBytesMaxOf(type: string, capacityBytes?: number): number {
 }
 
 function hasPayload(type: string): boolean {
-  return type === 'version' || type === 'set-aside';
+  return type === 'version' || type === 'set-aside' || type === 'history';
 }
 
 // g[impl message.one-object-a-line]
@@ -152,6 +154,11 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
       const message = readEnrolment(value);
       if (message === null) return badField('enrolment', 'id, time, request or answer');
       return { ok: true, value: message === 'unknown' ? { type: 'unknown', name: 'enrolment' } : message };
+    }
+    case 'history': {
+      const message = readHistory(value, capacity);
+      if (message === null) return badField('history', 'step, number, base, payload or signature');
+      return { ok: true, value: message === 'unknown' ? { type: 'unknown', name: 'history' } : message };
     }
     case 'replaced': {
       const replaced = readReplaced(value);
@@ -449,7 +456,14 @@ function readAbort(value: JsonObject): Read<AbortMessage> {
 }
 
 function badField(
-  type: (GroveMessage | ChunkMessage | DiagnosisMessage | EnrolmentMessage | RosterMessage)['type'],
+  type: (
+    | GroveMessage
+    | ChunkMessage
+    | DiagnosisMessage
+    | EnrolmentMessage
+    | HistoryMessage
+    | RosterMessage
+  )['type'],
   field: string,
 ): { ok: false; reason: MalformedLine } {
   return refuse('field', `the ${type} message's ${field} is missing or not as it must be`);

@@ -44,7 +44,7 @@ export function peekType(beginning: Uint8Array): string | null {
   return null;
 }
 
-const capacityHead = /^\{"type":"(?:version|set-aside)","capacity":(\d+),/;
+const capacityHead = /^\{"type":"(?:version|set-aside|history)","capacity":(\d+),/;
 const capacityHeadBytesMax = 48;
 const decoder = new TextDecoder();
 

@@ -1,11 +1,6 @@
-/**
- * Checks that no restore and no healing leaves a service on older values than it ran, to wait there for its window or after an undo.
- *
- * There is one exception. A node that is restored without its record has only the backup's values and the newest. If the newest
- * fail, its app may run the backup's values for as long as it reports that failure.
- */
+/** Checks that no restore and no healing leaves a service on older values than it ran, to wait there for its window or after an undo. */
 import type { Check } from '../world/world.ts';
-import { catchUpMs, windowBookOf } from './changes-in-window.ts';
+import { catchUpMs } from './changes-in-window.ts';
 import { textByTheRules } from './values-by-the-rules.ts';
 
 /** The history of one app's file on one node. */
@@ -33,8 +28,7 @@ export function noOlderValues(): Check {
         const text = (works || hasFailed) && node.files.text(file.target);
         if (text && !book.texts.includes(text)) book.texts.push(text);
         const isOlder = text && text !== book.texts.at(-1) && text !== textByTheRules(node, 'greeting');
-        const isExcused = isOlder && hasFailed && windowBookOf(node).hasLostRecord === true;
-        book.olderSince = isOlder && !isExcused ? (book.olderSince ?? time.now) : null;
+        book.olderSince = isOlder ? (book.olderSince ?? time.now) : null;
         if (time.now - (book.olderSince ?? time.now) > catchUpMs)
           return `${subject} ran ${book.texts.at(-1)}, and is left on ${text}`;
       }

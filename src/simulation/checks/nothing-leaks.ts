@@ -8,10 +8,10 @@ import type { VirtualTransport } from '../world/virtual-network.ts';
 import type { Check, World } from '../world/world.ts';
 
 /**
- * The supervisor, the links actor, the endpoint, the bookkeeper, the applier, the broadcast tree, the reports, the replaced payloads, the probes, the diagnoses, the enrolments, the dial loop, the actuator
+ * The supervisor, the links actor, the endpoint, the bookkeeper, the applier, the broadcast tree, the reports, the replaced payloads, the probes, the diagnoses, the history, the enrolments, the dial loop, the actuator
  * of params and its registry, the files with their keeper and server; a leader has a publisher, a trial and its watch too.
  */
-const services = 17;
+const services = 18;
 /** An app has its machine, its worker, its health actor with the checker, and what it runs or waits for. */
 const actorsPerApp = 5;
 /** Each link has a peer actor and its wire. */
@@ -61,6 +61,8 @@ function surplus(world: World, node: SimulatedNode, silent: ReadonlySet<string>)
   const own =
     services +
     (context.publishes ? (context.standing?.trial === undefined ? 2 : 3) : 0) +
+    // A restored node has the actor of its catch-up.
+    Number(node.restores > 0) +
     actorsPerApp * node.store.apps.appsCount();
   const actorsMax = own + actorsPerLink * known;
   if (actors > actorsMax) return `has ${actors} actors for ${known} links`;

@@ -54,12 +54,13 @@ export function sharePayloads(limits: PayloadLimits): SharedPayloads {
 function wholeMessage(message: MessageResult, library: PayloadLibrary, work: PayloadWork): WholeMessage {
   if (!message.ok) return message;
   const { value } = message;
-  // No check is about rosters, chunks, probes, diagnoses or enrolments that are passed on.
+  // No check is about rosters, chunks, probes, diagnoses, histories or enrolments that are passed on.
   if (
     value.type === 'roster' ||
     value.type === 'chunk' ||
     value.type === 'probe' ||
     value.type === 'diagnosis' ||
+    value.type === 'history' ||
     value.type === 'enrolment'
   )
     return { ok: true, value: { type: 'unknown', name: value.type } };

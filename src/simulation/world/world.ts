@@ -314,11 +314,11 @@ export class World implements NodeWorld {
     const { number } = node;
     const message = this.shared.read(line);
     const detail = this.traffic.sent(number, line, message);
-    // No check reads probes, chunks or rosters, so they come as unknown messages.
+    // No check reads probes, chunks, rosters or histories, so they come as unknown messages.
     const isUnknown =
       message.ok &&
       message.value.type === 'unknown' &&
-      !['probe', 'chunk', 'roster'].includes(message.value.name);
+      !['probe', 'chunk', 'roster', 'history'].includes(message.value.name);
     assert(node.lies !== null || !isUnknown, 'honest nodes send messages they know, and patches that fit');
     if (message.ok && message.value.type !== 'unknown') {
       for (const check of this.#sentChecks) check.sent?.(this, node, message.value, link);

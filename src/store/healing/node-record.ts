@@ -2,6 +2,7 @@
  * The record of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
  * no time of day and no counter, so two records differ only if something has changed that is worth a write.
  */
+import type { RestoreNote } from '../../ports/grove-notes.ts';
 import type { AddressRow, GroveFloor, PayloadInForce, PeerRow } from '../../ports/store.ts';
 import type { Healing, RejoinRoute } from '../../ports/store-care.ts';
 import { beginnersOf, isLater, pinsOf } from '../../protocol/index.ts';
@@ -29,6 +30,8 @@ export type LocalState = RecordedApps & {
   /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
   readonly machineId: string | null;
   readonly healing: Healing | null;
+  /** Only while apps may be behind after a restore: `apps` then does not tell what their services ran. */
+  readonly restore?: RestoreNote;
 };
 
 const targetsMax = 32;
@@ -45,7 +48,7 @@ export function hasLocalState(record: NodeRecord | undefined): record is LeaderR
 
 // g[impl healing.record]
 export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
-  const { wayBack: rejoinRoute = null, lostApps, healing = null } = store.notes();
+  const { wayBack: rejoinRoute = null, lostApps, healing = null, restore } = store.notes();
   const membership = store.inForce();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
   // A leader never joins again, so a publish need not read its address book.
@@ -63,9 +66,16 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
     operatorKeys: store.operatorKeys.list(),
     machineId: store.recording.machineId(),
     healing,
+    ...(restore != null && isUnfinished(restore) && { restore }),
     apps: [...apps, ...(lostApps ?? [])],
     ...(place ?? { is: 'enrolling' }),
   };
+}
+
+// g[impl catch-up.recorded]
+function isUnfinished({ seq, greeting, hasRecord, catchUp }: RestoreNote): boolean {
+  if (hasRecord || greeting === undefined) return !hasRecord;
+  return (catchUp?.seq ?? seq) > seq ? catchUp?.behind.length !== 0 : greeting.seq > seq;
 }
 
 function rejoinRouteOf(

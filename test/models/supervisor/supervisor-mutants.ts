@@ -18,6 +18,7 @@ const others = [
   'replaced',
   'probes',
   'diagnoses',
+  'history',
   'enrolments',
   'files',
   'endpoint',
