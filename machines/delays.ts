@@ -85,7 +85,7 @@ export const appDelays = {
 };
 
 export const catchUpDelays = {
-  /** Interval at which the apps that are behind after a restore are reviewed. */
+  /** Interval at which the apps that lag after a restore are reviewed. */
   reviewPause: 1_000,
   /** Peers of older releases never list their versions. A list that comes later still counts. */
   listsTimeout: 5_000,

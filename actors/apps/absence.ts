@@ -85,13 +85,19 @@ export class Absence {
   // g[impl window.restored]
   /**
    * Whether the machine may have run this version before its database was restored. A change that waits in the backup too may have
-   * run if its window has opened since, at `opensMs`, or if a later version has hurried it.
+   * run if its window has opened since, at `opensMs`, or if a later version has hurried it. Without `createdAt`, a version that the
+   * history lacks counts as dated like the one before it.
    */
-  mayHaveRun(seq: number, opensMs: () => number): boolean {
+  mayHaveRun(seq: number, opensMs: () => number, createdAt?: string): boolean {
     const { store } = this.#ports;
     const { restore } = store.notes();
     if (restore == null || restore.hasRecord) return false;
-    const isDatedEarlier = () => this.#isRecent(restore.greeting) && this.#isDatedBefore(seq, restore);
+    const isDatedEarlier = () => {
+      if (!this.#isRecent(restore.greeting)) return false;
+      if (createdAt !== undefined) return createdAt < restore.at;
+      const [version] = store.history({ limit: 1, beforeSeq: seq + 1 });
+      return version !== undefined && payloadView(version.signed.payload).created_at < restore.at;
+    };
     if (seq > restore.seq) return this.#wasMissed(restore.greeting, seq, isDatedEarlier);
     return (restore.greeting?.seq ?? 0) > restore.seq || opensMs() <= (parseTimestamp(restore.at) ?? 0);
   }
@@ -103,20 +109,6 @@ export class Absence {
     const { restore } = store.notes();
     if (restore == null || restore.hasRecord) return false;
     return restore.greeting === undefined || this.#isRecent(restore.greeting);
-  }
-
-  /** Whether this version may be older than the restore. The node need not hold it. */
-  mayHaveMissed(seq: number): boolean {
-    const { restore } = this.#ports.store.notes();
-    if (restore == null) return false;
-    if (seq <= Math.max(restore.seq, restore.greeting?.seq ?? 0)) return true;
-    return restore.greeting?.isLeader !== true && this.#isDatedBefore(seq, restore);
-  }
-
-  /** A version that the history lacks has the date of the one before it. */
-  #isDatedBefore(seq: number, { at }: RestoreNote): boolean {
-    const [version] = this.#ports.store.history({ limit: 1, beforeSeq: seq + 1 });
-    return version !== undefined && payloadView(version.signed.payload).created_at < at;
   }
 
   /** The note of a restore is never removed, so its age has to end its effects. */
@@ -134,5 +126,5 @@ export class Absence {
 
 /** At first no app has caught up with the backup's own version, because a change may wait in the backup. */
 export function catchUpIn({ catchUp, seq }: RestoreNote): NonNullable<RestoreNote['catchUp']> {
-  return catchUp ?? { seq: seq - 1, behind: [] };
+  return catchUp ?? { seq: seq - 1, lagging: [] };
 }

@@ -1,7 +1,6 @@
 /** What an app's maintenance window means for one decision. `src/apps/rules/window-gate.ts` has the rule. */
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import {
-  bringsNews,
   isHurried,
   replacesTried,
   type Trigger,
@@ -72,20 +71,26 @@ function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trig
   const { restore } = store.notes();
   if (restore == null) return false;
   const catchUp = catchUpIn(restore);
-  const behind = catchUp.behind.find((one) => one.app === app);
-  if (behind?.hasFailed && bringsNews(trigger) && windows.absence.isCatchingUp()) return true;
+  const lagging = catchUp.lagging.find((one) => one.app === app);
+  const reachedSeq = Math.max(restore.seq, lagging?.afterSeq ?? catchUp.seq);
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
-  // If the values with which it caught up have failed or were only tried, the backup's are still the last good ones.
-  const isStillBehind =
+  // If the values or the definition with which it caught up have failed or were only tried, and no detour has helped, the backup's
+  // are still the last good ones. Their replacement then counts as old as they are.
+  const hasFailedValues =
     (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
-  const reachedSeq = Math.max(restore.seq, behind?.afterSeq ?? catchUp.seq);
+  const hasFailedDefinition =
+    lagging !== undefined && row.lastError !== null && windows.absence.isCatchingUp();
   return store.apps
     .pendingOf(app)
     .filter(({ appParam }) => trigger.plan.values.some(({ name }) => name === appParam))
-    .map(({ pendingSeq, appliedSeq }) =>
-      isStillBehind && appliedSeq !== null && appliedSeq > reachedSeq ? appliedSeq : pendingSeq,
+    .map(({ pendingSeq, appliedSeq, misfit }) =>
+      (hasFailedValues || misfit !== null) && appliedSeq !== null && appliedSeq > reachedSeq
+        ? appliedSeq
+        : pendingSeq,
     )
-    .concat(assignment?.is === 'accepted' ? assignment.seq : [])
+    .concat(
+      assignment?.is === 'accepted' ? [assignment.seq, ...(hasFailedDefinition ? [reachedSeq + 1] : [])] : [],
+    )
     .some((seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(app)));
 }
 

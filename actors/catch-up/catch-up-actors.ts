@@ -9,7 +9,7 @@ import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { oncePerNode } from '../per-node.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { AppGuide } from './app-guide.ts';
+import { AppGuide, type Review } from './app-guide.ts';
 
 type NoEvent = { type: string };
 type NoInput = Record<never, never>;
@@ -19,7 +19,7 @@ const linkLookMs = 1_000;
 
 export function reviewAppsActor({ log }: Needs<'log', never>) {
   return callbackActor<NoEvent, NoInput>(({ self, system, sendBack }) => {
-    const { done, moved } = whenStoreFails<ReturnType<AppGuide['review']>>(
+    const { done, moved } = whenStoreFails<Review>(
       () => guideOf(system).review(memberLinks(system)),
       (detail) => {
         log.warn('the catch-up of the restored apps could not be read or stored', { detail });

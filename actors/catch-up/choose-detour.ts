@@ -2,6 +2,7 @@
 import {
   type AppDefinition,
   type AppParam,
+  appValueProblem,
   boundValueProblem,
   hasSameSignedContent,
 } from '../../src/apps/rules/index.ts';
@@ -13,10 +14,11 @@ export interface Search {
   /** The app's present definition, with its mappings as `follow`. */
   readonly definition: AppDefinition;
   readonly good: FollowedState | null;
-  readonly failed: readonly FollowedState[];
   /** The verifier's answers by signed text; null for a refusal. */
   readonly verified: ReadonlyMap<string, AppDefinition | null>;
-  readonly mayTry: (seq: number, state: FollowedState) => boolean;
+  /** False for a version from after the restore, whose values wait for the app's window. */
+  readonly mayHaveRun: (version: OwnVersion) => boolean;
+  readonly isBad: (state: FollowedState) => boolean;
 }
 
 type Unknown =
@@ -30,16 +32,16 @@ export type Choice =
   | { readonly is: 'none'; readonly isProven: boolean };
 
 // g[impl catch-up.detour]
-export function chooseDetour(search: Search, span: VersionSpan): Choice {
-  const { good, failed } = search;
-  for (const [index, { seq }] of span.versions.entries()) {
-    const found = stateAt(search, span.versions.slice(index), span.next === null);
+export function chooseDetour(span: VersionSpan, search: Search): Choice {
+  const { good } = search;
+  for (const version of span.versions) {
+    const { seq } = version;
+    const found = stateAt(seq, span, search);
     if (found === null) continue;
     if ('is' in found) return found;
     const { state, oldestSeq } = found;
     if (good !== null && isSameState(state, good)) return { is: 'none', isProven: span.gapSeq <= oldestSeq };
-    if (search.mayTry(seq, state) && !failed.some((bad) => isSameState(state, bad)))
-      return { is: 'detour', seq, state };
+    if (search.mayHaveRun(version) && !search.isBad(state)) return { is: 'detour', seq, state };
   }
   return span.next === null ? { is: 'none', isProven: span.gapSeq === 0 } : { is: 'unread' };
 }
@@ -57,17 +59,19 @@ export function isSameState(state: FollowedState, other: FollowedState): boolean
 }
 
 /**
- * The state that the first of these versions gave the app; null if the app could not run then.
+ * The state that the version `seq` gave the app; null if the app could not run then.
  *
  * An app keeps its definition when the next one is refused, and a value when the next one does not fit. So each part comes from the
- * newest version in which it is usable, or else from the last good state. `oldestSeq` is the oldest of those versions, or 0.
+ * newest version up to `seq` in which it is usable, or else from the last good state. No part goes back: if a newer version has the
+ * part that already works, that part stays. `oldestSeq` is the oldest version that has supplied a part, or 0 if the span lacks one.
  */
 function stateAt(
+  seq: number,
+  { versions, next }: VersionSpan,
   search: Search,
-  versions: readonly OwnVersion[],
-  isComplete: boolean,
 ): { readonly state: FollowedState; readonly oldestSeq: number } | Unknown | null {
-  const signed = definitionAt(search, versions);
+  const isEligible = (version: OwnVersion) => version.seq <= seq && search.mayHaveRun(version);
+  const signed = definitionIn(versions, isEligible, search);
   if (signed === null || 'is' in signed) return signed;
   const { definition } = signed;
   let oldestSeq = signed.seq;
@@ -76,32 +80,49 @@ function stateAt(
   for (const param of definition?.params ?? []) {
     const followed = definition?.follow?.[param.name];
     if (followed === undefined) continue;
-    const source = versions.find((version) => fits(param, version, followed));
-    const value = source === undefined ? search.good?.values[param.name] : source.values.get(followed)?.value;
-    values[param.name] = value ?? null;
-    lacksValue ||= value == null && needsValue(param);
+    const good = search.good?.values[param.name];
+    const valueIn = (version: OwnVersion) => version.values.get(followed)?.value;
+    const isGood = (version: OwnVersion) => (valueIn(version) ?? param.default_value) === good;
+    const source = versions.find(
+      (version) => (isGood(version) || isEligible(version)) && fits(param, version, followed),
+    );
+    const value = (source === undefined ? lastGoodValue(param, search) : valueIn(source)) ?? null;
+    values[param.name] = value;
+    lacksValue ||= value === null && needsValue(param);
     oldestSeq = Math.min(oldestSeq, source?.seq ?? 0);
   }
-  if (oldestSeq === 0 && !isComplete) return { is: 'unread' };
+  if (oldestSeq === 0 && next !== null) return { is: 'unread' };
   return definition === undefined || lacksValue ? null : { state: { definition, values }, oldestSeq };
 }
 
 /** Null if the app was not assigned. */
-function definitionAt(
-  { definition, good, verified }: Search,
+function definitionIn(
   versions: readonly OwnVersion[],
+  isEligible: (version: OwnVersion) => boolean,
+  { definition, good, verified }: Search,
 ): { readonly definition: AppDefinition | undefined; readonly seq: number } | Unknown | null {
   if (definition.signed === undefined) return { definition, seq: Number.POSITIVE_INFINITY };
-  for (const { seq, values } of versions) {
+  for (const version of versions) {
+    const { seq, values } = version;
     const assigned = values.get(paramOfApp(definition.name));
-    if (assigned?.kind !== 'app' || assigned.value === '') return null;
-    const text = assigned.value;
-    const known =
-      [definition, good?.definition].find((one) => one?.signed?.value === text) ?? verified.get(text);
+    const text = assigned?.kind === 'app' ? assigned.value : '';
+    if (good?.definition.signed?.value === text) return { definition: good.definition, seq };
+    if (!isEligible(version)) continue;
+    if (text === '') return null;
+    const known = definition.signed.value === text ? definition : verified.get(text);
     if (known === undefined) return { is: 'unverified', text };
     if (known !== null) return { definition: known, seq };
   }
   return { definition: good?.definition, seq: 0 };
+}
+
+/** Null if the value does not fit this param, which may be of another definition. A secret never becomes a plain value. */
+function lastGoodValue(param: AppParam, { good }: Search): string | null {
+  const value = good?.values[param.name] ?? null;
+  const wasSecret = good?.definition.params.some(({ name, secret }) => secret && name === param.name);
+  return value === null || (wasSecret && !param.secret) || appValueProblem(param, value) !== null
+    ? null
+    : value;
 }
 
 function fits(param: AppParam, { values }: OwnVersion, followed: string): boolean {

@@ -69,13 +69,18 @@ export function valuesOnDetour(
 /** The progress to store on a detour: each mapping goes on waiting for the grove's newest value. */
 export function progressOnDetour(
   apps: CompleteAppStore,
-  { mappings }: HeldApp,
+  { definition, mappings }: HeldApp,
   { progress }: AppPlan,
   { fromSeq }: Detour,
 ): AppChange['progress'] {
   const followed = new Map(mappings.map(({ appParam, groveParam }) => [appParam, groveParam]));
+  // An unset param has no row with its version.
+  const pending = new Map(
+    apps.pendingOf(definition.name).map(({ appParam, pendingSeq }) => [appParam, pendingSeq]),
+  );
   return progress.map((taken) => ({
     ...taken,
-    pendingSeq: apps.groveParam(followed.get(taken.appParam) ?? '')?.seq ?? fromSeq,
+    pendingSeq:
+      apps.groveParam(followed.get(taken.appParam) ?? '')?.seq ?? pending.get(taken.appParam) ?? fromSeq,
   }));
 }

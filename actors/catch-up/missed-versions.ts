@@ -23,6 +23,8 @@ import { verifiedEarlier } from '../payloads/verify-earlier.ts';
 /** This node's values in one version, without those of a trial. Secrets are decrypted. */
 export interface OwnVersion {
   readonly seq: number;
+  /** RFC 3339 UTC. */
+  readonly createdAt: string;
   readonly values: ReadonlyMap<string, GroveValue>;
 }
 
@@ -154,7 +156,7 @@ export class MissedVersions {
       { payload: json, signature, leader_key },
       digest,
     );
-    if (payload?.seq !== seq || !mayPrecede(payload, digest.hash, current)) return false;
+    if (payload?.seq !== seq || !mayPrecede(payload, current)) return false;
     this.#base = { seq, hash: digest.hash, canonical: digest.canonical, payload: json };
     this.#fetched.set(seq, this.#reduced(payload));
     return true;
@@ -197,6 +199,6 @@ export class MissedVersions {
     });
     own.push({ name: memberLabelName, kind: 'text', value: label });
     this.#lastValues = new Map(own.map((value) => [value.name, value]));
-    return { seq: payload.seq, values: this.#lastValues };
+    return { seq: payload.seq, createdAt: payload.created_at, values: this.#lastValues };
   }
 }

@@ -19,12 +19,18 @@ export type CatchUpNeed =
   | { readonly type: 'lists.needed' }
   | { readonly type: 'version.needed'; readonly seq: number }
   | { readonly type: 'definition.needed'; readonly app: string };
-export type ReviewDone = CatchUpNeed | { readonly type: 'apps.behind' | 'apps.caught-up' | 'review.failed' };
+export type ReviewDone =
+  | CatchUpNeed
+  | { readonly type: 'apps.lagging'; readonly count: number }
+  | { readonly type: 'apps.caught-up' | 'review.failed' };
 
 // History, or the actor that asked → catch-up.
 export type HistoryAnswered = { readonly type: 'history.answered' };
 export type HolderGone = { readonly type: 'holder.gone' };
 export type DefinitionAnswered = { readonly type: 'definition.answered' };
+
+/** A review reads every app that lags, so the pause grows with their number. */
+const pausePerAppMs = 20;
 
 export const catchUpMachine = setup({
   types: {
@@ -37,7 +43,12 @@ export const catchUpMachine = setup({
     askForVersion: unprovidedActor<{ seq: number }>('askForVersion'),
     verifyDefinition: unprovidedActor<{ app: string }>('verifyDefinition'),
   },
-  delays: { ...catchUpDelays, storeRetry: appDelays.storeRetry },
+  delays: {
+    ...catchUpDelays,
+    storeRetry: appDelays.storeRetry,
+    reviewPause: ({ event }) =>
+      Math.max(catchUpDelays.reviewPause, event.type === 'apps.lagging' ? event.count * pausePerAppMs : 0),
+  },
 }).createMachine({
   id: 'catchUp',
   context: {},
@@ -47,7 +58,7 @@ export const catchUpMachine = setup({
       invoke: { src: 'reviewApps', id: 'reviewApps', input: {} },
       on: {
         'apps.caught-up': 'caughtUp',
-        'apps.behind': 'watching',
+        'apps.lagging': 'watching',
         'lists.needed': 'listing',
         'version.needed': 'fetching',
         'definition.needed': 'verifying',

@@ -29,18 +29,16 @@ export interface RestoreNote {
   readonly greeting?: FirstGreeting;
   /** The replaced node's record has told what the apps ran. Otherwise they catch up with earlier versions, whatever their windows say. */
   readonly hasRecord?: true;
-  /** All apps but those in `behind` have caught up with the version `seq`. */
-  readonly catchUp?: { readonly seq: number; readonly behind: readonly AppBehind[] };
+  /** All apps but those in `lagging` have caught up with the version `seq`. */
+  readonly catchUp?: { readonly seq: number; readonly lagging: readonly LaggingApp[] };
 }
 
 /** A restored app whose service may have run the values of a version above `afterSeq`. */
-export interface AppBehind {
+export interface LaggingApp {
   readonly app: string;
   readonly afterSeq: number;
   /** The number of detours that the app has begun. */
   readonly detours: number;
-  /** The app could not take the newest version, and has not worked with anything newer than `afterSeq` since. */
-  readonly hasFailed: boolean;
 }
 
 /** Absent and null are the same. */

@@ -30,7 +30,7 @@ export type LocalState = RecordedApps & {
   /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
   readonly machineId: string | null;
   readonly healing: Healing | null;
-  /** Only while apps may be behind after a restore: `apps` then does not tell what their services ran. */
+  /** Only while apps may lag after a restore: `apps` then does not tell what their services ran. */
   readonly restore?: RestoreNote;
 };
 
@@ -73,9 +73,11 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
 }
 
 // g[impl catch-up.recorded]
+/** Whether a service may have run a version after the backup's that its app has not caught up with. */
 function isUnfinished({ seq, greeting, hasRecord, catchUp }: RestoreNote): boolean {
-  if (hasRecord || greeting === undefined) return !hasRecord;
-  return (catchUp?.seq ?? seq) > seq ? catchUp?.behind.length !== 0 : greeting.seq > seq;
+  if (hasRecord) return false;
+  if (catchUp === undefined) return greeting === undefined || greeting.seq > seq;
+  return catchUp.seq > seq && catchUp.lagging.length > 0;
 }
 
 function rejoinRouteOf(

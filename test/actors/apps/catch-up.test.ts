@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
-import { formatTimestamp, utf8Bytes } from '../../../src/protocol/index.ts';
+import { digestPayload, formatTimestamp, utf8Bytes } from '../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
 import {
   SimulatedSigners,
@@ -49,8 +49,15 @@ beforeEach(async () => {
   [runs, lines] = [[], []];
   const [files, signers] = [new SimulatedFiles(), new SimulatedSigners()];
   signers.trust(['key']);
+  const plain = signers.verifier(new NodeClock(grove.manual), () => undefined);
+  const offer: typeof plain.offer = (text, done) =>
+    plain.offer(text, (answer) => {
+      if (!answer.ok || !text.value.includes('licensed')) return done(answer);
+      const params = [...answer.value.params, paramOf('licence', { required: true })];
+      done({ ok: true, value: { ...answer.value, params } });
+    });
   options = {
-    verifier: signers.verifier(new NodeClock(grove.manual), () => undefined),
+    verifier: { ...plain, offer },
     prepare: (hooks) => {
       hooks.files = files;
       hooks.manner = ({
@@ -143,7 +150,7 @@ const linkOf = (from: TestNode, to: TestNode) =>
 const running = () => site.hooks.files.text('/etc/shop');
 const seen = () => rollout(leader).members.find(({ label }) => label === 'node-2');
 
-// g[verify catch-up.detour] g[verify catch-up.behind]
+// g[verify catch-up.detour] g[verify catch-up.lagging]
 describe('a restored app that cannot take the newest version', () => {
   it.each([
     ['fails its probation', ['2', 'wrong-3'], ['wrong-3', '1', '2', 'wrong-3', '2'], 'app-rolled-back'],
@@ -181,6 +188,34 @@ describe('a restored app that cannot take the newest version', () => {
     expect(runs).toEqual(['1!', '2!']);
   });
 
+  it('takes no value back that already works', async () => {
+    await live(['wrong-2', 'UNFIT']);
+    await set('motto', '!');
+    await restore();
+    expect(runs).toEqual(['1!', 'wrong-2!', '1!']);
+  });
+
+  it('gets the release that it ran while another value waits for the window', async () => {
+    await live(['2', 'wrong-3']);
+    await other.stop();
+    await restore({ forMs: 0 });
+    advanceUntil(() => runs.includes('wrong-3'));
+    await set('motto', '!');
+    grove.advance(minute);
+    expect(running()).toBe('2');
+  });
+
+  it('leaves its detour when an operator sets the value on the machine', async () => {
+    await live(['2', 'wrong-3']);
+    await set('motto', '!');
+    await restore({ forMs: 0 });
+    advanceUntil(() => runs.includes('2'));
+    await site.askApp('shop', { what: 'unmap', appParam: 'release' });
+    await site.askApp('shop', { what: 'set', name: 'release', value: 'mine' });
+    grove.advance(minute);
+    expect([running(), seen()?.state]).toEqual(['mine!', 'up-to-date']);
+  });
+
   it('gets a secret of the earlier version', async () => {
     const setSecret = (value: string) =>
       publish(
@@ -200,6 +235,7 @@ describe('a restored app that cannot take the newest version', () => {
   it.each([
     ['fails its probation', 'key wrong 3', true],
     ['fails in prepare', 'key unpackaged 3', true],
+    ['needs a value that nobody has set', 'key licensed 3', true],
     ['is refused', 'stranger good 3', true],
     ['fails, and the backup lacks the app', 'key wrong 3', false],
   ])('gets the signed definition that it ran if the newest %s', async (_title, newest, isInBackup) => {
@@ -268,7 +304,7 @@ describe('a restored app that cannot take the newest version', () => {
     await restore({ forMs: 0 });
     advanceUntil(() => runs.includes('wrong-3'));
     await set('release', '5');
-    expect([runs.slice(2), seen()?.state]).toEqual([['wrong-3', '5'], 'up-to-date']);
+    expect([runs.slice(2), seen()?.state]).toEqual([['wrong-3', '1', '5'], 'up-to-date']);
   });
 
   it.each([
@@ -321,6 +357,20 @@ describe('the catch-up', () => {
     expect([runs, lines]).toEqual([['3', 'wrong-5', '3'], []]);
   });
 
+  it('runs no version from after the restore that the node has missed while it was off', async () => {
+    await live(['2']);
+    grove.network.cut(leader.transport, site.transport);
+    await restore();
+    expect(site.store.notes().restore?.greeting?.isLeader).toBe(false);
+    const image = site.store.image();
+    await site.stop();
+    await set('release', '3');
+    await set('release', 'UNFIT');
+    await startFrom(image);
+    grove.advance(2 * minute);
+    expect([runs, site.seq]).toEqual([['2'], leader.seq]);
+  });
+
   it('ends after eight detours', async () => {
     await live(Array.from({ length: 12 }, (_, index) => `wrong-${index}`));
     await restore({ forMs: 5 * minute });
@@ -369,15 +419,48 @@ describe('the history of peers', () => {
     expect([isEdited, running()]).toEqual([true, '2']);
   });
 
-  it('may be lacking, and then the next release does not wait for the window', async () => {
-    await live(['2', 'wrong-3']);
+  it.each([
+    ['wrong-3', ['wrong-3', '1', '4!']],
+    ['UNFIT', ['1', '4!']],
+  ])('may be lacking, and then only the release after %s skips the window', async (newest, expected) => {
+    await live(['2', newest]);
     await other.stop();
     await restore({ forMs: 0 });
     editAnswers([leader], () => null);
     grove.advance(minute);
+    await set('motto', '!');
     await set('release', '4');
     await set('release', '5');
-    expect(runs).toEqual(['wrong-3', '1', '4']);
+    expect(runs).toEqual(expected);
+  });
+
+  it('is refused if a standby that never led has signed the version', async () => {
+    await publish({ kind: 'standby', add: true, fp: other.fingerprint });
+    await live(['2', 'wrong-3']);
+    const seq = leader.seq - 2;
+    const real = JSON.stringify(leader.store.payloadAt(seq)?.signed.payload);
+    const {
+      standby,
+      issue = 1,
+      after: _after,
+      ...rest
+    } = JSON.parse(real.replace('"value":"2"', '"value":"forged"'));
+    await publish({ kind: 'standby', add: false, fp: other.fingerprint });
+    const leader_key = other.signer.publicKey;
+    const [{ rank, grant }] = standby;
+    const term = { leader_key, issue, rank, grant, after: { seq: 9_999, hash: '0'.repeat(64) } };
+    const payload = {
+      ...rest,
+      leader_fp: other.fingerprint,
+      terms: [{ leader_key: leader.signer.publicKey }, term],
+    };
+    const signature = other.signer.sign(digestPayload(payload).signedBytes);
+    const forged = { type: 'history', step: 'version', seq, signature, leader_key, payload };
+    await leader.stop();
+    await restore({ forMs: 0 });
+    editAnswers([other], (line) => (JSON.parse(line).seq === seq ? JSON.stringify(forged) : line));
+    grove.advance(2 * minute);
+    expect([lines.at(-1), runs]).toEqual([forged, ['wrong-3', '1']]);
   });
 
   it('has no version from before the asker was a member, and a whole payload for an unknown base', async () => {

@@ -180,17 +180,23 @@ async function restoreOnNewDisk(image: Uint8Array): Promise<void> {
 }
 
 // g[verify catch-up.detour]
-it('a restored app whose newest definition is refused gets the newest earlier one whose files a peer has', async () => {
-  await install();
-  const backup = site.store.image();
-  await assign(second);
-  upload(second);
-  await assign(third);
-  await assign(extended, 'stranger');
-  await restoreOnNewDisk(backup);
-  grove.advance(5 * minute);
-  expect([running(), codes(site)]).toEqual(['2 hello', ['app-untrusted-key']]);
-});
+it.each([
+  ['is refused', 'stranger', ['app-untrusted-key']],
+  ['lacks its files', 'key', []],
+])(
+  'a restored app whose newest definition %s gets the newest earlier one whose files a peer has',
+  async (_title, key, problems) => {
+    await install();
+    const backup = site.store.image();
+    await assign(second);
+    upload(second);
+    await assign(third);
+    await assign(extended, key);
+    await restoreOnNewDisk(backup);
+    grove.advance(5 * minute);
+    expect([running(), codes(site)]).toEqual(['2 hello', problems]);
+  },
+);
 
 it('an app that is restored on a new disk runs only after its files have come again', async () => {
   await install();

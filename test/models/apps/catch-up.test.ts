@@ -16,7 +16,7 @@ interface Memory {
 const anytime: readonly Event[] = [{ type: 'params.changed', seq: 9 }, { type: 'history.answered' }];
 const answers: { readonly [actor: string]: readonly Event[] } = {
   reviewApps: [
-    { type: 'apps.behind' },
+    { type: 'apps.lagging', count: 1 },
     { type: 'apps.caught-up' },
     { type: 'review.failed' },
     { type: 'lists.needed' },

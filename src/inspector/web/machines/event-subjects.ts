@@ -204,7 +204,7 @@ export const eventSubjects: { readonly [type in EventType | 'step.answered']: Su
   'addresses.learn': 'routine',
   'addresses.told': 'routine',
   'app.happened': 'routine',
-  'apps.behind': 'routine',
+  'apps.lagging': 'routine',
   'book.flush': 'routine',
   'book.flushed': 'routine',
   'book.save': 'routine',
