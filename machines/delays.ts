@@ -87,7 +87,7 @@ export const appDelays = {
 export const catchUpDelays = {
   /** Interval at which the apps that lag after a restore are reviewed. */
   reviewPause: 1_000,
-  /** Peers of older releases never list their versions. A list that comes later still counts. */
+  /** Peers of older releases never list their versions. The next review also uses a list that arrives after this time-out. */
   listsTimeout: 5_000,
   /** An earlier version usually comes as a patch, but may be a whole payload on a slow line. */
   versionTimeout: 3 * 60_000,

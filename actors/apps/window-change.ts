@@ -75,7 +75,7 @@ function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trig
   const reachedSeq = Math.max(restore.seq, lagging?.afterSeq ?? catchUp.seq);
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
   // If the values or the definition with which it caught up have failed or were only tried, and no detour has helped, the backup's
-  // are still the last good ones. Their replacement then counts as old as they are.
+  // are still the last good ones. So the replacement of a failed value skips the window if the failed value did.
   const hasFailedValues =
     (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
   const hasFailedDefinition =

@@ -55,6 +55,7 @@ interface Findings {
   readonly verified: Map<string, AppDefinition | null>;
   /** The signed text that the search waits for. */
   unverified?: string;
+  isWarned?: true;
 }
 
 export class AppGuide {
@@ -180,7 +181,9 @@ export class AppGuide {
     const { failed } = this.#findingsOf(app);
     const bad = detour ?? wantedState(needs, row);
     if (!failed.some((known) => isSameState(bad, known))) failed.push(bad);
-    return lagging.detours < detoursMax ? this.#search(lagging, row, survey) : { lagging };
+    return lagging.detours < detoursMax
+      ? this.#search(lagging, row, survey)
+      : this.#giveUp(lagging, `${detoursMax} earlier versions have failed`);
   }
 
   #search(lagging: LaggingApp, row: AppRow, { heldSeq, spanAbove, mayHaveRun }: Survey): Advice {
@@ -211,10 +214,21 @@ export class AppGuide {
           detour: { ...choice.state, seq: choice.seq, fromSeq: heldSeq },
         };
       case 'none':
+        if (!choice.isProven) return this.#giveUp(lagging, `no linked peer has sent version ${span.gapSeq}`);
         return {
-          lagging: choice.isProven && detour === undefined && failedPrepare === null ? null : lagging,
+          lagging: detour === undefined && failedPrepare === null ? null : lagging,
         };
     }
+  }
+
+  /** The app goes on lagging, because another peer may link, or a fix may come. */
+  #giveUp(lagging: LaggingApp, detail: string): Advice {
+    const { app } = lagging;
+    const findings = this.#findingsOf(app);
+    if (!findings.isWarned)
+      this.#needs.log.warn('a restored app may run older values than before the restore', { app, detail });
+    findings.isWarned = true;
+    return { lagging };
   }
 
   #findingsOf(app: string): Findings {

@@ -32,7 +32,7 @@ export function reviewAppsActor({ log }: Needs<'log', never>) {
         type: 'pending.found',
         apps: moved.map((app) => ({ app, params: [] })),
       });
-      // After a detour the grove's newest definition is a new one again, and has to be verified.
+      // A detour discards the verifier's answer about the assigned definition, so the definition is offered again.
       sendFrom<OffersDue>(self, actuator, { type: 'offers.due' });
     }
     sendBack(done satisfies ReviewDone);

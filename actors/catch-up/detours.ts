@@ -1,7 +1,7 @@
 /**
  * The detours of a node's apps. On a detour an app decides as if the grove had an earlier version, and without its window.
  *
- * The store does not know of a detour. There the grove's newest values and definition stay pending, so the app is never reported as
+ * Detours are kept only in memory. In the store the grove's newest values and definition stay pending, so the app is never reported as
  * up to date, and takes them again when the detour or the process ends.
  */
 import {

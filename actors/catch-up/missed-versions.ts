@@ -34,7 +34,7 @@ export interface VersionSpan {
   readonly versions: readonly OwnVersion[];
   /** The highest number that neither this node nor a peer has; 0 if there is none. */
   readonly gapSeq: number;
-  /** The question that makes the span longer; null when it has reached the end of its range. */
+  /** The request to peers that yields the next older version; null at the end of the range. */
   readonly next:
     | { readonly type: 'lists.needed' }
     | { readonly type: 'version.needed'; readonly seq: number }

@@ -59,14 +59,20 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
   const floor = store.recording.lastFloor();
   const place = route === null ? floor && { is: 'left' as const, floor } : { is: role, way: route };
   if (place === null && !hasToken) return { is: 'new' };
-  const { definitions, apps } = recordedApps(store.apps);
+  const unfinished = restore != null && isUnfinished(restore) ? restore : undefined;
+  const lagging = unfinished?.catchUp && new Set(unfinished.catchUp.lagging.map(({ app }) => app));
+  // Before the first review of the catch-up, all apps lag.
+  const { definitions, apps } = recordedApps(
+    store.apps,
+    (app) => lagging?.has(app) ?? unfinished !== undefined,
+  );
   // Frequently changing fields come last: a change of length shifts all later bytes, whose blocks must then be rewritten.
   return {
     definitions,
     operatorKeys: store.operatorKeys.list(),
     machineId: store.recording.machineId(),
     healing,
-    ...(restore != null && isUnfinished(restore) && { restore }),
+    ...(unfinished && { restore: unfinished }),
     apps: [...apps, ...(lostApps ?? [])],
     ...(place ?? { is: 'enrolling' }),
   };

@@ -92,8 +92,11 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   const undone = isSameDefinition ? recorded.undone : null;
   if (undone !== null)
     apps.changeSafety(app, { phase: undonePhase(row(), recorded, undone), failure: undone });
-  else if (unconfirmed?.link != null) {
-    // The change may be in force. Without its link, the app would wait for a working link before it runs, and never undo.
+  else if (
+    unconfirmed != null &&
+    (unconfirmed.link !== null || (isSameDefinition && hasWorked && !isLastGood))
+  ) {
+    // The change may be in force, and must come to its verdict. As a new change it would wait for a working link, or for its window.
     const change = { ...changeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }

@@ -1,4 +1,4 @@
-/** A node that is restored without its record, on whole nodes. The backup has release 1, and the window is closed at the restore. */
+/** Whole nodes, of which one is restored on a new machine. The backup has release 1, and the window is closed at the restore. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -38,6 +38,7 @@ let leader: TestNode;
 let site: TestNode;
 let other: TestNode;
 let options: NodeOptions;
+let files: SimulatedFiles;
 let backup: Uint8Array;
 /** The values of each `on_change` since the restore. */
 let runs: string[];
@@ -47,14 +48,18 @@ let lines: { readonly [field: string]: unknown }[];
 beforeEach(async () => {
   grove = new TestGrove();
   [runs, lines] = [[], []];
-  const [files, signers] = [new SimulatedFiles(), new SimulatedSigners()];
+  files = new SimulatedFiles();
+  const signers = new SimulatedSigners();
   signers.trust(['key']);
   const plain = signers.verifier(new NodeClock(grove.manual), () => undefined);
   const offer: typeof plain.offer = (text, done) =>
     plain.offer(text, (answer) => {
-      if (!answer.ok || !text.value.includes('licensed')) return done(answer);
-      const params = [...answer.value.params, paramOf('licence', { required: true })];
-      done({ ok: true, value: { ...answer.value, params } });
+      if (!answer.ok) return done(answer);
+      const params = [
+        ...answer.value.params,
+        paramOf('licence', { required: text.value.includes('licensed') }),
+      ];
+      done({ ok: true, value: { ...answer.value, params, window: 'quiet-hours' } });
     });
   options = {
     verifier: { ...plain, offer },
@@ -94,6 +99,12 @@ async function publish(...change: Parameters<TestNode['change']>): Promise<void>
 const set = (name: string, value: string) =>
   publish({ kind: 'settings', set: [{ name, kind: 'text', value }] });
 
+const assign = (title: string) =>
+  publish({
+    kind: 'settings',
+    set: [{ name: 'app-site', kind: 'app', value: signedValue(title), on: site.fingerprint }],
+  });
+
 /** Installs the app, makes the backup, publishes these releases, and closes the window. */
 async function live(releases: readonly string[], definition: AppDefinition = shop): Promise<void> {
   await create(site, definition);
@@ -120,7 +131,8 @@ async function restore({
 } = {}): Promise<void> {
   const store = openStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
-  if (record !== undefined) keepWhatRan(store, record);
+  if (record === undefined) files = new SimulatedFiles();
+  else keepWhatRan(store, record);
   runs = [];
   await startFrom(store.image());
   store.close();
@@ -188,7 +200,7 @@ describe('a restored app that cannot take the newest version', () => {
     expect(runs).toEqual(['1!', '2!']);
   });
 
-  it('takes no value back that already works', async () => {
+  it('keeps the newest value of a param that already works', async () => {
     await live(['wrong-2', 'UNFIT']);
     await set('motto', '!');
     await restore();
@@ -239,16 +251,12 @@ describe('a restored app that cannot take the newest version', () => {
     ['is refused', 'stranger good 3', true],
     ['fails, and the backup lacks the app', 'key wrong 3', false],
   ])('gets the signed definition that it ran if the newest %s', async (_title, newest, isInBackup) => {
-    const assign = (title: string) =>
-      publish({
-        kind: 'settings',
-        set: [{ name: 'app-site', kind: 'app', value: signedValue(title), on: site.fingerprint }],
-      });
     if (isInBackup) await assign('key good 1');
     backup = site.store.image();
     await assign('key good 2');
     await set('motd', 'hello');
     await assign(newest);
+    await set('quiet-hours', 'Sun');
     const problems = seen()?.problems;
     await restore();
     const good = site.store.apps.app('site');
@@ -319,23 +327,58 @@ describe('a restored app that cannot take the newest version', () => {
   });
 });
 
-// g[verify catch-up.recorded]
-describe.each([
-  ['before its detour', '1'],
-  ['on its detour', '2'],
-])('an app that is interrupted %s', (_title, lastRun) => {
-  const interruptions = {
-    'a restart': () => startFrom(site.store.image()),
-    'a second restore': () => restore({ forMs: 0, record: recordOf(site.store) }),
-    'a healing': () => {
-      const record = recordOf(site.store);
-      const incident = { at: formatTimestamp(site.clock.now()), salt: '' };
-      const healed = isHealable(record) ? heal({ damaged: null, record, serial: 1, ...incident }) : null;
-      return startFrom(healed ?? new Uint8Array());
-    },
-  };
+const interruptions = {
+  'a restart': () => startFrom(site.store.image()),
+  'a second restore': () => restore({ forMs: 0, record: recordOf(site.store) }),
+  'a healing': () => {
+    const record = recordOf(site.store);
+    const incident = { at: formatTimestamp(site.clock.now()), salt: '' };
+    const healed = isHealable(record) ? heal({ damaged: null, record, serial: 1, ...incident }) : null;
+    return startFrom(healed ?? new Uint8Array());
+  },
+};
 
-  it.each(Object.entries(interruptions))('goes on after %s', async (_name, interrupt) => {
+// g[verify window.healed]
+it('a signed definition that is in force at a healing gets its verdict although the window has closed', async () => {
+  await assign('key good 1');
+  await leader.change(
+    {
+      kind: 'settings',
+      set: [{ name: 'app-site', kind: 'app', value: signedValue('key good 2'), on: site.fingerprint }],
+    },
+    { force: true },
+  );
+  site.hooks.manner = ({ environment }) => (environment.OPERATION === 'on_change' ? { ms: 4_000 } : {});
+  advanceUntil(() => site.hooks.files.text(signedFile) === 'key good 2: none');
+  await leader.set('quiet-hours', 'Sun');
+  await interruptions['a healing']();
+  grove.advance(minute);
+  expect(seen()?.state).toBe('up-to-date');
+});
+
+// g[verify catch-up.recorded]
+describe.each(Object.entries(interruptions))('after %s', (_name, interrupt) => {
+  it.each(['key wrong 3', 'key good 1', 'key good 2'])(
+    'a signed app goes on catching up from "%s"',
+    async (title) => {
+      await assign('key good 1');
+      backup = site.store.image();
+      await assign('key good 2');
+      await assign('key wrong 3');
+      await set('quiet-hours', 'Sun');
+      await restore({ forMs: 0 });
+      for (const step of ['key wrong 3', title])
+        advanceUntil(() => site.hooks.files.text(signedFile) === `${step}: none`);
+      await interrupt();
+      grove.advance(minute);
+      expect([site.hooks.files.text(signedFile), seen()?.problems]).toEqual([
+        'key good 2: none',
+        ['app-rolled-back'],
+      ]);
+    },
+  );
+
+  it.each(['1', '2'])('a local app goes on catching up from release %s', async (lastRun) => {
     await live(['2', 'wrong-3']);
     await restore({ forMs: 0 });
     advanceUntil(() => runs.at(-1) === lastRun);
@@ -392,7 +435,7 @@ describe('the catch-up', () => {
 
 // g[verify message.history] g[verify history.served] g[verify history.verified]
 describe('the history of peers', () => {
-  it('comes as patches, and only as far back as needed', async () => {
+  it('is fetched as patches, down to the first version that works', async () => {
     await live(['a', 'b', 'c', '2', 'wrong-3']);
     await restore();
     const versions = lines.filter(({ step }) => step === 'version');
@@ -432,6 +475,7 @@ describe('the history of peers', () => {
     await set('release', '4');
     await set('release', '5');
     expect(runs).toEqual(expected);
+    expect(site.warnings.filter((warning) => warning.includes('may run older values'))).toHaveLength(1);
   });
 
   it('is refused if a standby that never led has signed the version', async () => {

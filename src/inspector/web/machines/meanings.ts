@@ -82,6 +82,7 @@ const steady = new Set([
   'ready',
   'idle',
   'settled',
+  'caughtUp',
   'routine',
   'connected',
   'outside',
