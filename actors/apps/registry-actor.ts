@@ -136,7 +136,8 @@ export function appRegistryActor(parts: RegistryNeeds) {
             },
             inbox,
           );
-          if (parts.windows.absence.isCatchingUp()) tell({ type: 'restore.found' });
+          const { restore } = parts.ports.store.notes();
+          if (restore != null && !restore.hasRecord && !restore.isOver) tell({ type: 'restore.found' });
           return null;
         },
         (detail) => detail,

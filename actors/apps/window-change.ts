@@ -73,6 +73,7 @@ function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trig
   const catchUp = catchUpIn(restore);
   const lagging = catchUp.lagging.find((one) => one.app === app);
   const reachedSeq = Math.max(restore.seq, lagging?.afterSeq ?? catchUp.seq);
+  const firstMissedSeq = reachedSeq + 1;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
   // If the values or the definition with which it caught up have failed or were only tried, and no detour has helped, the backup's
   // are still the last good ones. So the replacement of a failed value skips the window if the failed value did.
@@ -89,7 +90,7 @@ function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trig
         : pendingSeq,
     )
     .concat(
-      assignment?.is === 'accepted' ? [assignment.seq, ...(hasFailedDefinition ? [reachedSeq + 1] : [])] : [],
+      assignment?.is === 'accepted' ? [assignment.seq, ...(hasFailedDefinition ? [firstMissedSeq] : [])] : [],
     )
     .some((seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(app)));
 }

@@ -1,5 +1,5 @@
 /** Watches the apps that lag after a restore, and begins and ends their detours. `machines/apps/catch-up-machine.ts` explains why. */
-import type { CatchUpNeed, ReviewDone } from '../../machines/apps/catch-up-machine.ts';
+import type { CatchUpNeed, ReviewDone } from '../../machines/apps/catch-up-events.ts';
 import { type AppDefinition, causeIn, prepareMark } from '../../src/apps/rules/index.ts';
 import type { LaggingApp, RestoreNote } from '../../src/ports/grove-notes.ts';
 import type { AppRow, OfferAnswer } from '../../src/ports/index.ts';
@@ -20,7 +20,7 @@ import type { OwnVersion, VersionSpan } from './missed-versions.ts';
 
 type GuideNeeds = Needs<
   'detours' | 'missedVersions' | 'windows' | 'fetches' | 'log',
-  'store' | 'signer' | 'secrets' | 'actions'
+  'store' | 'clock' | 'signer' | 'secrets' | 'actions'
 >;
 
 /** Each detour may restart the service twice, and a service may fail with all values. */
@@ -72,7 +72,11 @@ export class AppGuide {
     const { restore } = ports.store.notes();
     const held = ports.store.inForce();
     const hasPeers = held?.revokedAtSeq === null && held.payload.members.length > 1;
-    if (restore == null || !hasPeers || !windows.absence.isCatchingUp()) return this.#finish();
+    if (restore == null || restore.isOver || !hasPeers) return this.#finish();
+    if (!windows.absence.isCatchingUp()) {
+      ports.store.keepNotes({ restore: { ...restore, isOver: true } });
+      return this.#finish();
+    }
     const heldSeq = held.payload.seq;
     // Only the version of the first peer tells which versions the node has missed.
     if (restore.greeting === undefined || restore.greeting.seq > heldSeq)
@@ -126,7 +130,7 @@ export class AppGuide {
   }
 
   // g[impl catch-up.lagging]
-  /** When the node has passed versions from before its restore, all apps lag, including assigned ones that the backup lacks. */
+  /** All apps lag when the node has received or skipped a version from before its restore. That includes assigned apps that the backup lacks. */
   #withNewlyLagging(restore: RestoreNote, heldSeq: number): ReturnType<typeof catchUpIn> {
     const { ports, windows } = this.#needs;
     const { apps } = ports.store;
@@ -169,7 +173,7 @@ export class AppGuide {
     const [row, detour] = [apps.app(app), needs.detours.get(app)];
     if (row === null) return { lagging: apps.assignments.of(app) === null ? null : lagging };
     if (row.hold !== null || (detour !== undefined && isOutdated(apps, row, detour))) return { lagging };
-    // The run was cancelled, keeps ending the node, or must not be repeated, and each detour would end with another such run.
+    // The run was cancelled, keeps restarting the machine, or must not be repeated, and each detour would end with another such run.
     if (row.phase.is === 'stopped' || causeIn(row.phase)?.isFinal)
       return { lagging: detour === undefined ? lagging : { ...lagging, detours: detoursMax } };
     const seen = survey.circumstancesOf(app);
@@ -211,13 +215,18 @@ export class AppGuide {
       case 'detour':
         return {
           lagging: { ...lagging, detours: detours + 1 },
-          detour: { ...choice.state, seq: choice.seq, fromSeq: heldSeq },
+          detour: {
+            ...choice.state,
+            seq: choice.seq,
+            fromSeq: heldSeq,
+            begunMs: this.#needs.ports.clock.monotonicMs(),
+          },
         };
       case 'none':
         if (!choice.isProven) return this.#giveUp(lagging, `no linked peer has sent version ${span.gapSeq}`);
-        return {
-          lagging: detour === undefined && failedPrepare === null ? null : lagging,
-        };
+        if (detour !== undefined) return this.#giveUp(lagging, 'all earlier versions have failed');
+        // On a new machine `prepare` often fails at first. The newest values have not been tried then, and may still need a detour.
+        return { lagging: failedPrepare !== null && detours === 0 ? lagging : null };
     }
   }
 

@@ -1,22 +1,28 @@
 /** Tells from an app's stored state whether it works with the newest version, or with its detour. */
 import {
+  causeIn,
   effectiveValues,
   hasGoodStateInPlace,
   isFirstRollback,
   isOnProbation,
+  isPutOff,
   isRollingBack,
   missingValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompleteAppStore } from '../../src/ports/index.ts';
 import { readApp } from '../apps/app-values.ts';
 import { assignmentOf, keepsValuesWaiting } from '../apps/assigned-change.ts';
+import { awaitedSecrets } from '../apps/grove-value.ts';
 import { redefineApp } from '../apps/redefine-app.ts';
 import type { Needs } from '../node-resources.ts';
-import { isAtRest } from '../trial/own-trial.ts';
+import { isAtRest, isSetback } from '../trial/own-trial.ts';
 import { isSameState } from './choose-detour.ts';
 import type { Detour, FollowedState } from './detours.ts';
 
-type ProgressNeeds = Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>;
+type ProgressNeeds = Needs<never, 'store' | 'clock' | 'signer' | 'secrets' | 'actions'>;
+
+/** For this long an app may retry a detour after temporary failures. It is twice the longest back-off. */
+const setbacksMsMax = 10 * 60_000;
 
 /** `stuck`: the app will not reach that state soon. */
 export type Progress = 'under-way' | 'works' | 'stuck';
@@ -39,10 +45,19 @@ export function progressOfNewest(needs: ProgressNeeds, row: AppRow, seen: Circum
   const isPending = keepsValuesWaiting(assignment) || mappings.some(({ pendingSeq }) => pendingSeq !== null);
   if (isPending && !isBlocked) return 'under-way';
   const isRefused = assignment?.is === 'refused' || mappings.some(({ misfit }) => misfit !== null);
+  // The last good state of an app in a trial is still the backup's, so the app lags until the trial has ended.
+  if (row.phase.is === 'baking' && !isRefused) return 'under-way';
+  // g[impl mapping.secret-awaited]
+  if (isRefused && awaitedSecrets(needs, readApp(needs, row), { map: null, progress: [] }).length > 0)
+    return 'under-way';
   if (isAtRest(row)) return isRefused || isBlocked ? 'stuck' : 'works';
   if (seen.lacksFiles || lacksValue(needs, row)) return 'stuck';
   // Without an undo, an app whose steps have failed has the newest values in place, and goes on trying them.
-  const isOnOlder = isRefused || isRollingBack(row.phase) || hasGoodStateInPlace(row, row.phase);
+  const isOnOlder =
+    isRefused ||
+    row.definition.confirm !== undefined ||
+    isRollingBack(row.phase) ||
+    hasGoodStateInPlace(row, row.phase);
   return row.lastError !== null && isOnOlder ? 'stuck' : 'under-way';
 }
 
@@ -60,7 +75,9 @@ export function progressOfDetour(
     return isRefused ? 'stuck' : 'under-way';
   }
   if (isAtRest(row)) return 'works';
-  return row.lastError !== null || lacksValue(needs, row) ? 'stuck' : 'under-way';
+  if (row.lastError === null) return lacksValue(needs, row) ? 'stuck' : 'under-way';
+  const isPatient = needs.ports.clock.monotonicMs() - detour.begunMs < setbacksMsMax;
+  return isPatient && hasSetback(needs, row) ? 'under-way' : 'stuck';
 }
 
 /** Whether the grove or an operator has changed what the app follows since its detour began. */
@@ -84,11 +101,18 @@ export function wantedState(needs: ProgressNeeds, row: AppRow): FollowedState {
   return { definition, values: effectiveValues(definition, values) };
 }
 
-/** A change, a trial or the first try of an undo has yet to end. An app that is not installed waits for its operator. */
+/** Whether a change or the first try of its undo is still running. An app that is not installed waits for its operator. */
 function isBusy(row: AppRow, { isRunning }: Circumstances): boolean {
   const { phase, installed } = row;
-  const isOpen = phase.is === 'changing' || phase.is === 'baking' || phase.is === 'promoted';
+  const isOpen = phase.is === 'changing' || phase.is === 'promoted';
   return isRunning || !installed || isOpen || isOnProbation(row) || isFirstRollback(phase);
+}
+
+/** Whether the last failure is of a kind that passes, such as a busy package manager. */
+function hasSetback({ ports }: ProgressNeeds, { definition, phase, failedStep }: AppRow): boolean {
+  const [last] = ports.store.apps.operations(definition.name, 1);
+  const failure = causeIn(phase) ?? { step: failedStep ?? '', exitCode: last?.exitCode ?? null };
+  return !isPutOff(phase) && isSetback(failure, phase);
 }
 
 function lacksValue(needs: ProgressNeeds, row: AppRow): boolean {

@@ -1,7 +1,7 @@
 /** The actors that the states of the catch-up invoke. */
 import type { AnyActorRef } from 'xstate';
 import type { OffersDue, PendingFound } from '../../machines/apps/app-events.ts';
-import type { DefinitionAnswered, HolderGone, ReviewDone } from '../../machines/apps/catch-up-machine.ts';
+import type { DefinitionAnswered, HolderGone, ReviewDone } from '../../machines/apps/catch-up-events.ts';
 import { actuatorName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import { type HistoryQuestion, isListed } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';

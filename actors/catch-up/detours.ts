@@ -31,6 +31,8 @@ export interface Detour extends FollowedState {
   readonly seq: number;
   /** The version in force when the detour began. */
   readonly fromSeq: number;
+  /** By the monotonic clock. */
+  readonly begunMs: number;
 }
 
 /** By app. */

@@ -1,5 +1,5 @@
 /** Answers the peers that read this node's history, and passes their answers to this node's own catch-up. */
-import type { HistoryAnswered } from '../../machines/apps/catch-up-machine.ts';
+import type { HistoryAnswered } from '../../machines/apps/catch-up-events.ts';
 import { catchUpOf, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { HistoryHeard } from '../../machines/peer/peer-events.ts';
 import type { CompleteStore } from '../../src/ports/index.ts';

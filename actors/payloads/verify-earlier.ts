@@ -10,12 +10,15 @@ import {
   verifyTerms,
 } from '../../src/protocol/index.ts';
 import type { Payload, SignedPayload } from '../../src/protocol/types.ts';
-import type { Needs } from '../node-resources.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import { storedVersions } from './last-listing.ts';
+import type { PayloadWork } from './payload-work.ts';
+
+type VerifyNeeds = { readonly ports: Pick<NodePorts, 'store' | 'signer'>; readonly work: PayloadWork };
 
 /** Null unless a leader of this grove has signed the payload. */
 export function verifiedEarlier(
-  { ports: { signer, store }, work }: Needs<'work', 'store' | 'signer'>,
+  { ports: { signer, store }, work }: VerifyNeeds,
   current: Payload,
   { payload: json, signature, leader_key }: SignedPayload,
   digest: PayloadDigest,

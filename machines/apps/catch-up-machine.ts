@@ -12,22 +12,7 @@ import { assertEvent, setup } from 'xstate';
 import { appDelays, catchUpDelays } from '../delays.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type { ParamsChanged } from './app-events.ts';
-
-// Review of the apps → catch-up.
-/** The search for an app's detour lacks the lists of the peers' versions, one of those versions, or a verified definition. */
-export type CatchUpNeed =
-  | { readonly type: 'lists.needed' }
-  | { readonly type: 'version.needed'; readonly seq: number }
-  | { readonly type: 'definition.needed'; readonly app: string };
-export type ReviewDone =
-  | CatchUpNeed
-  | { readonly type: 'apps.lagging'; readonly count: number }
-  | { readonly type: 'apps.caught-up' | 'review.failed' };
-
-// History, or the actor that asked → catch-up.
-export type HistoryAnswered = { readonly type: 'history.answered' };
-export type HolderGone = { readonly type: 'holder.gone' };
-export type DefinitionAnswered = { readonly type: 'definition.answered' };
+import type { DefinitionAnswered, HistoryAnswered, HolderGone, ReviewDone } from './catch-up-events.ts';
 
 /** A review reads every app that lags, so the pause grows with their number. */
 const pausePerAppMs = 20;

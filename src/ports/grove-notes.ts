@@ -29,6 +29,8 @@ export interface RestoreNote {
   readonly greeting?: FirstGreeting;
   /** The replaced node's record has told what the apps ran. Otherwise they catch up with earlier versions, whatever their windows say. */
   readonly hasRecord?: true;
+  /** The time for the catch-up has run out. */
+  readonly isOver?: true;
   /** All apps but those in `lagging` have caught up with the version `seq`. */
   readonly catchUp?: { readonly seq: number; readonly lagging: readonly LaggingApp[] };
 }

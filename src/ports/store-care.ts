@@ -17,6 +17,8 @@ export interface RecordedValue {
 
 /** A change that may have cut the node off or may be withdrawn, and what its undo needs when no payload has the definition. */
 export interface UnconfirmedChange {
+  /** The change has begun, and no undo has put the last good files back yet. */
+  readonly mayBeInForce?: true;
   readonly link: LinkTarget | null;
   readonly withinMs: number;
   /** The last good definition, or the wanted one of an app that has never worked. */

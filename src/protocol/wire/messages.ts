@@ -157,7 +157,7 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
     }
     case 'history': {
       const message = readHistory(value, capacity);
-      if (message === null) return badField('history', 'step, number, base, payload or signature');
+      if (message === null) return badField('history', 'step, number, base, content or signature');
       return { ok: true, value: message === 'unknown' ? { type: 'unknown', name: 'history' } : message };
     }
     case 'replaced': {

@@ -80,8 +80,8 @@ export function recordOf(store: NodeStore, hasToken = false): NodeRecord {
 
 // g[impl catch-up.recorded]
 /** Whether a service may have run a version after the backup's that its app has not caught up with. */
-function isUnfinished({ seq, greeting, hasRecord, catchUp }: RestoreNote): boolean {
-  if (hasRecord) return false;
+function isUnfinished({ seq, greeting, hasRecord, isOver, catchUp }: RestoreNote): boolean {
+  if (hasRecord || isOver) return false;
   if (catchUp === undefined) return greeting === undefined || greeting.seq > seq;
   return catchUp.seq > seq && catchUp.lagging.length > 0;
 }

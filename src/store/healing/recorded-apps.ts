@@ -96,7 +96,9 @@ export function recordedApp(apps: CompleteAppStore, row: AppRow): RecordedApp {
  */
 function recordedAsLastGood(apps: CompleteAppStore, row: AppRow): RecordedApp {
   const recorded = recordedApp(apps, row);
-  const { lastGood } = row;
+  const { lastGood, phase } = row;
+  // The definition of a trial has passed its probation, and no detour would bring it back.
+  if (phase.is === 'baking' || phase.is === 'promoted') return recorded;
   if (
     recorded.isDefinitionGood ||
     !recorded.isSigned ||
@@ -131,7 +133,15 @@ function unconfirmedChange(row: AppRow): UnconfirmedChange | null {
   const { link } = phase.change;
   if (link === null && wanted.signed === undefined) return null;
   const definition = lastGoodDefinition(row);
-  return { link, withinMs: wanted.confirm.within_ms, definition, isEarlierDefinition: definition !== wanted };
+  const mayBeInForce =
+    phase.is !== 'undoing' || (phase.isBad && phase.failures === 0 && phase.steps === undefined);
+  return {
+    link,
+    withinMs: wanted.confirm.within_ms,
+    definition,
+    isEarlierDefinition: definition !== wanted,
+    ...(mayBeInForce && { mayBeInForce }),
+  };
 }
 
 export function digestOf(definition: AppDefinition): string {

@@ -94,7 +94,7 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
     apps.changeSafety(app, { phase: undonePhase(row(), recorded, undone), failure: undone });
   else if (
     unconfirmed != null &&
-    (unconfirmed.link !== null || (isSameDefinition && hasWorked && !isLastGood))
+    (unconfirmed.link !== null || (unconfirmed.mayBeInForce && isSameDefinition && hasWorked && !isLastGood))
   ) {
     // The change may be in force, and must come to its verdict. As a new change it would wait for a working link, or for its window.
     const change = { ...changeOf(row()), link: unconfirmed.link };

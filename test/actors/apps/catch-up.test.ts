@@ -105,6 +105,13 @@ const assign = (title: string) =>
     set: [{ name: 'app-site', kind: 'app', value: signedValue(title), on: site.fingerprint }],
   });
 
+const tryOut = (value: { name: string; kind: 'text' | 'app'; value: string; on?: string }) =>
+  publish({
+    kind: 'settings',
+    set: [value],
+    tryOn: { members: [site.fingerprint], bakeSeconds: 3_600, promotes: true },
+  });
+
 /** Installs the app, makes the backup, publishes these releases, and closes the window. */
 async function live(releases: readonly string[], definition: AppDefinition = shop): Promise<void> {
   await create(site, definition);
@@ -123,7 +130,7 @@ async function startFrom(image: Uint8Array): Promise<void> {
 }
 
 async function restore({
-  forMs = 2 * minute,
+  forMs = minute,
   record,
 }: {
   forMs?: number;
@@ -259,12 +266,28 @@ describe('a restored app that cannot take the newest version', () => {
     await set('quiet-hours', 'Sun');
     const problems = seen()?.problems;
     await restore();
-    const good = site.store.apps.app('site');
-    expect([site.hooks.files.text(signedFile), seen()?.problems, good?.hasGoodValues]).toEqual([
-      'key good 2: hello',
-      problems,
-      true,
-    ]);
+    expect([site.hooks.files.text(signedFile), seen()?.problems]).toEqual(['key good 2: hello', problems]);
+    await assign('key good 4');
+    expect(site.hooks.files.text(signedFile), 'a fix waits for the window').toBe('key good 2: hello');
+  });
+
+  it.each(['on_change', 'check'])('retries a detour whose %s exits with 75', async (step) => {
+    await live(['2', 'wrong-3']);
+    await restore({ forMs: 0 });
+    const [plain, exitCodes] = [site.hooks.manner, [75]];
+    site.hooks.manner = (run) =>
+      run.environment.OPERATION === step && run.environment.PARAM_RELEASE === '2'
+        ? { exitCode: exitCodes.pop() ?? 0 }
+        : plain(run);
+    grove.advance(2 * minute);
+    expect([exitCodes, running()]).toEqual([[], '2']);
+  });
+
+  it('gets the release that it ran during the trial of another param', async () => {
+    await live(['2', 'UNFIT'], anyTime);
+    await tryOut({ name: 'motto', kind: 'text', value: '!' });
+    await restore();
+    expect(running()).toBe('2!');
   });
 
   it('gets that release on a restored leader too', async () => {
@@ -291,8 +314,7 @@ describe('a restored app that cannot take the newest version', () => {
 
   it('skips the values of an aborted trial', async () => {
     await live(['2']);
-    const tryOn = { members: [site.fingerprint], bakeSeconds: 600, promotes: true };
-    await publish({ kind: 'settings', set: [{ name: 'release', kind: 'text', value: 'tried' }], tryOn });
+    await tryOut({ name: 'release', kind: 'text', value: 'tried' });
     await publish({ kind: 'trial', id: leader.seq, step: 'abort' });
     await set('release', 'wrong-3');
     await restore();
@@ -356,6 +378,28 @@ it('a signed definition that is in force at a healing gets its verdict although 
   expect(seen()?.state).toBe('up-to-date');
 });
 
+it('a healing does not run a bad definition again whose undo has put the files back', async () => {
+  await assign('key good 1');
+  site.hooks.manner = ({ environment }) => ({ exitCode: environment.OPERATION === 'confirm' ? 1 : 0 });
+  await assign('key wrong 2');
+  await set('quiet-hours', 'never');
+  runs = [];
+  await interruptions['a healing']();
+  grove.advance(minute);
+  expect(runs).toEqual([]);
+});
+
+it('a healing keeps the definition of a trial on a restored node', async () => {
+  await assign('key good 1');
+  backup = site.store.image();
+  await tryOut({ name: 'app-site', kind: 'app', value: signedValue('key good 2'), on: site.fingerprint });
+  await restore();
+  await set('quiet-hours', 'never');
+  await interruptions['a healing']();
+  grove.advance(minute);
+  expect(site.hooks.files.text(signedFile)).toBe('key good 2: none');
+});
+
 // g[verify catch-up.recorded]
 describe.each(Object.entries(interruptions))('after %s', (_name, interrupt) => {
   it.each(['key wrong 3', 'key good 1', 'key good 2'])(
@@ -412,6 +456,15 @@ describe('the catch-up', () => {
     await startFrom(image);
     grove.advance(2 * minute);
     expect([runs, site.seq]).toEqual([['2'], leader.seq]);
+  });
+
+  it('ends after a day, and then leaves the record', async () => {
+    await live(['2', 'wrong-3']);
+    await restore({ forMs: 3_000 });
+    expect(recordOf(site.store)).toHaveProperty('restore');
+    site.clock.wallOffsetMs += 25 * 60 * minute;
+    grove.advance(minute);
+    expect([runs, 'restore' in recordOf(site.store)]).toEqual([['wrong-3', '1'], false]);
   });
 
   it('ends after eight detours', async () => {
