@@ -55,7 +55,7 @@ export function appRegistryActor(parts: RegistryNeeds) {
   let newest: unknown = null;
   return callbackActor<ActuatorToRegistry, Record<never, never>>(({ receive, sendBack, self, inbox }) => {
     newest = self;
-    // A detour must not outlive the catch-up that ends it.
+    // Drop the detours of a replaced actuator: its catch-up has stopped, and would never end them.
     parts.detours.clear();
     const tell = (event: RegistryToActuator) => sendBack(event);
     const { clock } = parts.ports;

@@ -75,8 +75,8 @@ function catchesUp({ ports: { store }, windows }: WindowNeeds, row: AppRow, trig
   const reachedSeq = Math.max(restore.seq, lagging?.afterSeq ?? catchUp.seq);
   const firstMissedSeq = reachedSeq + 1;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
-  // If the values or the definition with which it caught up have failed or were only tried, and no detour has helped, the backup's
-  // are still the last good ones. So the replacement of a failed value skips the window if the failed value did.
+  // A lagging app whose newest values have failed, or were only tried, still has the backup's as its last good state.
+  // So the replacement of a failed value or definition skips the window, as the failed change did.
   const hasFailedValues =
     (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
   const hasFailedDefinition =

@@ -204,7 +204,7 @@ export class AppGuide {
         prepareMark(state.definition) === failedPrepare ||
         findings.failed.some((bad) => isSameState(state, bad)),
     });
-    // A failed detour stays until the next one is known, so that the newest values do not run in between.
+    // Keep a failed detour during the search. Ending it would restart the service with the bad newest values.
     const detour = this.#needs.detours.get(app);
     switch (choice.is) {
       case 'unread':

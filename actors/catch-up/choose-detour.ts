@@ -61,7 +61,7 @@ export function isSameState(state: FollowedState, other: FollowedState): boolean
 /**
  * The state that the version `seq` gave the app; null if the app could not run then.
  *
- * An app keeps its definition when the next one is refused, and a value when the next one does not fit. So each part comes from the
+ * A refused definition or an unfit value leaves the previous definition or value in force. So each part comes from the
  * newest version up to `seq` in which it is usable, or else from the last good state. No part goes back: if a newer version has the
  * part that already works, that part stays. `oldestSeq` is the oldest version that has supplied a part, or 0 if the span lacks one.
  */

@@ -50,7 +50,7 @@ export const catchUpMachine = setup({
         'review.failed': 'unreviewed',
       },
     },
-    // The first peer may have been behind too, so another one may still bring versions from before the restore.
+    // The first peer may have had an old version too, so a later peer may still deliver versions from before the restore.
     caughtUp: { on: { 'params.changed': 'reviewing' } },
     watching: { after: { reviewPause: 'reviewing' } },
     listing: {
