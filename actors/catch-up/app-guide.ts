@@ -49,7 +49,7 @@ interface Survey {
   readonly mayHaveRun: (app: string, version: OwnVersion) => boolean;
 }
 
-/** The results so far of the search for one app. */
+/** An app's failed states and verified definitions, cached between reviews. */
 interface Findings {
   readonly failed: FollowedState[];
   readonly verified: Map<string, AppDefinition | null>;

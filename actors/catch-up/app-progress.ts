@@ -27,7 +27,7 @@ const setbacksMsMax = 10 * 60_000;
 /** `stuck`: the app will not reach that state soon. */
 export type Progress = 'under-way' | 'works' | 'stuck';
 
-/** The facts about an app that are not in its row. */
+/** The state of an app's operation, window and fetch, which `AppRow` lacks. */
 export interface Circumstances {
   readonly isRunning: boolean;
   readonly awaitsWindow: boolean;

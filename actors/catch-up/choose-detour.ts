@@ -46,7 +46,7 @@ export function chooseDetour(span: VersionSpan, search: Search): Choice {
   return span.next === null ? { is: 'none', isProven: span.gapSeq === 0 } : { is: 'unread' };
 }
 
-/** Compares only the params that `state` has. `other` may also have the values that were set on the machine. */
+/** Compares only the params that `state` has. Extra params in `other`, such as those set on site, are ignored. */
 export function isSameState(state: FollowedState, other: FollowedState): boolean {
   return (
     hasSameSignedContent(state.definition, other.definition) &&

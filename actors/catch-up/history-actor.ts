@@ -36,7 +36,7 @@ export function historyActor({
     const guarded = (work: () => void) =>
       whenStoreFails(work, (detail) => log.warn('the history could not be read', { detail }));
 
-    /** Null if the link has closed, or one of its ends is no member. */
+    /** Null if the link has closed, this node is revoked, or the peer is not listed as a member. */
     function linkWithMember(linkId: string) {
       const { standing, revoked } = noticesOf(system).supervisor;
       const link = links.get(linkId);

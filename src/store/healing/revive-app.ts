@@ -96,7 +96,7 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
     unconfirmed != null &&
     (unconfirmed.link !== null || (unconfirmed.mayBeInForce && isSameDefinition && hasWorked && !isLastGood))
   ) {
-    // The change may be in force, and must come to its verdict. As a new change it would wait for a working link, or for its window.
+    // The service may already run the unconfirmed change, so resume the change and its probation. As a new change it would wait for a working link, or for its window.
     const change = { ...changeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
