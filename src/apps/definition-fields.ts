@@ -13,6 +13,7 @@ import {
   utf8Length,
 } from '../protocol/index.ts';
 import { showingValue, withHint } from '../text/index.ts';
+import { pathMatcher, pathPatternProblem } from './patterns/index.ts';
 import type { AppConfirm, AppRender, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
   architectures,
@@ -22,6 +23,7 @@ import {
   confirmSlackMsDefault,
   descriptionCharactersMax,
   durationText,
+  fileNameOf,
   hookTimeoutMsDefault,
   hookTimeoutMsMax,
   hookTimeoutMsMin,
@@ -207,6 +209,20 @@ const sourceField = z.unknown().transform((given, context) => {
   return given as NonNullable<AppRender['source']>;
 });
 
+const pathPatternsMax = 256;
+
+const pathPatternsField = z
+  .array(
+    text
+      .max(patternCharactersMax, { error: `is longer than ${patternCharactersMax} characters`, abort: true })
+      .superRefine((pattern, context) => {
+        const message = pathPatternProblem(pattern);
+        if (message !== null) context.addIssue({ code: 'custom', message, continue: false });
+      }),
+    'must be a list of patterns as in .gitignore, such as [data/, "*.log"]',
+  )
+  .max(pathPatternsMax, `has more than ${pathPatternsMax} patterns`);
+
 export const sourcesField = z.record(
   text,
   text.transform((pin, context) => {
@@ -251,6 +267,8 @@ export const renderField = z
         .default(null),
       template_file: path.nullable().default(null),
       source: sourceField.exactOptional(),
+      keep: pathPatternsField.exactOptional(),
+      exclude: pathPatternsField.exactOptional(),
       target: path,
       mode: text
         .refine(
@@ -266,7 +284,7 @@ export const renderField = z
       make_directory: flag.optional(),
     },
     shapeError(
-      'must have target, and template, template_file or source, and may have mode, owner, group, check and make_directory',
+      'must have target, and template, template_file or source, and may have mode, owner, group, check, make_directory, keep and exclude',
     ),
   )
   .refine(
@@ -274,9 +292,17 @@ export const renderField = z
       [template, template_file, source].filter((form) => form !== null).length === 1,
     'must have either template or template_file, or else source',
   )
-  .superRefine(({ source, target }, context) => {
-    const message = targetProblem(target, source);
-    if (message !== null) context.addIssue({ code: 'custom', path: ['target'], message });
+  .superRefine(({ source, target, keep, exclude }, context) => {
+    const report = (field: string, message: string | null) => {
+      if (message !== null) context.addIssue({ code: 'custom', path: [field], message });
+    };
+    report('target', targetProblem(target, source));
+    if (isDirectoryTarget(target)) return;
+    if (exclude !== undefined) report('exclude', 'is only for a source that is a directory');
+    if (keep === undefined) return;
+    const name = fileNameOf(target);
+    if (source === undefined) report('keep', 'is only for a source');
+    else if (!pathMatcher(keep)(name)) report('keep', `does not match the one file: write [${name}]`);
   })
   // Who may write a path is judged only up to its first missing directory.
   .refine(({ make_directory, target }) => !make_directory || !target.includes('/../'), {

@@ -307,6 +307,13 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     const problem = template === null ? null : templateProblem(template, names);
     if (problem !== null) report(['render', index, 'template'], `line ${problem.line}: ${problem.message}`);
   }
+  const excludes = new Map<string, string>();
+  for (const { path, field, render } of sourceUses(definition)) {
+    const exclude = JSON.stringify(render?.exclude ?? []);
+    if ((excludes.get(path) ?? exclude) !== exclude)
+      report([...field], 'is signed once for all its targets: give each the same exclude');
+    excludes.set(path, exclude);
+  }
   const { user, packages, restart, confirm } = definition;
   const httpProblem = confirm?.http === undefined ? null : httpAddressProblem(confirm.http, names);
   if (httpProblem !== null) report(['confirm', 'http'], httpProblem);

@@ -6,11 +6,11 @@ import { type Document, isMap, isSeq, parseDocument, Scalar, type Tags } from 'y
 import { fileReason, readTextFile } from '../files/index.ts';
 import {
   isName,
-  type ObjectRef,
   paramOfApp,
   pinOfSource,
   type Result,
   type SignedApp,
+  type SourcePin,
   sourceAdvice,
 } from '../protocol/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
@@ -64,7 +64,7 @@ export function readSignableApp(path: string): SignableApp {
 /** The app with the map `sources` after its text. `pins` has the paths as the definition writes them. */
 export function withPins<App extends SignableApp>(
   app: App,
-  pins: { readonly [path: string]: ObjectRef } = {},
+  pins: { readonly [path: string]: SourcePin } = {},
 ): App {
   const lines = Object.entries(pins).map(([path, pin]) => `  ${JSON.stringify(path)}: ${pinOfSource(pin)}\n`);
   if (lines.length === 0) return app;

@@ -18,7 +18,12 @@ const layers: { readonly [layer: string]: Layer } = {
   'src/settings': { layers: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml', 'csv-parse'] },
   'src/files': { layers: ['src/text'], packages: ['node:*'] },
   'src/apps/rules': { layers: ['src/protocol'], packages: [] },
-  'src/apps/changes': { layers: ['src/protocol', 'src/apps/rules', 'src/ports'], packages: [] },
+  // Apart from the rules, so that the page does not load the library.
+  'src/apps/patterns': { layers: [], packages: ['ignore'] },
+  'src/apps/changes': {
+    layers: ['src/protocol', 'src/apps/patterns', 'src/apps/rules', 'src/ports'],
+    packages: [],
+  },
   'src/ports': { layers: ['src/protocol', 'src/apps/rules'], packages: [] },
   machines: { layers: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
   actors: {
@@ -41,6 +46,7 @@ const layers: { readonly [layer: string]: Layer } = {
       'src/files',
       'src/protocol',
       'src/apps/rules',
+      'src/apps/patterns',
       'src/apps/changes',
       'src/ports',
     ],
@@ -123,6 +129,7 @@ const layers: { readonly [layer: string]: Layer } = {
       'src/operator',
       'src/transport',
       'src/apps',
+      'src/apps/patterns',
       'src/helper',
       'src/backup',
       'src/inspector',

@@ -1,5 +1,5 @@
 /** The sources of a definition: the files, directories and packages that travel through the grove beside its signed text. */
-import type { ObjectRef } from '../../protocol/index.ts';
+import type { SourcePin } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import type { AppDefinition, AppRender } from './app-types.ts';
 import { isCarriedPackage } from './packages.ts';
@@ -28,9 +28,11 @@ export interface SourceUse {
   readonly kind: 'file' | 'directory';
   /** Where the definition names it. */
   readonly field: readonly (string | number)[];
+  /** Absent for a package. */
+  readonly render?: AppRender;
 }
 
-export interface PinnedSource extends ObjectRef {
+export interface PinnedSource extends SourcePin {
   readonly path: string;
 }
 
@@ -51,10 +53,13 @@ export function sourceUses({ packages = [], render }: AppDefinition): readonly S
   const carried = packages.flatMap((path, index): SourceUse[] =>
     isCarriedPackage(path) ? [{ path, kind: 'file', field: ['packages', index] }] : [],
   );
-  const placed = render.flatMap(({ source = {}, target }, index) => {
+  const placed = render.flatMap((entry, index) => {
+    const { source = {}, target } = entry;
     const kind = isDirectoryTarget(target) ? 'directory' : 'file';
     const paths = typeof source === 'string' ? [source] : Object.values(source);
-    return paths.map((path): SourceUse => ({ path, kind, field: ['render', index, 'source'] }));
+    return paths.map(
+      (path): SourceUse => ({ path, kind, field: ['render', index, 'source'], render: entry }),
+    );
   });
   return [...carried, ...placed];
 }

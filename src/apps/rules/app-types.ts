@@ -3,7 +3,7 @@
  * prints. Fields of the first version are filled with their defaults. Later fields are absent unless the app uses
  * them, so that older programs read every definition that they can carry out.
  */
-import type { ObjectRef } from '../../protocol/index.ts';
+import type { SourcePin } from '../../protocol/index.ts';
 import type { ParamKind } from '../../protocol/types.ts';
 
 export interface AppParam {
@@ -38,6 +38,10 @@ export interface AppRender {
   readonly template_file: string | null;
   /** In a signed app: a key of `sources`, or one for each of Debian's architectures. */
   readonly source?: string | { readonly [architecture: string]: string };
+  /** Patterns of `.gitignore` for the files of the source that the service owns. For a single file, they match the target's name. */
+  readonly keep?: readonly string[];
+  /** Patterns of `.gitignore` for the files that signing leaves out of a directory. */
+  readonly exclude?: readonly string[];
   /** Absolute path. It ends with `/` when the source is a directory. */
   readonly target: string;
   /** Octal digits such as `"0640"`; null keeps the mode a file has. */
@@ -129,7 +133,7 @@ export interface AppDefinition {
   /** A machine takes the signed definition only when root has made this file. */
   readonly only_with?: string;
   /** The manifest of each source and carried package, by its path as written. Signing adds it. */
-  readonly sources?: { readonly [path: string]: ObjectRef };
+  readonly sources?: { readonly [path: string]: SourcePin };
   /** Of a definition that the grove assigned: the verified value of its param. No file can set it. */
   readonly signed?: { readonly value: string; readonly digest: string; readonly signer: string };
 }

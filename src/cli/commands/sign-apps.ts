@@ -33,10 +33,11 @@ import { readInput, readsYes } from '../read-input.ts';
 import { refusal, refusing, signedSuffix } from '../signed-files.ts';
 import { type LocalSource, readLocalSources } from '../sources/local-sources.ts';
 
-interface SignOptions {
+export interface SignOptions {
   readonly key: string;
   readonly dryRun?: true;
   readonly yes?: true;
+  readonly accept?: readonly string[];
 }
 
 type Signable = SignableApp & { readonly path: string; readonly sources: readonly LocalSource[] };
@@ -64,17 +65,19 @@ export function addSignCommand(apps: Command, run: Run): void {
     .option('--yes', 'do not ask at a terminal');
   withExamples(command, 'apps/ --key ~/.ssh/grove-apps').action(
     run((context: CommandContext, paths: string[], options: SignOptions) =>
-      refusing(() => signApps(context, paths, options)),
+      refusing(async () => context.output.result((await signDefinitions(context, paths, options)).result)),
     ),
   );
 }
 
 // i[impl signing.sign]
-async function signApps(
+/** `stopAt` gets the doubts before anything is written, and may throw. `apps` have the texts that are signed, or would be. */
+export async function signDefinitions(
   context: CommandContext,
   paths: readonly string[],
   options: SignOptions,
-): Promise<void> {
+  stopAt?: (doubts: readonly string[]) => void,
+) {
   const { io, output } = context;
   const { fingerprintOfKeyFile, isUnchangedSince, signAppText } = await import('../../apps/index.ts');
   const key = expandHome(options.key, io.env);
@@ -85,6 +88,7 @@ async function signApps(
   const signer = await fingerprintOfKeyFile(key, io.env);
   await checkLists(context, signables, signer);
   const reviews = [];
+  const apps = [];
   for (const unpinned of signables) {
     const last = await lastSigned(context, unpinned, signer);
     const signable = await pinSources(context, unpinned, last);
@@ -102,10 +106,17 @@ async function signApps(
     const service = runs === 'every-step' ? serviceEffect(signable.definition) : null;
     if (reviewed.changed && earlier !== null && service !== null)
       output.line(`that ${service}, also where its packages and files are already in place`);
+    apps.push({ ...signable, text, changed: reviewed.changed });
     reviews.push({ ...reviewed, dropped_files: dropped, runs });
   }
   const warnings = signables.flatMap((signable) => signable.warnings);
   showWarnings(output, warnings);
+  const doubts = signables.flatMap(({ path, sources }) =>
+    sources
+      .filter(({ here }) => here === null)
+      .map((source) => `${path}: the source ${source.path} does not exist here`),
+  );
+  if (doubts.length > 0) stopAt?.(doubts);
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
   for (const { text, file, digest } of due) {
@@ -116,7 +127,10 @@ async function signApps(
     output.line(`signed ${safe(file)}: ${shortDigest(digest)}`);
   }
   if (due.length > 0) output.line(`signer: ${signer}`);
-  output.result(withWarnings({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) }, warnings));
+  return {
+    apps,
+    result: withWarnings({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) }, warnings),
+  };
 }
 
 /** What a run of every step does to the app's service; null when the app has none. */

@@ -1,5 +1,6 @@
 /**
  * How a signed text names its sources: each by a pin, `grove-source:SHA256:SIZE`, which has the hash and the size of its manifest.
+ * The pin of a manifest of form 2 ends with `:2`, so the text alone says which nodes are too old for it.
  *
  * A hub carries the files of apps that it does not run, and whose signers it may not know. It finds their pins without parsing a
  * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.
@@ -15,13 +16,19 @@ export const namedSourcesMax = 1_024;
 
 const pins = /grove-source:([0-9a-f]{64}):([1-9]\d{0,6})(?!\d)/g;
 
-export function pinOfSource({ sha256, size }: ObjectRef): string {
-  return `grove-source:${sha256}:${size}`;
+export interface SourcePin extends ObjectRef {
+  /** Of the manifest. Absent: 1. */
+  readonly form?: 2;
+}
+
+export function pinOfSource({ sha256, size, form }: SourcePin): string {
+  return `grove-source:${sha256}:${size}${form === undefined ? '' : `:${form}`}`;
 }
 
 /** Null unless the text is exactly one pin. */
-export function readSourcePin(text: string): ObjectRef | null {
-  return sourcesInText(text).find((source) => pinOfSource(source) === text) ?? null;
+export function readSourcePin(text: string): SourcePin | null {
+  const candidates = sourcesInText(text).flatMap((source): SourcePin[] => [source, { ...source, form: 2 }]);
+  return candidates.find((pin) => pinOfSource(pin) === text) ?? null;
 }
 
 export function sourcesInText(text: string): readonly ObjectRef[] {

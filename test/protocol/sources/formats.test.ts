@@ -20,14 +20,28 @@ function file(path: string, size = 1): SourceFile {
   );
   return { path, size, blocks, isExecutable: size % 2 === 0 };
 }
+const link = (path: string, text: string) => ({ ...file(path, 0), isExecutable: false, link: text });
 const directory = (files: readonly SourceFile[]) => encodeManifest({ kind: 'directory', files });
 
 // g[verify source.manifest]
 describe('a manifest', () => {
   const name = fc.string({ unit: fc.constantFrom(...'a .-é\\\u2028🌳'), maxLength: 6 });
-  const files = fc
-    .array(fc.tuple(name, name, fc.nat(3 * blockBytes)))
-    .map((rows) => rows.map(([folder, inner, size], index) => file(`${folder}${index}/x${inner}`, size)));
+  const files = fc.array(fc.tuple(name, name, fc.nat(3 * blockBytes), fc.nat(7))).map((rows) =>
+    rows.map(([folder, inner, size, dice], index) => {
+      const path = `d${index % 2}/x${folder}/${inner}${index}`;
+      return dice === 0 ? link(path, `../${inner}`) : file(path, size);
+    }),
+  );
+
+  it.each([
+    [10_000, 1],
+    [25_000, 2],
+  ])('of %i files with long paths has form %i', (length, form) => {
+    const deep = 'node_modules/@scope/package/'.repeat(6);
+    const bytes = directory(Array.from({ length }, (_, index) => file(`${deep}${index % 999}/${index}.js`)));
+    expect(new TextDecoder().decode(bytes.subarray(0, 14))).toBe(`grove-source ${form}`);
+    expect(readManifest(bytes).ok).toBe(true);
+  });
 
   it('has the same bytes for any order of its files, and gives them back', () => {
     fc.assert(
@@ -56,10 +70,12 @@ describe('a manifest', () => {
     ['belongs to git', [file('a/.Git/config')]],
     ['control character', [file('a\0')]],
     ['both a file and a directory', [file('a'), file('a.b'), file('a/b')]],
+    ['both a file and a directory', [link('a', '/etc'), file('a/b/c')]],
+    ['malformed', [link('a', 'b\0')]],
     ['malformed', [file('a'), file('a')]],
     ['malformed', [file('a'), { ...file('b'), size: 2 }]],
     ['more than 1 GiB', [file('a', 2 ** 30), file('b')]],
-    ['more than 10,000 files', Array.from({ length: 10_001 }, (_, index) => file(`${index}`))],
+    ['more than 25,000 files', Array.from({ length: 25_001 }, (_, index) => file(`${index}`))],
     ['more than 4 MiB', [file('a'.repeat(2 ** 22))]],
   ])('is refused with "%s"', (reason, listed) => {
     expect(readManifest(directory(listed))).toEqual({ ok: false, reason: expect.stringContaining(reason) });
