@@ -186,7 +186,8 @@ function copyPrograms(target, release) {
   const compiled = join(sqlite, 'build/Release/better_sqlite3.node');
   mkdirSync(dirname(node), { recursive: true });
   cpSync(join(release.directory, 'bin/node'), node);
-  for (const part of ['dist', 'migrations', 'package.json'])
+  // `apps new` reads the recipes, and a machine may be set up to install nothing into /usr/share/doc.
+  for (const part of ['dist', 'migrations', 'docs/recipes', 'package.json'])
     cpSync(join(root, part), join(target, part), { recursive: true });
   cpSync(installModules(processor), join(target, 'node_modules'), {
     recursive: true,

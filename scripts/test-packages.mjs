@@ -28,8 +28,9 @@ import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
+import { fetchExpress, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
-import { fetchRolesRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
+import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
@@ -53,6 +54,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
+  real             software from Debian and npm through releases and an undo, and every command of docs/deploying.md
   upgrade          upgrades of Grove from a carried package, and one that goes back
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
@@ -78,6 +80,7 @@ const allParts = [
   'units',
   'declared',
   'files',
+  'real',
   'upgrade',
   'windows',
   'wireguard',
@@ -116,6 +119,7 @@ const parts = positionals.length === 0 ? allParts : positionals;
 const release = releases[options.debian] ?? fail(usage);
 const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
+const realRepository = cacheOf([included, ...realPackages].join());
 
 if (options.isolated === undefined) await prepare();
 else await test(options.isolated);
@@ -155,11 +159,14 @@ async function prepare() {
     renameSync(unfinished, cleanDebian);
   }
   if ((parts.includes('roles') || parts.includes('windows')) && !existsSync(rolesRepository))
-    fetchRolesRepository(rolesRepository, cleanDebian);
+    fetchRepository(rolesRepository, cleanDebian, rolesPackages);
+  if (parts.includes('real') && !existsSync(realRepository))
+    fetchRepository(realRepository, cleanDebian, realPackages);
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
+    if (parts.includes('real')) fetchExpress(out);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
       fileURLToPath(import.meta.url),
@@ -222,6 +229,7 @@ async function test(out) {
     units: () => tryUnits(site, image),
     declared: () => tryDeclared(site, image),
     files: () => tryFiles(site, image),
+    real: () => tryReal(site, image, realRepository),
     upgrade: () => tryCarriedUpgrade(site, image, deb),
     windows: () => tryWindows(site, image, rolesRepository),
     wireguard: () => tryWireGuard(site, image),

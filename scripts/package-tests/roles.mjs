@@ -18,12 +18,13 @@ const patiently = '--wait --timeout 9m';
  *
  * @param {string} directory
  * @param {string} debian
+ * @param {readonly string[]} packages
  */
-export function fetchRolesRepository(directory, debian) {
+export function fetchRepository(directory, debian, packages) {
   const unfinished = `${directory}.new`;
   rmSync(unfinished, { recursive: true, force: true });
   for (const part of ['partial', 'lists/partial']) mkdirSync(join(unfinished, part), { recursive: true });
-  console.log(`fetching ${rolesPackages.join(', ')}`);
+  console.log(`fetching ${packages.join(', ')}`);
   const options = [
     `Dir::Etc::SourceList=${debian}/etc/apt/sources.list`,
     `Dir::Etc::SourceParts=${debian}/etc/apt/sources.list.d`,
@@ -33,7 +34,7 @@ export function fetchRolesRepository(directory, debian) {
     `Dir::Cache::Archives=${unfinished}`,
     'APT::Install-Recommends=false',
   ].flatMap((option) => ['-o', option]);
-  for (const words of [['update'], ['install', '--download-only', ...rolesPackages]])
+  for (const words of [['update'], ['install', '--download-only', ...packages]])
     execFileSync('apt-get', ['-qq', ...options, ...words], { stdio: 'inherit' });
   rmSync(join(unfinished, 'lists'), { recursive: true });
   const archives = join(debian, 'var/cache/apt/archives');
