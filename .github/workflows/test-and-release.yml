@@ -32,7 +32,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: apt-get update && apt-get install -y g++-aarch64-linux-gnu
       - run: npm ci && npm run package
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v6
         with:
           name: packages
           path: packages/
@@ -45,7 +45,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: packages
           path: packages/
