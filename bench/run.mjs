@@ -2,7 +2,7 @@
  * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
  * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
  * `--part NAME` runs only that part of `field`, `files`, `lines` or `scale`. `--released DIR` takes a built checkout of the release,
- * and `--fleet-release DIR` one of the release that a fleet's daily work and a grove without files are compared with.
+ * and `--fleet-release DIR` one of the release that a fleet's daily work is compared with.
  */
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -78,6 +78,7 @@ const besideRelease = [
   'apps',
   'convergence',
   'lossy',
+  'files',
   'lines',
   'traffic',
   'reports',
@@ -91,8 +92,7 @@ buildProgram();
 if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start'].includes(name)))
   installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
-if (names.includes('scale') || (names.includes('files') && (values.part?.includes('no-files') ?? true)))
-  buildReleased(values['fleet-release'], fleetRelease);
+if (names.includes('scale')) buildReleased(values['fleet-release'], fleetRelease);
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
 delete process.env.NODE_EXTRA_CA_CERTS;
 const results = fileURLToPath(new URL('results/', import.meta.url));

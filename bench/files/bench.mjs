@@ -2,7 +2,7 @@
 import { loadavg } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
-import { fleetRelease } from '../lib/builds.mjs';
+import { released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 
 const title = 'Files';
@@ -38,7 +38,7 @@ const rowsOf = {
   ],
   version: (roundTrips) =>
     rows(roundTrips, (carrier) => `median over ${carrier}, in round trips`, { atMost: 10 }),
-  'no-files': (ratios) => rows(ratios, (name) => `${name} ÷ ${fleetRelease}`, { atMost: 1.05 }),
+  'no-files': (ratios) => rows(ratios, (name) => `${name} ÷ ${released}`, { atMost: 1.05 }),
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sourcesInText } from '../../dist/src/protocol/index.js';
 import { countBytes, listening, untilJoined } from '../field/groves.mjs';
-import { fileOf, fleetRelease } from '../lib/builds.mjs';
+import { fileOf, released } from '../lib/builds.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep, until } from '../lib/time.mjs';
 import { measureSmallGrove } from '../scale/daily/small-grove.mjs';
@@ -123,7 +123,7 @@ export async function measureVersion(machine, { changes, line }) {
 
 /** Ratios of this build to the release. */
 export async function measureNoFiles(machine, { calmMs, idleMs, publishes }) {
-  const builds = [fleetRelease, 'grove'];
+  const builds = [released, 'grove'];
   const measureBytes = async (build) => {
     const root = fileURLToPath(fileOf(build, '..'));
     const [leader, site] = [await startLeader(machine(), root), plainNode(machine(), root)];

@@ -13,7 +13,7 @@ import { sleep } from '../lib/time.mjs';
 import { storeReports, until } from './leaders.mjs';
 
 const actor = { kind: 'program', id: 'bench', display: 'bench' };
-/** So many sites fit the default capacity, and thus version 0.4.0. */
+/** So many sites fit the default capacity. */
 const comparedSites = 150;
 const warmUps = 4;
 /** A member flushes, reports and writes its record within this time. */
