@@ -2,12 +2,17 @@
 import { nameInFile } from '../protocol/index.ts';
 import { withHint } from '../text/index.ts';
 import type { AppCommand, AppDefinition } from './rules/app-types.ts';
-import { candidateMark, paramVariable, variablesOfParam } from './rules/index.ts';
+import {
+  candidateMark,
+  commandsOf,
+  literalPathsOf,
+  type FieldPath as Path,
+  paramVariable,
+  variablesOfParam,
+} from './rules/index.ts';
 import { jinjaBlock, templateDoubts } from './template-doubts.ts';
 import { readTemplate, show } from './template-syntax.ts';
 import { unreadWords, variablesIn } from './unread-variables.ts';
-
-type Path = readonly (string | number)[];
 
 export interface Doubt {
   /** The field of the definition. The params count in their order by name. */
@@ -55,25 +60,10 @@ export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
   ];
 }
 
-export function commandsOf(definition: AppDefinition): readonly (readonly [Path, AppCommand])[] {
-  const fields = ['prepare', 'install', 'on_change', 'on_first_undo', 'diagnose', 'check'] as const;
-  const commands: readonly (readonly [Path, AppCommand | true | null | undefined])[] = [
-    ...fields.map((field) => [[field], definition[field]] as const),
-    [['confirm'], definition.confirm?.command],
-    ...definition.render.map(({ check }, index) => [['render', index, 'check'], check] as const),
-  ];
-  return commands.flatMap(([path, command]) =>
-    command == null || command === true ? [] : [[path, command] as const],
-  );
-}
-
 function pathsOf(definition: AppDefinition): readonly (readonly [Path, string])[] {
-  const { render, signal, only_with = '' } = definition;
   return [
-    ...render.map(({ target }, index) => [['render', index, 'target'], target] as const),
+    ...literalPathsOf(definition),
     ...commandsOf(definition).map(([path, command]) => [path, command.working_directory ?? ''] as const),
-    [['signal', 'pid_file'], signal?.pid_file ?? ''],
-    [['only_with'], only_with],
   ];
 }
 

@@ -1,6 +1,6 @@
 /** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
-import { isObject, memberLabelName, nameInFile } from '../protocol/index.ts';
+import { isObject, memberLabelName, nameInFile, type ProgramFeature } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../text/yaml/index.ts';
@@ -13,7 +13,7 @@ import {
   definitionSchemas,
 } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
-import { definitionFileBytesMax } from './rules/index.ts';
+import { definitionFileBytesMax, fieldsWith, laterInnerFields, writtenName } from './rules/index.ts';
 import { everyPart, readTemplate } from './template-syntax.ts';
 
 export type DefinitionFile =
@@ -26,10 +26,10 @@ export type DefinitionFile =
       readonly novelty?: string;
       /** A field of the text that Grove 0.5.0 refuses. Absent: none. */
       readonly declaringField?: string;
+      /** A field of the text that Grove 0.6.0 refuses. Absent: none. */
+      readonly deployingField?: string;
     }
   | { readonly ok: false; readonly problems: readonly FileProblem[] };
-
-const declaringFields = ['packages', 'enable', 'http', 'make_directory', 'proxy', 'source', 'sources'];
 
 type Fields = { readonly [field: string]: Json };
 
@@ -56,13 +56,15 @@ export function parseDefinitionFile(source: string, form: DefinitionForm = 'loca
   const novelty = strict.success
     ? noveltyOf(definition)
     : 'a number or a truth value without quotes, or a name such as ntp_server';
-  const declaringField = declaringFieldIn(given);
+  const declaringField = fieldNeeding('declare', given);
+  const deployingField = fieldNeeding('deploy', given);
   return {
     ok: true,
     definition,
     warnings: [...file.warnings, ...doubts].slice(0, problemsMax),
     ...(novelty !== null && { novelty }),
     ...(declaringField !== undefined && { declaringField }),
+    ...(deployingField !== undefined && { deployingField }),
   };
 }
 
@@ -125,14 +127,17 @@ function noveltyOf({ params, render }: AppDefinition): string | null {
 
 // i[impl signing.newer-definition]
 /** Reads the text's own fields, because an older release also refuses `enable: false`, which the parsed definition leaves out. */
-function declaringFieldIn(given: Json): string | undefined {
+function fieldNeeding(feature: ProgramFeature, given: Json): string | undefined {
   if (typeof given !== 'object' || given === null) return undefined;
-  // The keys of `follow` are names that the author chooses.
-  const fields = Object.entries(given).filter(([field, value]) => field !== 'follow' && value !== null);
-  return fields
+  const newer = [...fieldsWith('needs', feature).map(writtenName), ...(laterInnerFields[feature] ?? [])];
+  return Object.entries(given)
+    .filter(([, value]) => value !== null)
     .map(([field, value]) => {
-      if (field === 'diagnose' && typeof value !== 'object') return `diagnose: ${value}`;
-      return declaringFields.includes(field) ? field : declaringFieldIn(value);
+      if (feature === 'declare' && field === 'diagnose' && typeof value !== 'object')
+        return `diagnose: ${value}`;
+      if (newer.includes(field)) return field;
+      // The author chooses the keys of these two maps.
+      return field === 'follow' || field === 'sources' ? undefined : fieldNeeding(feature, value);
     })
     .find((field) => field !== undefined);
 }

@@ -2,8 +2,7 @@
 import { constants } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../protocol/index.ts';
-import { commandsOf } from './definition-doubts.ts';
-import { type AppDefinition, isCarriedPackage, readPackage } from './rules/index.ts';
+import { type AppDefinition, commandsOf, isCarriedPackage, readPackage } from './rules/index.ts';
 import { readableSecretNotes, templateIfHere } from './template-files.ts';
 
 /** `=======` alone is no marker, because it also underlines headings. */

@@ -1,7 +1,7 @@
 /** The schema of an app's definition, for `/apps/create` and definition files, and the function that writes one. */
 
 import * as z from 'zod';
-import { isSecretKind, type Json, pinOfSource, plainValue, utf8Length } from '../protocol/index.ts';
+import { isSecretKind, type Json, plainValue, utf8Length } from '../protocol/index.ts';
 import { withHint, withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
@@ -29,17 +29,21 @@ import {
 import { httpAddressProblem } from './http-address.ts';
 import type { AppDefinition, AppParam } from './rules/app-types.ts';
 import {
+  type AppField,
+  appFields,
   appParamsMax,
   appStateFields,
   appValueProblem,
   candidateMark,
   definitionBytesMax,
-  durationText,
   paramStateFields,
   paramVariable,
   pinnedSource,
   rendersMax,
   sourceUses,
+  type WrittenName,
+  writtenName,
+  writtenValue,
 } from './rules/index.ts';
 import { templateProblem } from './template.ts';
 
@@ -86,93 +90,50 @@ export function defaultProblem(param: AppParam): string | null {
     : appValueProblem({ ...param, default_value: null }, param.default_value);
 }
 
+/** One for each row of the table of fields. A field that is parsed as undefined is left out of the definition. */
+const parsers = {
+  params: z
+    .array(paramField, 'must be a list of params')
+    .max(appParamsMax, `has more than ${appParamsMax} params`)
+    .default([]),
+  install: commandField.nullish().transform(orNull),
+  on_change: commandField.nullish().transform(orNull),
+  render: z
+    .array(renderField, 'must be a list of files')
+    .max(rendersMax, `has more than ${rendersMax} files`)
+    .nullish()
+    .transform((list) => list ?? []),
+  signal: signalField.nullish().transform(orNull),
+  restart: restartField.nullish().transform(orNull),
+  follow: followField,
+  on_drift: onDriftField,
+  user: userField.optional(),
+  packages: packagesField.transform(unlessEmpty).optional(),
+  prepare: commandField.optional(),
+  on_first_undo: commandField.optional(),
+  diagnose: diagnoseField.optional(),
+  check: commandField.optional(),
+  confirm: confirmField.optional(),
+  rest: durationField.optional(),
+  spread: durationField.optional(),
+  window: windowField.optional(),
+  tell_leader: flag.transform((isSet) => isSet || undefined).optional(),
+  only_with: onlyWithField.optional(),
+  sources: sourcesField.optional(),
+} satisfies { [Field in AppField as WrittenName<Field>]: z.ZodType<AppDefinition[Field]> };
+
+/** Only `apps sign` writes `sources`. */
+const offered = appFields.filter((field) => field !== 'sources').map(writtenName);
+
 const filledSchema = z
   .strictObject(
-    {
-      app: nameField,
-      params: z
-        .array(paramField, 'must be a list of params')
-        .max(appParamsMax, `has more than ${appParamsMax} params`)
-        .default([]),
-      install: commandField.nullish().transform(orNull),
-      on_change: commandField.nullish().transform(orNull),
-      render: z
-        .array(renderField, 'must be a list of files')
-        .max(rendersMax, `has more than ${rendersMax} files`)
-        .nullish()
-        .transform((list) => list ?? []),
-      signal: signalField.nullish().transform(orNull),
-      restart: restartField.nullish().transform(orNull),
-      follow: followField,
-      on_drift: onDriftField,
-      user: userField.optional(),
-      packages: packagesField.optional(),
-      prepare: commandField.optional(),
-      on_first_undo: commandField.optional(),
-      diagnose: diagnoseField.optional(),
-      check: commandField.optional(),
-      confirm: confirmField.optional(),
-      rest: durationField.optional(),
-      spread: durationField.optional(),
-      window: windowField.optional(),
-      tell_leader: flag.optional(),
-      only_with: onlyWithField.optional(),
-      sources: sourcesField.optional(),
-      ...fieldsIgnored(appStateFields),
-    },
-    shapeError(
-      'must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, packages, prepare, on_first_undo, diagnose, check, confirm, rest, spread, window, tell_leader and only_with',
-    ),
+    { app: nameField, ...parsers, ...fieldsIgnored(appStateFields) },
+    shapeError(`must have app, and may have ${offered.slice(0, -1).join(', ')} and ${offered.at(-1)}`),
   )
-  .transform(
-    ({
-      app,
-      params,
-      install,
-      on_change,
-      render,
-      signal,
-      restart,
-      follow,
-      on_drift,
-      user,
-      packages = [],
-      prepare,
-      on_first_undo,
-      diagnose,
-      check,
-      confirm,
-      rest,
-      spread,
-      window,
-      tell_leader,
-      only_with,
-      sources,
-    }): AppDefinition => ({
-      name: app,
-      params,
-      install,
-      on_change,
-      render,
-      signal,
-      restart,
-      follow,
-      on_drift,
-      ...(user === undefined ? {} : { user }),
-      ...(packages.length > 0 && { packages }),
-      ...(prepare === undefined ? {} : { prepare }),
-      ...(on_first_undo === undefined ? {} : { on_first_undo }),
-      ...(diagnose === undefined ? {} : { diagnose }),
-      ...(check === undefined ? {} : { check }),
-      ...(confirm === undefined ? {} : { confirm }),
-      ...(rest === undefined ? {} : { rest_ms: rest }),
-      ...(spread === undefined ? {} : { spread_ms: spread }),
-      ...(window === undefined ? {} : { window }),
-      ...(tell_leader === true && { tell_leader }),
-      ...(only_with === undefined ? {} : { only_with }),
-      ...(sources === undefined ? {} : { sources }),
-    }),
-  )
+  .transform((given) => {
+    const fields = appFields.map((field) => [field, given[writtenName(field)]] as const);
+    return { name: given.app, ...withoutUndefined(fields) } as AppDefinition;
+  })
   .superRefine(checkTogether)
   .transform((definition) => ({
     ...definition,
@@ -220,39 +181,8 @@ function checkPins(definition: AppDefinition, context: z.RefinementCtx): void {
 
 /** What `appDefinitionSchema` takes and gives back unchanged: fields in the order a person would write them. */
 export function definitionToJson(definition: AppDefinition): { readonly [key: string]: Json } {
-  const { name, params, install, on_change, render, signal, restart, follow, on_drift } = definition;
-  const { user, prepare, on_first_undo, check, confirm, rest_ms, spread_ms, only_with } = definition;
-  return {
-    app: name,
-    params: params.map((param) => ({ ...param })),
-    install: install === null ? null : { ...install },
-    on_change: on_change === null ? null : { ...on_change },
-    render: render.map(({ check: own, ...file }) => ({
-      ...file,
-      ...(own === undefined ? {} : { check: { ...own } }),
-    })),
-    signal: signal === null ? null : { ...signal },
-    restart: restart === null ? null : { ...restart },
-    follow: { ...follow },
-    on_drift: on_drift ?? 'repair',
-    ...(user === undefined ? {} : { user }),
-    ...(definition.packages && { packages: definition.packages }),
-    ...(prepare === undefined ? {} : { prepare: { ...prepare } }),
-    ...(on_first_undo === undefined ? {} : { on_first_undo: { ...on_first_undo } }),
-    ...(definition.diagnose && { diagnose: definition.diagnose === true || { ...definition.diagnose } }),
-    ...(check === undefined ? {} : { check: { ...check } }),
-    ...(confirm === undefined ? {} : { confirm: confirmToJson(confirm) }),
-    ...(rest_ms === undefined ? {} : { rest: durationText(rest_ms) }),
-    ...(spread_ms === undefined ? {} : { spread: durationText(spread_ms) }),
-    ...(definition.window !== undefined && { window: definition.window }),
-    ...(definition.tell_leader && { tell_leader: true }),
-    ...(only_with === undefined ? {} : { only_with }),
-    ...(definition.sources && {
-      sources: Object.fromEntries(
-        Object.entries(definition.sources).map(([path, source]) => [path, pinOfSource(source)]),
-      ),
-    }),
-  };
+  const fields = appFields.map((field) => [writtenName(field), writtenValue(definition, field)] as const);
+  return { app: definition.name, ...withoutUndefined(fields) };
 }
 
 // i[impl app.older-nodes]
@@ -265,24 +195,6 @@ export function definitionToRequest(definition: AppDefinition): { readonly [key:
   return Object.fromEntries(
     Object.entries(definitionToJson(definition)).filter(([field]) => !isDefault(field)),
   );
-}
-
-function confirmToJson({
-  command,
-  http,
-  link,
-  for_ms,
-  within_ms,
-  every_ms,
-}: NonNullable<AppDefinition['confirm']>): Json {
-  return {
-    command: command === null ? null : { ...command },
-    ...(http !== undefined && { http }),
-    link,
-    for: durationText(for_ms),
-    within: durationText(within_ms),
-    ...(every_ms !== undefined && { every: durationText(every_ms) }),
-  };
 }
 
 function checkTogether(definition: AppDefinition, context: z.RefinementCtx): void {
@@ -336,6 +248,14 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     report(['restart'], 'cannot be there together with signal');
   if (utf8Length(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)
     report([], `is longer than ${definitionBytesMax} bytes`);
+}
+
+function withoutUndefined<Value>(fields: readonly (readonly [string, Value | undefined])[]) {
+  return Object.fromEntries(fields.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
+}
+
+function unlessEmpty<Item>(list: readonly Item[]): readonly Item[] | undefined {
+  return list.length === 0 ? undefined : list;
 }
 
 function orNull<Value>(value: Value | null | undefined): Value | null {

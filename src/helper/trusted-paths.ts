@@ -6,7 +6,7 @@
 import { accessSync, constants, lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import type { AppCommand, AppDefinition, AppRender } from '../apps/rules/app-types.ts';
-import { someFileOf } from '../apps/rules/index.ts';
+import { commandsOf, someFileOf, trustedFilesOf } from '../apps/rules/index.ts';
 import { fileReason } from '../files/index.ts';
 import { type Account, findAccount, ownUsers } from './accounts.ts';
 
@@ -21,26 +21,13 @@ const interpreters = /^(?:(?:ba|da|k|z)?sh|env|node|perl|php|python|ruby)[\d.]*$
 /** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
 export function untrustedPart(definition: AppDefinition, account: Account, searched: string): string | null {
   const users = [...ownUsers(), account.uid];
-  const { prepare, install, on_change, on_first_undo, check, confirm, render, signal } = definition;
-  const commands = [
-    prepare,
-    install,
-    on_change,
-    on_first_undo,
-    definition.diagnose === true ? null : definition.diagnose,
-    check,
-    confirm?.command,
-    ...render.map((file) => file.check),
-  ];
   const read = [
-    ...render.flatMap(({ template_file }) => template_file ?? []),
-    ...commands.flatMap((command) => (command ? pathsOf(command, searched) : [])),
-    // With a name, a number that another user wrote can only reach a process of that name.
-    ...(signal === null || signal.process_name !== null ? [] : [signal.pid_file]),
+    ...trustedFilesOf(definition),
+    ...commandsOf(definition).flatMap(([, command]) => pathsOf(command, searched)),
   ];
   const problems = [
     ...read.map((path) => pathProblem(path, users)),
-    ...render.map((file) => targetProblem({ ...file, target: someFileOf(file.target) }, account)),
+    ...definition.render.map((file) => targetProblem({ ...file, target: someFileOf(file.target) }, account)),
   ];
   const problem = problems.find((found) => found !== null);
   const who = account.uid === 0 ? 'root' : `root and ${account.name}`;

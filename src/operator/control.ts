@@ -418,7 +418,7 @@ export interface NodeControl extends TrialControl, SignersControl {
    * program reads definitions as 0.3.0 does.
    */
   olderMembers(
-    feature?: 'levels' | 'app-kind' | 'records' | 'capacity' | 'site' | 'declare',
+    feature?: 'levels' | 'app-kind' | 'records' | 'capacity' | 'site' | 'declare' | 'deploy',
   ): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(

@@ -16,6 +16,7 @@ it('names the members without signed apps and those that refuse the definition, 
     capacity: [],
     site: [],
     declare: [],
+    deploy: [],
     'app-kind': [oldest],
     records: [oldest, older],
   };

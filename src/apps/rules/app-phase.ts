@@ -1,5 +1,6 @@
 /** The stored state of an app. `app-decisions.ts` explains the phases. The arrows between them are in `machines/apps/phase-machine.ts`. */
 
+import { fieldsWith } from './app-fields.ts';
 import { packageLockWaitMsMax } from './app-limits.ts';
 import type { AppDefinition, AppStepName, AppValues, PendingRunReason } from './app-types.ts';
 import { isCarriedPackage } from './packages.ts';
@@ -343,8 +344,8 @@ export function needsPrepare({ definition, prepared }: Pick<AppFacts, 'definitio
 }
 
 /** `packages` and the command `prepare` are one run, which has the name of the command. */
-export function hasPrepare({ packages, prepare }: AppDefinition): boolean {
-  return packages !== undefined || prepare !== undefined;
+export function hasPrepare(definition: AppDefinition): boolean {
+  return fieldsWith('role', 'prepare').some((field) => definition[field] !== undefined);
 }
 
 /** How long others should wait for that run. */

@@ -1,6 +1,7 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
 import type { Refusal, Result } from '../../protocol/types.ts';
+import { appFields, fieldDefaults, fieldsWith, writtenName } from './app-fields.ts';
 import { type AppFacts, hasPrepare, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
@@ -89,36 +90,20 @@ function changeMappings({ definition: before, mappings }: HeldApp, after: AppDef
   return { mapped, unmapped };
 }
 
-const fieldsInOrder = [
-  'params',
-  'install',
-  'on_change',
-  'render',
-  'signal',
-  'restart',
-  'follow',
-  'on_drift',
-  'user',
-  'packages',
-  'prepare',
-  'on_first_undo',
-  'diagnose',
-  'check',
-  'confirm',
-  'rest_ms',
-  'spread_ms',
-  'window',
-  'tell_leader',
-  'only_with',
-  'sources',
-  'signed',
-] as const;
-
 function changedFields(before: AppDefinition, after: AppDefinition): string[] {
-  const defaults: Partial<AppDefinition> = { follow: {}, on_drift: 'repair' };
-  return fieldsInOrder
-    .filter((field) => !isSame(before[field] ?? defaults[field], after[field] ?? defaults[field]))
-    .map((field) => field.replace(/_ms$/, ''));
+  return [...appFields, 'signed' as const]
+    .filter((field) => !agreeIn([field], before, after))
+    .map(writtenName);
+}
+
+function agreeIn(
+  fields: readonly (keyof AppDefinition)[],
+  one: AppDefinition,
+  other: AppDefinition,
+): boolean {
+  return fields.every((field) =>
+    isSame(one[field] ?? fieldDefaults[field], other[field] ?? fieldDefaults[field]),
+  );
 }
 
 /** A changed command, `prepare` included, or changed values run `on_change`; changed templates run it only when a rendered file differs. */
@@ -128,23 +113,23 @@ function reasonToRun(
   values: { readonly [name: string]: HeldValue },
 ): PendingRunReason | null {
   // g[impl signed.every-step]
-  if (after.signed !== undefined || !isSame(before.on_change, after.on_change)) return 'definition';
+  if (after.signed !== undefined || !agreeIn(fieldsWith('owes', 'definition'), before, after))
+    return 'definition';
   // g[impl apps.prepare]
   if (hasNewPrepare(before, after)) return 'definition';
   if (!hasSameValues(effectiveValues(before, values), effectiveValues(after, values))) return 'definition';
   const isNewlyEnabled =
     after.restart?.enable && !(before.restart?.enable && before.restart.unit === after.restart.unit);
   if (isNewlyEnabled) return 'definition';
-  return isSame(before.render, after.render) ? null : 'template';
+  return agreeIn(fieldsWith('owes', 'template'), before, after) ? null : 'template';
 }
 
 /** Both write the same files and run the same commands for a change. The probation and pace of local apps may differ. */
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
-  const steps = ['render', 'check', 'on_change', 'signal', 'restart', 'user'] as const;
   return (
     hasSameSignedContent(one, other) &&
     !hasNewPrepare(one, other) &&
-    steps.every((field) => isSame(one[field], other[field]))
+    agreeIn(fieldsWith('role', 'step'), one, other)
   );
 }
 
@@ -157,7 +142,7 @@ function hasNewPrepare(before: AppDefinition, after: AppDefinition): boolean {
 export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
   return (
     hasSameSignedContent(one, other) &&
-    (['params', 'render', 'on_change'] as const).every((field) => isSame(one[field], other[field]))
+    agreeIn(['params', ...fieldsWith('owes', 'definition'), ...fieldsWith('owes', 'template')], one, other)
   );
 }
 
@@ -176,9 +161,8 @@ export function isSameParsed(one: AppDefinition, other: AppDefinition): boolean 
 }
 
 export function isSameButForConfirm(one: AppDefinition, other: AppDefinition): boolean {
-  const textOf = ({ signed: _signed, confirm: _confirm, diagnose: _diagnose, ...rest }: AppDefinition) =>
-    definitionText(rest);
-  return textOf(one) === textOf(other);
+  const observers = fieldsWith('role', 'observer');
+  return agreeIn(['name', ...appFields.filter((field) => !observers.includes(field))], one, other);
 }
 
 /** True for two local definitions. Two signed texts must parse to equal definitions. */
@@ -212,7 +196,7 @@ export function hasSameValues(one: AppValues, other: AppValues): boolean {
 
 /** Equal for equal definitions, in whatever order their fields were written. */
 export function definitionText(definition: AppDefinition): string {
-  return JSON.stringify(sorted({ follow: {}, on_drift: 'repair', ...definition }));
+  return JSON.stringify(sorted({ ...fieldDefaults, ...definition }));
 }
 
 /** Definitions are written in one order of fields, whoever wrote them. */

@@ -1,6 +1,7 @@
 /** The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation. */
 
 export * from './app-decisions.ts';
+export * from './app-fields.ts';
 export * from './app-health.ts';
 export * from './app-limits.ts';
 export * from './app-outcomes.ts';

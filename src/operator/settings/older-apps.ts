@@ -1,5 +1,6 @@
 /** Protects members whose program knows no signed apps, or not all that a definition may have: they would not run the app. */
 import { assignedDefinition } from '../../apps/index.ts';
+import { fieldsWith } from '../../apps/rules/index.ts';
 import { appValues, arrivingApps, guarded, placeKey, plainValue, usesApps } from '../../protocol/index.ts';
 import type { Change, Payload } from '../../protocol/types.ts';
 import type { NodeControl } from '../control.ts';
@@ -40,10 +41,7 @@ export function refuseOlderApps(
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
-/** The fields of a definition that came with the feature `site`. */
-const newFields = ['window', 'diagnose'] as const;
-
-const features = ['records', 'site', 'declare'] as const;
+const features = ['records', 'site', 'declare', 'deploy'] as const;
 type Feature = (typeof features)[number];
 /** A member is listed once for each feature that its program lacks. */
 type Behind = NamedMember & { readonly lacks: Feature };
@@ -95,10 +93,11 @@ function noveltyOf(value: string, feature: Feature): string | undefined {
   const file = assignedDefinition(value);
   if (!file.ok) return undefined;
   if (feature === 'records') return file.novelty;
-  const field =
-    feature === 'declare'
-      ? file.declaringField
-      : newFields.find((name) => file.definition[name] !== undefined);
+  const field = {
+    site: fieldsWith('needs', 'site').findLast((name) => file.definition[name] !== undefined),
+    declare: file.declaringField,
+    deploy: file.deployingField,
+  }[feature];
   return field && `the field ${field}`;
 }
 

@@ -17,8 +17,7 @@ import { type LeftFile, type LeftFiles, readLeftFiles } from './report-left-file
 import { digestsIn, isDigests, listsName, nameDigest } from './report-params.ts';
 import type { ReportedCode, TroubleCode } from './trouble-table.ts';
 
-/** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
-export const programFeatures: readonly string[] = [
+const featureWords = [
   'details',
   'levels',
   'app-kind',
@@ -27,7 +26,12 @@ export const programFeatures: readonly string[] = [
   'capacity',
   'site',
   'declare',
-];
+  'deploy',
+] as const;
+export type ProgramFeature = (typeof featureWords)[number];
+
+/** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
+export const programFeatures: readonly string[] = featureWords;
 
 /** Why one app does not run with the grove's values. */
 export interface AppTrouble {

@@ -1,0 +1,177 @@
+/**
+ * The table of an app's fields. The written form, the detection of changes, the helper's check of paths, the warnings and the guard
+ * `older-apps` all read it. A field of `AppDefinition` does not compile without its row, and a row does not compile without its parser in
+ * `definition-schema.ts`. The parsers stand apart because these rules also load in a browser.
+ */
+import { type Json, type ProgramFeature, pinOfSource } from '../../protocol/index.ts';
+import { durationText } from './app-safety.ts';
+import type { AppCommand, AppConfirm, AppDefinition, PendingRunReason } from './app-types.ts';
+
+/** A place in a definition, such as `['render', 0, 'check']`. */
+export type FieldPath = readonly (string | number)[];
+
+/** The fields that a file may set besides the app's name. */
+export type AppField = Exclude<keyof AppDefinition, 'name' | 'signed'>;
+type ValueOf<Field extends AppField> = NonNullable<AppDefinition[Field]>;
+
+interface Row<Value> {
+  /**
+   * `prepare`: it sets the machine up, so `prepareMark` must cover it. `step`: it decides what a change writes or runs.
+   * `observer`: it only looks at the app, so an edit runs no step, even in a signed app. `setting`: any other field.
+   */
+  readonly role: 'prepare' | 'step' | 'observer' | 'setting';
+  /** A member whose program lacks this feature refuses the field. Null: every program that knows signed apps takes it. */
+  readonly needs: ProgramFeature | null;
+  /** The run that any edit causes in a local app. */
+  readonly owes?: PendingRunReason;
+  /** The value of an absent field. */
+  readonly byDefault?: Value;
+  /** The form in a file, where it differs from the value. */
+  readonly written?: (value: Value) => Json;
+  readonly commands?: (value: Value) => readonly (readonly [FieldPath, AppCommand])[];
+  /** Paths in which an author may expect a value to be filled in. */
+  readonly paths?: (value: Value) => readonly (readonly [FieldPath, string])[];
+  /** Files whose content steers the app, so that no other user may be able to write them. */
+  readonly trusts?: (value: Value) => readonly string[];
+}
+
+/** `true` if a command is anywhere in the value, and otherwise `never`. */
+type HasCommand<Value> = Value extends AppCommand
+  ? true
+  : Value extends readonly (infer Item)[]
+    ? HasCommand<Item>
+    : Value extends object
+      ? { [Key in keyof Value]-?: HasCommand<Value[Key]> }[keyof Value]
+      : never;
+
+type Rows = { readonly [Field in AppField]: Row<ValueOf<Field>> };
+type CommandRows = {
+  readonly [Field in AppField as true extends HasCommand<ValueOf<Field>> ? Field : never]: {
+    readonly commands: unknown;
+  };
+};
+
+const itself = <Value>(value: Value) => [[[], value] as const];
+
+/** In the order in which a definition is written. */
+const rows: Rows = {
+  params: { role: 'setting', needs: null },
+  install: { role: 'setting', needs: null, commands: itself },
+  on_change: { role: 'step', needs: null, owes: 'definition', commands: itself },
+  render: {
+    role: 'step',
+    needs: null,
+    owes: 'template',
+    commands: (files) => files.flatMap(({ check }, index) => (check ? [[[index, 'check'], check]] : [])),
+    paths: (files) => files.map(({ target }, index) => [[index, 'target'], target]),
+    trusts: (files) => files.flatMap(({ template_file }) => template_file ?? []),
+  },
+  signal: {
+    role: 'step',
+    needs: null,
+    paths: ({ pid_file }) => [[['pid_file'], pid_file]],
+    // With a name, a number that another user wrote can only reach a process of that name.
+    trusts: ({ pid_file, process_name }) => (process_name === null ? [pid_file] : []),
+  },
+  restart: { role: 'step', needs: null },
+  follow: { role: 'setting', needs: null, byDefault: {} },
+  on_drift: { role: 'setting', needs: null, byDefault: 'repair' },
+  user: { role: 'step', needs: null },
+  packages: { role: 'prepare', needs: 'declare' },
+  prepare: { role: 'prepare', needs: null, commands: itself },
+  on_first_undo: { role: 'setting', needs: null, commands: itself },
+  diagnose: { role: 'observer', needs: 'site', commands: (given) => (given === true ? [] : itself(given)) },
+  check: { role: 'step', needs: null, commands: itself },
+  confirm: {
+    role: 'observer',
+    needs: null,
+    written: writtenConfirm,
+    commands: ({ command }) => (command ? itself(command) : []),
+  },
+  rest_ms: { role: 'setting', needs: null, written: durationText },
+  spread_ms: { role: 'setting', needs: null, written: durationText },
+  window: { role: 'setting', needs: 'site' },
+  tell_leader: { role: 'setting', needs: null },
+  only_with: { role: 'setting', needs: null, paths: itself },
+  sources: {
+    role: 'setting',
+    needs: 'declare',
+    written: (sources) =>
+      Object.fromEntries(Object.entries(sources).map(([path, source]) => [path, pinOfSource(source)])),
+  },
+} satisfies Rows & CommandRows;
+
+/** The fields inside another field that came later than that field, by the feature that they need. */
+export const laterInnerFields: { readonly [Feature in ProgramFeature]?: readonly string[] } = {
+  declare: ['enable', 'http', 'make_directory', 'proxy', 'source'],
+  deploy: ['keep', 'exclude'],
+};
+
+export const appFields = Object.keys(rows) as readonly AppField[];
+
+export function fieldsWith<Column extends 'role' | 'needs' | 'owes'>(
+  column: Column,
+  value: Row<unknown>[Column],
+): readonly AppField[] {
+  return appFields.filter((field) => rows[field][column] === value);
+}
+
+/** A file gives a time with its unit, so the name there has none. */
+export type WrittenName<Field extends string> = Field extends `${infer Name}_ms` ? Name : Field;
+
+export function writtenName<Field extends string>(field: Field): WrittenName<Field> {
+  return field.replace(/_ms$/, '') as WrittenName<Field>;
+}
+
+export const fieldDefaults: Partial<AppDefinition> = Object.fromEntries(
+  appFields.flatMap((field) => ('byDefault' in rows[field] ? [[field, rows[field].byDefault]] : [])),
+);
+
+/** Undefined: a file leaves the field out. */
+export function writtenValue<Field extends AppField>(
+  definition: AppDefinition,
+  field: Field,
+): Json | undefined {
+  const { byDefault, written } = rows[field];
+  const value = definition[field] ?? byDefault ?? definition[field];
+  return value != null && written ? written(value) : (value as Json | undefined);
+}
+
+/** Messages name `prepare` first, and the checks of single files last. */
+const commandOrder = new Set([
+  'prepare',
+  ...appFields.filter((field) => field !== 'render'),
+  'render',
+] as const);
+
+export function commandsOf(definition: AppDefinition): readonly (readonly [FieldPath, AppCommand])[] {
+  return [...commandOrder].flatMap((field) => partsOf(definition, field).commands);
+}
+
+export function literalPathsOf(definition: AppDefinition): readonly (readonly [FieldPath, string])[] {
+  return appFields.flatMap((field) => partsOf(definition, field).paths);
+}
+
+export function trustedFilesOf(definition: AppDefinition): readonly string[] {
+  return appFields.flatMap((field) => partsOf(definition, field).trusts);
+}
+
+function partsOf<Field extends AppField>(definition: AppDefinition, field: Field) {
+  const value = definition[field];
+  const { commands, paths, trusts } = rows[field];
+  const read = <Part>(column?: (value: ValueOf<Field>) => readonly Part[]) =>
+    value == null || column === undefined ? [] : column(value);
+  const placed = <Part>([path, part]: readonly [FieldPath, Part]) => [[field, ...path], part] as const;
+  return { commands: read(commands).map(placed), paths: read(paths).map(placed), trusts: read(trusts) };
+}
+
+function writtenConfirm({ command, http, link, for_ms, within_ms, every_ms }: AppConfirm): Json {
+  return {
+    command: command === null ? null : { ...command },
+    ...(http !== undefined && { http }),
+    link,
+    for: durationText(for_ms),
+    within: durationText(within_ms),
+    ...(every_ms !== undefined && { every: durationText(every_ms) }),
+  };
+}
