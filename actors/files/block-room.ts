@@ -21,13 +21,8 @@ export function checkRoomActor(needs: RoomNeeds) {
     const missingBytes = missingRoom(needs, noticesOf(system).supervisor, holding);
     if (missingBytes > 0) sources.noteObstacle(holding, { kind: 'no-room', missingBytes });
     else if (holding.obstacle?.kind === 'no-room') sources.noteObstacle(holding, null);
-    const { unwritten } = holding;
-    const refusal =
-      missingBytes > 0 || unwritten === null ? null : sources.put(unwritten.object.sha256, unwritten.bytes);
-    if (refusal?.kind === 'not-written') sources.noteObstacle(holding, refusal);
-    sendBack({
-      type: missingBytes > 0 || refusal !== null ? 'room.lacking' : 'room.found',
-    } satisfies FetchEvent);
+    const hasRoom = missingBytes === 0 && sources.putUnwritten(holding) === null;
+    sendBack({ type: hasRoom ? 'room.found' : 'room.lacking' } satisfies FetchEvent);
   });
 }
 

@@ -38,15 +38,14 @@ export function fileKeeperActor(needs: KeeperNeeds) {
     };
     const review = ({ isRoutine = false } = {}) => {
       const nowMs = ports.clock.monotonicMs();
-      sources.named = new Set(namedNow().map((source) => sources.track(source).source.sha256));
-      const kept = markNeeds(needs, noticesOf(system), nowMs);
+      const kept = sources.review(namedNow(), () => carriesAllSources(noticesOf(system), needs.metered));
       const fetched = [...sources.holdings.values()].filter(({ progressMs }) => progressMs !== null);
       const lacking = fetched.map(({ source }) => source.sha256);
       const now = { lacking: lacking.join(), kept: [...kept].join() };
       if (kept.size > 0) fileLinks.use();
       if (now.lacking !== last.lacking)
         sendBack({ type: 'sources.lacking', sources: lacking } satisfies SourcesLacking);
-      for (const sha256 of sources.holdings.keys()) if (!kept.has(sha256)) sources.holdings.delete(sha256);
+      sources.keepOnly(kept);
       if (isRoutine || now.kept !== last.kept || now.lacking !== last.lacking)
         collectBlocks(needs, noticesOf(system).supervisor, 0);
       last = now;
@@ -76,22 +75,6 @@ export function fileKeeperActor(needs: KeeperNeeds) {
 }
 
 // g[impl transfer.who-fetches]
-/** Notes on each holding whether it is fetched. Returns the hashes of the sources whose blocks are kept. */
-function markNeeds({ sources, metered }: KeeperNeeds, notices: Notices, nowMs: number): ReadonlySet<string> {
-  const lacksAny = [...sources.holdings.values()].some(({ isWhole }) => !isWhole);
-  const [wanted, carriesAll] = [sources.wanted(), lacksAny && carriesAllSources(notices, metered)];
-  for (const [sha256, untilMs] of sources.uploads)
-    if (untilMs <= nowMs || sources.named.has(sha256)) sources.uploads.delete(sha256);
-  for (const [sha256, holding] of sources.holdings) {
-    const isNamed = sources.named.has(sha256);
-    holding.isNeeded = wanted.has(sha256) || (carriesAll && isNamed);
-    if (!isNamed || holding.isWhole || (holding.relaying?.untilMs ?? 0) <= nowMs) holding.relaying = null;
-    const isFetched = holding.lackingBytes > 0 && (holding.isNeeded || holding.relaying !== null);
-    holding.progressMs = isFetched ? (holding.progressMs ?? nowMs) : null;
-  }
-  return new Set([...sources.named, ...wanted, ...sources.uploads.keys()]);
-}
-
 /** The leader, a standby, and a hub that is not metered. */
 function carriesAllSources({ supervisor, links }: Notices, metered: boolean): boolean {
   const { standing, ownFingerprint, book } = supervisor;

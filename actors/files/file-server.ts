@@ -28,8 +28,6 @@ const answersPerStepMax = 16;
 const cachedBytesMax = 8 * 1_048_576;
 const cachedObjectsMax = 64;
 const cachedMs = 10_000;
-/** A relay stops when nobody has asked for this long. */
-const relayLeaseMs = 30_000;
 
 // g[impl transfer.served]
 export function fileServerActor(needs: ServerNeeds) {
@@ -148,26 +146,11 @@ function mayServe(
   return !metered || standing.role === 'leader' || request.isOnlyLink;
 }
 
-// g[impl transfer.relayed]
 /** Also begins or prolongs the relaying that the request asks for. `bytes`: the object, if this node has it. */
-function answerTo(
-  { sources, ports }: ServerNeeds,
-  request: FileRequest,
-  bytes: Uint8Array | null,
-): FileAnswer {
-  const { id, source, object, offset, length, hops } = request;
-  const holding = hops > 0 && sources.named.has(source) ? sources.holdings.get(source) : undefined;
-  const isComing =
-    bytes === null && holding !== undefined && (holding.lacks(object) || holding.lacks(source));
-  // A request with fewer hops prolongs nothing. Otherwise relays in a circle would keep each other going.
-  if (holding !== undefined && (holding.relaying === null ? isComing : hops > holding.relaying.hops)) {
-    if (holding.relaying === null) sources.needsChanged.tell();
-    holding.relaying = { hops: hops - 1, untilMs: ports.clock.monotonicMs() + relayLeaseMs };
-  }
+function answerTo({ sources }: ServerNeeds, request: FileRequest, bytes: Uint8Array | null): FileAnswer {
+  const { id, offset, length } = request;
+  const via = sources.relay(request, bytes !== null);
   if (bytes !== null && offset + length <= bytes.length)
     return { type: 'bytes', id, bytes: bytes.subarray(offset, offset + length) };
-  if (!isComing || holding.via === null) return { type: 'missing', id };
-  // An asker that is told `later` polls for the first object that it lacks.
-  if (length === 0) holding.prefer(object);
-  return { type: 'later', id, via: holding.via };
+  return via === null ? { type: 'missing', id } : { type: 'later', id, via };
 }

@@ -36,7 +36,7 @@ export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
     ({ input: { source, rounds, peer: likely, stalled }, sendBack, system, inbox }) => {
       const tell: (event: FetchEvent) => void = sendBack;
       const holding = sources.fetched(source);
-      holding.via = [];
+      sources.noteVia(holding, []);
       // A stalled peer comes last. It might otherwise win every round with a quick answer, and again send nothing.
       const promising = () => [...fileLinks.peers()].filter(([peer]) => !stalled.includes(peer));
       const relaysBut = (holder: string | null) => {
@@ -86,12 +86,13 @@ export function askPeerActor({ sources, fileLinks, ports }: FindNeeds) {
     const holding = sources.fetched(source);
     const link = fileLinks.peers().get(peer);
     if (link === undefined) return sendBack({ type: 'peer.unlinked' } satisfies FetchEvent);
-    if (holding.via?.[0] !== relayMark(peer)) holding.via = [relayMark(peer)];
+    if (holding.via?.[0] !== relayMark(peer)) sources.noteVia(holding, [relayMark(peer)]);
     return fileLinks.ask(
       link,
       questionOf(holding),
       inbox.callback('answer.heard', (answer) => {
-        if (answer?.type === 'later') holding.via = [relayMark(peer), ...answer.via].slice(0, relayHopsMax);
+        if (answer?.type === 'later')
+          sources.noteVia(holding, [relayMark(peer), ...answer.via].slice(0, relayHopsMax));
         sendBack(eventOfAnswer(answer, ports.signer.fingerprint));
       }),
     );
@@ -147,10 +148,10 @@ export function watchLinksActor({ sources, fileLinks }: FindNeeds) {
 export function declineRelayingActor({ sources }: FindNeeds) {
   return callbackActor<EventObject, FetchInput>(({ input }) => {
     const holding = sources.fetched(input.source);
-    holding.via = null;
+    sources.noteVia(holding, null);
     sources.noteObstacle(holding, holding.obstacle ?? { kind: 'no-holder' });
     return () => {
-      holding.via = [];
+      sources.noteVia(holding, []);
     };
   });
 }

@@ -15,12 +15,16 @@ export type FetchObstacle =
 export interface PartialObject {
   readonly object: ObjectRef;
   readonly bytes: Uint8Array;
-  filledBytes: number;
+  readonly filledBytes: number;
   /** The fingerprints of the peers that sent its slices. */
-  readonly senders: Set<string>;
+  readonly senders: ReadonlySet<string>;
 }
 
-export class Holding {
+/** A holding as all but its owner see it. */
+export type Holding = Readonly<Omit<OwnedHolding, 'scan' | 'noteStored' | 'prefer' | 'unwritten'>>;
+
+/** Only `NodeSources` makes and changes one. */
+export class OwnedHolding {
   readonly source: ObjectRef;
   /** Null until the node has it. */
   manifest: Manifest | null = null;
@@ -30,7 +34,7 @@ export class Holding {
   lackingBytes = 0;
   partial: PartialObject | null = null;
   /** A verified object that the disk refused. It is written before anything more is fetched, so a broken disk costs no traffic. */
-  unwritten: PartialObject | null = null;
+  unwritten: { readonly sha256: string; readonly bytes: Uint8Array } | null = null;
   obstacle: FetchObstacle | null = null;
   /** When its fetch began, or last got further, by the monotonic clock. Null without a fetch. */
   progressMs: number | null = null;
@@ -87,7 +91,7 @@ export class Holding {
   noteStored({ sha256, size }: ObjectRef): void {
     if (!this.#lacking.delete(sha256)) return;
     if (this.partial?.object.sha256 === sha256) this.partial = null;
-    if (this.unwritten?.object.sha256 === sha256) this.unwritten = null;
+    if (this.unwritten?.sha256 === sha256) this.unwritten = null;
     this.obstacle = null;
     this.lackingBytes -= size;
     if (sha256 === this.source.sha256) this.scan();

@@ -1,10 +1,17 @@
 /**
  * The sources of a node, as the rest of the node sees them: apps say which they need, uploads add objects, and both read how far a
- * source is. It outlives the actors for files, and keeps their bytes out of events.
+ * source is. It outlives the actors for files, and keeps their bytes out of events. It owns the holdings: the actors read them, and
+ * report here what has happened.
  */
 import type { BlockStore, Clock, PutRefusal } from '../../src/ports/index.ts';
-import { assert, type Manifest, namedSourcesMax, type ObjectRef } from '../../src/protocol/index.ts';
-import { type FetchObstacle, Holding } from './holding.ts';
+import {
+  assert,
+  type FileRequest,
+  type Manifest,
+  namedSourcesMax,
+  type ObjectRef,
+} from '../../src/protocol/index.ts';
+import { type FetchObstacle, type Holding, OwnedHolding, type PartialObject } from './holding.ts';
 import { Listeners } from './listeners.ts';
 import type { Placing } from './placing.ts';
 
@@ -28,21 +35,21 @@ export interface SourceState {
 
 /** An uploaded source is kept this long for the version that will name it. */
 const uploadKeptMs = 7 * 24 * 3_600_000;
+/** A relay stops when nobody has asked for this long. */
+const relayLeaseMs = 30_000;
 
 export class NodeSources {
   readonly storeBytesMax: number;
-  /** By the hash of the source. The keeper drops those that nothing names. */
-  readonly holdings = new Map<string, Holding>();
-  /** The hashes of the sources that the version in force names. */
-  named: ReadonlySet<string> = new Set();
-  /** By the hash of the source: until when its upload is kept, by the monotonic clock. */
-  readonly uploads = new Map<string, number>();
   /** For each app that waits for files: what it will do with them. */
   readonly placings = new Map<string, Placing>();
   /** Called when the node may need other sources than before. */
   readonly needsChanged = new Listeners();
   /** Called when a source has got its manifest, is a tenth further, whole, no longer whole, or has another obstacle; and every ten minutes of a fetch. */
   readonly progressed = new Listeners();
+  readonly #holdings = new Map<string, OwnedHolding>();
+  #named: ReadonlySet<string> = new Set();
+  /** By the hash of the source: until when its upload is kept, by the monotonic clock. */
+  readonly #uploads = new Map<string, number>();
   readonly #wanted = new Map<string, readonly ObjectRef[]>();
   readonly #blocks: BlockStore;
   readonly #clock: Clock;
@@ -56,13 +63,50 @@ export class NodeSources {
     this.storeBytesMax = options.storeBytesMax ?? 2 ** 31;
   }
 
+  /** By the hash of the source. */
+  get holdings(): ReadonlyMap<string, Holding> {
+    return this.#holdings;
+  }
+
+  /** The hashes of the sources that the version in force names. */
+  get named(): ReadonlySet<string> {
+    return this.#named;
+  }
+
+  // g[impl transfer.who-fetches]
+  /**
+   * Decides which sources are fetched, and returns the hashes of those whose blocks are kept.
+   * `carriesAll`: whether this node needs every named source. The answer is costly on a hub.
+   */
+  review(named: readonly ObjectRef[], carriesAll: () => boolean): ReadonlySet<string> {
+    const nowMs = this.#clock.monotonicMs();
+    this.#named = new Set(named.map((source) => this.#track(source).source.sha256));
+    const lacksAny = [...this.#holdings.values()].some(({ isWhole }) => !isWhole);
+    const [wanted, needsNamed] = [this.wanted(), lacksAny && carriesAll()];
+    for (const [sha256, untilMs] of this.#uploads)
+      if (untilMs <= nowMs || this.#named.has(sha256)) this.#uploads.delete(sha256);
+    for (const [sha256, holding] of this.#holdings) {
+      const isNamed = this.#named.has(sha256);
+      holding.isNeeded = wanted.has(sha256) || (needsNamed && isNamed);
+      if (!isNamed || holding.isWhole || (holding.relaying?.untilMs ?? 0) <= nowMs) holding.relaying = null;
+      const isFetched = holding.lackingBytes > 0 && (holding.isNeeded || holding.relaying !== null);
+      holding.progressMs = isFetched ? (holding.progressMs ?? nowMs) : null;
+    }
+    return new Set([...this.#named, ...wanted, ...this.#uploads.keys()]);
+  }
+
+  /** Drops the other holdings. Their fetches must have ended. */
+  keepOnly(kept: ReadonlySet<string>): void {
+    for (const sha256 of this.#holdings.keys()) if (!kept.has(sha256)) this.#holdings.delete(sha256);
+  }
+
   /** Replaces the sources that this app needs. They are fetched, and kept until the app no longer needs them. */
   want(app: string, sources: readonly ObjectRef[]): void {
     const hashes = (list: readonly ObjectRef[] = []) => list.map(({ sha256 }) => sha256).join();
     if (hashes(this.#wanted.get(app)) === hashes(sources)) return;
     if (sources.length === 0) this.#wanted.delete(app);
     else this.#wanted.set(app, sources);
-    for (const source of sources) this.track(source);
+    for (const source of sources) this.#track(source);
     this.needsChanged.tell();
   }
 
@@ -73,28 +117,33 @@ export class NodeSources {
 
   stateOf(source: ObjectRef): SourceState {
     const { isWhole, manifest, totalBytes, lackingBytes, obstacle, progressMs } =
-      this.holdings.get(source.sha256) ?? new Holding(source, this.#blocks);
+      this.#holdings.get(source.sha256) ?? new OwnedHolding(source, this.#blocks);
     const idleMs = progressMs === null ? 0 : this.#clock.monotonicMs() - progressMs;
     return { isWhole, manifest, totalBytes, lackingBytes, obstacle, idleMs };
   }
 
-  /** Keeps a source that no version names yet, and returns the objects that it lacks: at first only its manifest. */
-  beginUpload(source: ObjectRef): readonly ObjectRef[] {
-    this.uploads.delete(source.sha256);
-    for (const oldest of this.uploads.keys())
-      if (this.uploads.size >= namedSourcesMax) this.uploads.delete(oldest);
-    this.uploads.set(source.sha256, this.#clock.monotonicMs() + uploadKeptMs);
-    const holding = this.track(source);
+  /** Asks the block store anew, because files may have been deleted behind the node's back. */
+  isStored(source: ObjectRef): boolean {
+    return new OwnedHolding(source, this.#blocks).isWhole;
+  }
+
+  /** Keeps a source that no version names yet. */
+  beginUpload(source: ObjectRef): Holding {
+    this.#uploads.delete(source.sha256);
+    for (const oldest of this.#uploads.keys())
+      if (this.#uploads.size >= namedSourcesMax) this.#uploads.delete(oldest);
+    this.#uploads.set(source.sha256, this.#clock.monotonicMs() + uploadKeptMs);
+    const holding = this.#track(source);
     this.#change([holding], () => holding.scan());
     this.needsChanged.tell();
-    return holding.objects.filter(({ sha256 }) => holding.lacks(sha256));
+    return holding;
   }
 
   /** Stores an object for all sources that have it. Null: it is stored. */
   put(sha256: string, bytes: Uint8Array): PutRefusal | null {
     const refusal = this.#blocks.put(sha256, bytes);
     if (refusal !== null) return refusal;
-    const gaining = [...this.holdings.values()].filter((holding) => holding.lacks(sha256));
+    const gaining = [...this.#holdings.values()].filter((holding) => holding.lacks(sha256));
     this.#change(gaining, (holding) => {
       holding.noteStored({ sha256, size: bytes.length });
       if (holding.progressMs !== null) holding.progressMs = this.#clock.monotonicMs();
@@ -107,33 +156,83 @@ export class NodeSources {
   read(sha256: string): Uint8Array | null {
     const bytes = this.#blocks.read(sha256);
     if (bytes !== null) return bytes;
-    const losing = [...this.holdings.values()].filter(
+    const losing = [...this.#holdings.values()].filter(
       (holding) => holding.includes(sha256) && !holding.lacks(sha256),
     );
     this.#change(losing, (holding) => holding.scan());
     return null;
   }
 
+  /** The holding of a running fetch. */
+  fetched(sha256: string): Holding {
+    return this.#owned({ source: { sha256 } });
+  }
+
+  /** Stores a fetched object. One that the disk refuses waits in memory for `putUnwritten`. */
+  putFetched(holding: Holding, sha256: string, bytes: Uint8Array): PutRefusal | null {
+    this.#owned(holding).partial = null;
+    const refusal = this.put(sha256, bytes);
+    if (refusal?.kind !== 'not-written') return refusal;
+    this.#owned(holding).unwritten = { sha256, bytes };
+    this.noteObstacle(holding, refusal);
+    return refusal;
+  }
+
+  /** Null: no object waits for the disk any more. */
+  putUnwritten(holding: Holding): PutRefusal | null {
+    const { unwritten } = this.#owned(holding);
+    return unwritten && this.putFetched(holding, unwritten.sha256, unwritten.bytes);
+  }
+
+  notePartial(holding: Holding, partial: PartialObject): void {
+    this.#owned(holding).partial = partial;
+    if (holding.obstacle?.kind === 'no-holder') this.noteObstacle(holding, null);
+    // After wrong bytes, only a verified object counts as progress.
+    if (holding.obstacle === null) this.#owned(holding).progressMs = this.#clock.monotonicMs();
+  }
+
   noteObstacle(holding: Holding, obstacle: FetchObstacle | null): void {
-    this.#change([holding], () => {
-      holding.obstacle = obstacle;
+    this.#change([this.#owned(holding)], (owned) => {
+      owned.obstacle = obstacle;
     });
   }
 
-  track(source: ObjectRef): Holding {
-    const holding = this.holdings.get(source.sha256) ?? new Holding(source, this.#blocks);
-    this.holdings.set(source.sha256, holding);
+  noteVia(holding: Holding, via: Holding['via']): void {
+    const owned = this.#holdings.get(holding.source.sha256);
+    // A fetch that is being stopped may outlast its holding.
+    if (owned !== undefined) owned.via = via;
+  }
+
+  // g[impl transfer.relayed]
+  /** Begins or prolongs the relaying that a peer asks for. Returns `via` if the object is on its way to this node, and otherwise null. */
+  relay({ source, object, length, hops }: FileRequest, isHeld: boolean): Holding['via'] {
+    const holding = hops > 0 && this.#named.has(source) ? this.#holdings.get(source) : undefined;
+    if (holding === undefined) return null;
+    const isComing = !isHeld && (holding.lacks(object) || holding.lacks(source));
+    // A request with fewer hops prolongs nothing. Otherwise relays in a circle would keep each other going.
+    if (holding.relaying === null ? isComing : hops > holding.relaying.hops) {
+      if (holding.relaying === null) this.needsChanged.tell();
+      holding.relaying = { hops: hops - 1, untilMs: this.#clock.monotonicMs() + relayLeaseMs };
+    }
+    if (!isComing) return null;
+    // An asker that is told `later` polls for the first object that it lacks.
+    if (length === 0) holding.prefer(object);
+    return holding.via;
+  }
+
+  #track(source: ObjectRef): OwnedHolding {
+    const holding = this.#holdings.get(source.sha256) ?? new OwnedHolding(source, this.#blocks);
+    this.#holdings.set(source.sha256, holding);
     return holding;
   }
 
-  /** The holding of a running fetch. */
-  fetched(sha256: string): Holding {
-    const holding = this.holdings.get(sha256);
+  #owned({ source }: { readonly source: Pick<ObjectRef, 'sha256'> }): OwnedHolding {
+    const holding = this.#holdings.get(source.sha256);
     assert(holding !== undefined, 'a fetch ends before its holding is dropped');
     return holding;
   }
 
-  #change(holdings: readonly Holding[], change: (holding: Holding) => void): void {
+  #change(holdings: readonly OwnedHolding[], change: (holding: OwnedHolding) => void): void {
     const shown = () =>
       holdings.map(({ totalBytes, tenths, obstacle }) => `${totalBytes} ${tenths} ${obstacle?.kind}`).join();
     const needs = () => holdings.map(({ lackingBytes }) => lackingBytes > 0).join();

@@ -29,7 +29,7 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
     const holding = sources.fetched(source);
     const link = fileLinks.peers().get(peer);
     if (link === undefined) return tell({ type: 'peer.unlinked' });
-    holding.via = [relayMark(peer)];
+    sources.noteVia(holding, [relayMark(peer)]);
     const timer = inbox.timer(ports.clock, 'request.due');
     /** With the function that cancels each request. */
     const outstanding = new Map<Slice, () => void>();
@@ -122,7 +122,7 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
 // g[impl transfer.resumes] g[impl transfer.wrong-bytes]
 /** Adds a slice to its object, and stores a complete object. Returns an event if the receiving has to end. */
 function addSlice(
-  { sources, fileLinks, ports }: ReceiveNeeds,
+  { sources, fileLinks }: ReceiveNeeds,
   holding: Holding,
   { object, offset, length, peer, bytes }: Slice & { readonly peer: string; readonly bytes: Uint8Array },
 ): FetchEvent | null {
@@ -134,25 +134,20 @@ function addSlice(
   if (bytes.length !== length) return blame();
   // An upload has brought the object meanwhile.
   if (!holding.lacks(object.sha256)) return null;
-  if (offset === 0)
-    holding.partial = { object, bytes: new Uint8Array(object.size), filledBytes: 0, senders: new Set() };
-  const { partial } = holding;
+  const partial =
+    offset === 0
+      ? { object, bytes: new Uint8Array(object.size), filledBytes: 0, senders: [] }
+      : holding.partial;
   // The peer lacked the object when it was asked for the slice before, or answers out of order.
   if (partial?.object.sha256 !== object.sha256 || partial.filledBytes !== offset)
     return { type: 'peer.failed' };
   partial.bytes.set(bytes, offset);
-  partial.filledBytes += length;
-  partial.senders.add(peer);
-  if (holding.obstacle?.kind === 'no-holder') sources.noteObstacle(holding, null);
-  // After wrong bytes, only a verified object counts as progress.
-  if (holding.obstacle === null) holding.progressMs = ports.clock.monotonicMs();
-  if (partial.filledBytes < object.size) return null;
-  holding.partial = null;
-  const refusal = sources.put(object.sha256, partial.bytes);
+  const senders = new Set([...partial.senders, peer]);
+  sources.notePartial(holding, { ...partial, filledBytes: offset + length, senders });
+  if (offset + length < object.size) return null;
+  const refusal = sources.putFetched(holding, object.sha256, partial.bytes);
   if (refusal === null) return object.sha256 === holding.source.sha256 ? { type: 'manifest.stored' } : null;
   // With slices of two peers, nobody can tell whose were wrong. The object is asked for again, from this peer alone.
-  if (refusal.kind === 'wrong-bytes') return partial.senders.size === 1 ? blame() : null;
-  holding.unwritten = partial;
-  sources.noteObstacle(holding, refusal);
+  if (refusal.kind === 'wrong-bytes') return senders.size === 1 ? blame() : null;
   return { type: 'room.lacking' };
 }

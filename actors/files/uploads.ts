@@ -8,7 +8,6 @@ import { type ObjectRef, refuse } from '../../src/protocol/index.ts';
 import type { Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { missingRoom } from './block-room.ts';
-import { Holding } from './holding.ts';
 
 type UploadNeeds = Needs<'sources', 'blocks' | 'store'>;
 
@@ -32,13 +31,12 @@ export class Uploads implements SourceUploads {
   }
 
   holds(source: ObjectRef): boolean {
-    return new Holding(source, this.#needs.ports.blocks).isWhole;
+    return this.#needs.sources.isStored(source);
   }
 
   async begin(source: ObjectRef, from: number): Promise<Result<UploadPage, Refusal>> {
     const { sources } = this.#needs;
-    sources.beginUpload(source);
-    const holding = sources.track(source);
+    const holding = sources.beginUpload(source);
     if (holding.obstacle?.kind === 'bad-manifest')
       return refuse('requirements_invalid', `the source ${holding.obstacle.detail}`);
     const missingBytes = holding.isWhole ? 0 : missingRoom(this.#needs, this.#life(), holding);
@@ -81,9 +79,7 @@ export class Uploads implements SourceUploads {
   }
 
   keep(source: ObjectRef): Promise<Result<null, Refusal>> {
-    const { sources } = this.#needs;
-    sources.beginUpload(source);
-    return this.#flush(sources.track(source).objects);
+    return this.#flush(this.#needs.sources.beginUpload(source).objects);
   }
 
   #store(sha256: string, bytes: Uint8Array): Result<null, Refusal> {

@@ -103,6 +103,21 @@ it('only a member that needs a source fetches it, and of the next release only w
   expect(leader.sentBytes).toBeLessThan(5_100 + second.ref.size);
 });
 
+// g[verify transfer.served]
+it('a removed member gets no block while its link is still open', async () => {
+  const [leader, kiosk] = await published('mesh', 2);
+  // The kiosk does not hear of its removal, and the link is slow to close.
+  for (const link of leader.node.transport.links) {
+    vi.spyOn(link, 'send').mockReturnValue(true);
+    vi.spyOn(link, 'close').mockReturnValue();
+  }
+  await leader.node.change({ kind: 'revoke', fp: kiosk.node.fingerprint });
+  kiosk.want(first);
+  grove.advance(500);
+  expect(leader.sentBytes).toBeGreaterThan(0);
+  expect(kiosk.blocks.objects.size).toBe(0);
+});
+
 it('two sources that are fetched together bring their shared blocks once', async () => {
   const [leader, kiosk] = await published('mesh', 2);
   leader.upload(second);
