@@ -18,7 +18,8 @@ const keyBytes = 32;
 const nonceBytes = 12;
 const tagBytes = 16;
 const keyIdBytes = 6;
-const sealedPattern = /^s1\.([A-Za-z0-9_-]{8})\.([A-Za-z0-9_-]{16})\.([A-Za-z0-9_-]{22,})$/;
+/** Only the head: a counted repetition over megabytes of data overflows the stack. */
+const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
 
 type KeyResult = Result<Buffer | null, SecretFailure>;
 type Refused = { readonly ok: false; readonly reason: SecretFailure };
@@ -42,8 +43,9 @@ export function openSecretBox(dataDirectory: string): SecretBox {
     },
 
     open(sealed, place) {
-      const [, id = '', nonce = '', data = ''] = sealedPattern.exec(sealed) ?? [];
-      if (data === '') {
+      const [head = '', id = '', nonce = ''] = headPattern.exec(sealed) ?? [];
+      const data = sealed.slice(head.length);
+      if (head === '' || /[^\w-]/.test(data)) {
         return refuse(
           'unknown_format',
           'the stored secret has a format that this release of Grove cannot read',
@@ -72,7 +74,7 @@ export function readSecretKey(dataDirectory: string): KeyResult {
 }
 
 export function isSealedWith(key: Buffer, sealed: string): boolean {
-  return sealedPattern.exec(sealed)?.[1] === keyId(key).toString('base64url');
+  return headPattern.exec(sealed)?.[1] === keyId(key).toString('base64url');
 }
 
 const howToRecover = 'restore it from a backup, or set the secret anew';

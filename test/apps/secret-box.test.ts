@@ -69,3 +69,11 @@ describe('the key file', () => {
     expect(box.seal('x', place)).toMatchObject({ ok: false, reason: { kind: 'key_unusable' } });
   });
 });
+
+it('opens a text as large as the journal of a large directory', () => {
+  const [box, text] = [openSecretBox(temporaryDirectory()), 'x'.repeat(8_000_000)];
+  const journal = { app: 'web', param: '.journal' };
+  const sealed = box.seal(text, journal);
+  const opened = sealed.ok ? box.open(sealed.value, journal) : sealed;
+  expect(opened.ok && opened.value === text).toBe(true);
+});
