@@ -5,3 +5,4 @@ export { type AppSafety, phaseOfSafety } from '../src/released/app-trial.ts';
 export { completeHealthListener, completeSystem } from '../src/released/complete-node.ts';
 export { completePorts, completeStore } from '../src/released/complete-ports.ts';
 export { storingFindings } from '../src/released/file-findings.ts';
+export { historyActor } from '../src/released/history-actor.ts';

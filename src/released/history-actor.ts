@@ -1,8 +1,12 @@
-/** Answers the peers that read this node's history, and passes their answers to this node's own catch-up. */
-import type { HistoryAnswered } from '../../machines/apps/catch-up-events.ts';
-import { catchUpOf, sendFrom, wireOfLink } from '../../machines/index.ts';
+/** Answers the peers that read this node's history. Only a restored node with 0.6.0 asks. */
+
+import { callbackActor } from '../../actors/inbox.ts';
+import type { Needs } from '../../actors/node-resources.ts';
+import { noticesOf } from '../../actors/notice-board.ts';
+import { whenStoreFails } from '../../actors/store-failure.ts';
+import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { HistoryHeard } from '../../machines/peer/peer-events.ts';
-import type { CompleteStore } from '../../src/ports/index.ts';
+import type { CompleteStore } from '../ports/index.ts';
 import {
   canonicalBytes,
   capacityOf,
@@ -14,21 +18,12 @@ import {
   listedVersionsMax,
   payloadView,
   splicesMaxOf,
-} from '../../src/protocol/index.ts';
-import { callbackActor } from '../inbox.ts';
-import type { Needs } from '../node-resources.ts';
-import { noticesOf } from '../notice-board.ts';
-import { whenStoreFails } from '../store-failure.ts';
+} from '../protocol/index.ts';
 
 /** The pause before each answer. An answer reads two payloads, and no peer may keep the node busy with that. */
 const answerPauseMs = 50;
 
-export function historyActor({
-  ports,
-  links,
-  log,
-  missedVersions,
-}: Needs<'links' | 'log' | 'missedVersions', 'store' | 'clock'>) {
+export function historyActor({ ports, links, log }: Needs<'links' | 'log', 'store' | 'clock'>) {
   return callbackActor<HistoryHeard, Record<never, never>>(({ receive, self, system, inbox }) => {
     /** The newest question of each link. The links take turns. */
     const questions = new Map<string, HistoryQuestion>();
@@ -66,11 +61,7 @@ export function historyActor({
       if (message.step === 'list' || message.step === 'get') {
         questions.set(linkId, message);
         if (!timer.isSet) timer.set(answerPauseMs, answerNext);
-      } else
-        guarded(() => {
-          if (missedVersions.hear(linkId, message))
-            sendFrom<HistoryAnswered>(self, catchUpOf(system), { type: 'history.answered' });
-        });
+      }
     });
   });
 }
