@@ -78,8 +78,13 @@ export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
   trial(id?: number): Promise<Result<TrialStatus | null, Refusal>>;
   trialOutputs?(trial: TrialStatus): NonNullable<TrialStatus['outputs']>;
-  /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. */
-  firstWave?(before: Payload, after: Payload, wanted: readonly string[] | number): FirstWave;
+  /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. `earlier`: the members of a trial that the change joins. */
+  firstWave?(
+    before: Payload,
+    after: Payload,
+    wanted: readonly string[] | number,
+    earlier?: readonly string[],
+  ): FirstWave;
   /** False: its trials have one wave. */
   readonly canWiden?: boolean;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */

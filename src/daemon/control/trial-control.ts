@@ -31,8 +31,10 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
   return {
     trial: (id) => trialStatusOf(parts, id),
     trialOutputs: (trial) => outputsOfTrial(parts, trial),
-    firstWave: (before, after, wanted) =>
-      firstWave({ members: members(), payload: before, changed: changeOf(before, after) }, wanted),
+    firstWave: (before, after, wanted, earlier = []) => {
+      const [changed, failed] = [changeOf(before, after), system.failedValues(before, after)];
+      return firstWave({ members: members(), payload: before, changed, earlier, failed }, wanted);
+    },
     canWiden: true,
     nextWave: (wave) => {
       const payload = currentPayload(parts);

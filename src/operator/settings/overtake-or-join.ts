@@ -6,6 +6,7 @@ import {
   type Previewed,
   planTrial,
   type Settled,
+  sizeNotes,
   type TryOptions,
   type WantedMembers,
 } from './plan-trial.ts';
@@ -28,7 +29,7 @@ export async function planBesideWaiting(
   // Any member may be in a later wave.
   const testers = wanted.waves.length > 0 ? null : (alone.value.change.tryOn?.members ?? []);
   if (control.mayOvertake(held, after, trial, testers))
-    return withNote(
+    return withNotes(
       alone,
       `This change overtakes trial ${trial.id}, which waits for windows. The leader takes that trial up again afterwards.`,
     );
@@ -49,20 +50,20 @@ export async function planBesideWaiting(
         state === 'off' || state === 'silent' ? [fingerprint] : [],
       ),
   );
-  const first = [
-    ...trial.members.filter((fp) => !away.has(fp)),
-    ...control.firstWave(held, joined.after, wanted.first).members,
-  ];
+  const earlier = trial.members.filter((fp) => !away.has(fp));
+  const wave = control.firstWave(held, joined.after, wanted.first, earlier);
+  const first = [...new Set([...earlier, ...wave.members])];
   const waves = wanted.waves.length > 0 ? wanted.waves : plan.ahead;
   const bake_secs = Math.max(trial.bake_secs, options.bake_secs ?? bakeSecondsDefault);
-  return withNote(
+  return withNotes(
     planTrial(call, joined, { first, waves }, { ...options, bake_secs }),
     `This change joins trial ${trial.id}, which waits for windows. Both go on as one new trial.`,
+    ...sizeNotes(joined.after, { ...wave, members: first }, wanted.first),
   );
 }
 
-function withNote(settled: Settled, note: string): Settled {
+function withNotes(settled: Settled, ...notes: readonly string[]): Settled {
   return settled.ok
-    ? { ok: true, value: { ...settled.value, notes: [note, ...settled.value.notes] } }
+    ? { ok: true, value: { ...settled.value, notes: [...notes, ...settled.value.notes] } }
     : settled;
 }

@@ -108,6 +108,7 @@ export function planTrial(
   const isIdle = wave.untested.length > 0 && wave.members.every((fp) => changed.of(fp).length === 0);
   const members = isIdle ? [] : wave.members;
   const notes = [
+    ...sizeNotes(after, wave, first),
     ...untriedNotes(after, wave.unfollowed, own),
     ...frozenNotes(wave),
     ...(awayApps.length === 0
@@ -154,6 +155,26 @@ export function planTrial(
   );
 }
 
+// g[impl trial.choice]
+/** Says why a trial has more members than the operator asked for. */
+export function sizeNotes(
+  after: Payload,
+  { members, chosenFor }: FirstWave,
+  asked: WantedMembers['first'],
+): readonly string[] {
+  if (typeof asked !== 'number' || members.length <= asked || chosenFor === undefined) return [];
+  const reasons = after.members
+    .filter(({ fp }) => members.includes(fp))
+    .map(({ fp, label }) => {
+      const place = chosenFor.get(fp);
+      if (place === undefined) return `${label} for the waiting trial`;
+      return `${label} for ${place.on === fp ? `its own ${place.name}` : describePlace(after, place)}`;
+    });
+  return [
+    `The trial has ${members.length} members, more than the ${asked} asked for, because each changed value is tried in each app that follows it: ${someOf(reasons)}.`,
+  ];
+}
+
 // g[impl trial.frozen]
 export function frozenNotes({ frozen = [] }: FirstWave): readonly string[] {
   return frozen.length === 0
@@ -166,6 +187,7 @@ function untriedNotes(
   unfollowed: readonly Place[],
   own: readonly Place[],
 ): readonly string[] {
+  const owners = new Set(own.map(({ on }) => on)).size;
   return [
     ...(unfollowed.length === 0
       ? []
@@ -175,7 +197,9 @@ function untriedNotes(
     ...(own.length === 0
       ? []
       : [
-          `The change of ${describePlaces(after, own)} is for a member outside the trial, and goes out untried with the promotion.`,
+          owners === 1
+            ? `1 member outside the trial gets its own values with its wave, or untried with the promotion: ${describePlaces(after, own)}.`
+            : `${owners} members outside the trial get their own values with their wave, or untried with the promotion: ${describePlaces(after, own)}.`,
         ]),
   ];
 }

@@ -20,6 +20,7 @@ import {
   placeOf,
   withoutTrial,
 } from '../levels/places.ts';
+import { appOfParam } from '../payload/signed-app.ts';
 import { hasAllParams, listedAppsOf } from '../reports/report-apps.ts';
 import { detailsOf } from '../reports/report-details.ts';
 import { listsName } from '../reports/report-params.ts';
@@ -200,6 +201,18 @@ export function appsFollowing({ evidence: { heard } }: JudgedMember, { name }: P
     const isIdle = troubles.some((trouble) => trouble.app === app && idleCodes.includes(trouble.code));
     return (!hasAllParams(listed) || listsName(follows + alsoFollows, name)) && !isIdle ? [app] : [];
   });
+}
+
+/** The apps that follow the param of this place by a definition that comes with the change, which no report can show yet. */
+export function arrivingFollowers(
+  { fp }: JudgedMember,
+  { name }: Place,
+  { withApps, followedBy }: ChangedPlaces,
+): readonly string[] {
+  const arriving = withApps === undefined ? [] : [...arrivingApps(withApps.before, withApps.after, fp)];
+  return arriving.flatMap(
+    ([param, value]) => (followedBy?.(value).includes(name) && appOfParam(param)) || [],
+  );
 }
 
 /** Of a member that follows the place. One whose list of apps is cut, or missing, may have any app: a doubt here would pause every trial. */

@@ -10,6 +10,7 @@ import type { Payload, Place, Wave, Widening } from '../types.ts';
 import {
   appsFollowing,
   appsWithoutTester,
+  arrivingFollowers,
   type ChangedPlaces,
   type Coverage,
   coverageOf,
@@ -19,17 +20,24 @@ import {
   isFrozenFor,
   tries,
 } from './changed-places.ts';
+import { isOwnPlace } from './own-values.ts';
 
 /** A change, and the grove that is to try it. */
 export interface Choosing {
   readonly members: readonly JudgedMember[];
   readonly payload: Pick<Payload, 'leader_fp' | 'standby'>;
   readonly changed: ChangedPlaces;
+  /** Fingerprints of the members of a waiting trial that the change joins. */
+  readonly earlier?: readonly string[];
+  /** The places at which values of the change have failed in earlier trials. */
+  readonly failed?: readonly Place[];
 }
 
 export interface FirstWave extends Coverage {
   /** Fingerprints. */
   readonly members: readonly string[];
+  /** Given a number: by fingerprint, the place that each member was chosen for. */
+  readonly chosenFor?: ReadonlyMap<string, Place>;
   /** Apps that get the change of a tested place only on members that are away. The trial goes on without them. */
   readonly awayApps?: readonly FollowingApp[];
   /** Labels of the members that are left out, because the change would wait there for a window that is `never`. */
@@ -46,9 +54,9 @@ export function firstWave(choosing: Choosing, wanted: readonly string[] | number
   const { changed, members } = choosing;
   const frozen = new Set(members.filter((member) => isFrozenFor(member, changed)));
   const unfrozen = members.filter((member) => !frozen.has(member));
-  const chosen = new Set(
-    typeof wanted === 'number' ? forEachPlace({ ...choosing, members: unfrozen }, wanted) : wanted,
-  );
+  const chosenFor =
+    typeof wanted === 'number' ? forEachPlace({ ...choosing, members: unfrozen }, wanted) : null;
+  const chosen = new Set(typeof wanted === 'number' ? chosenFor?.keys() : wanted);
   for (const { fp } of frozen) chosen.delete(fp);
   const testers = unfrozen.filter((member) => chosen.has(member.fp) && isReachable(member));
   const coverage = coverageOf(changed, members, testers);
@@ -58,6 +66,7 @@ export function firstWave(choosing: Choosing, wanted: readonly string[] | number
   );
   return {
     members: [...chosen],
+    ...(chosenFor && { chosenFor }),
     ...coverage,
     ...(awayApps.length > 0 && { awayApps }),
     ...(frozen.size > 0 && {
@@ -78,32 +87,76 @@ function isFrozenEverywhere({ members, changed }: Choosing, place: Place): boole
   );
 }
 
-/** The places with the fewest followers choose first, and others prefer their members, which keeps the trial small. */
-export function forEachPlace(choosing: Choosing, count: number): ReadonlySet<string> {
-  const followers = new Map(choosing.changed.all.map((place): [Place, JudgedMember[]] => [place, []]));
-  for (const member of choosing.members.filter(isReachable))
-    for (const place of followedPlaces(member, choosing.changed)) followers.get(place)?.push(member);
-  const chosen = new Set<string>();
-  for (const [place, members] of [...followers].sort(([, left], [, right]) => left.length - right.length)) {
+/** The testers by fingerprint, each with the first place that it was chosen for. */
+type Chosen = Map<string, Place>;
+
+/** The reachable members that could try a place. All members' own values of one param count as one place. */
+interface Candidates {
+  readonly place: Place;
+  readonly members: JudgedMember[];
+}
+
+/**
+ * A value of the grove or a group gets `count` testers. The own values of a param get one for each app, and more only while the
+ * trial is smaller than `count`: every tester runs the whole change, so a new column in a table of sites must not make each site one.
+ *
+ * The places with the fewest followers choose first, and others prefer their members, which keeps the trial small. For the same
+ * reason, the shared values prefer the members that the own values will need.
+ */
+export function forEachPlace(choosing: Choosing, count: number): ReadonlyMap<string, Place> {
+  const { earlier = [] } = choosing;
+  const all = candidatesOf(choosing);
+  const own = all.filter(({ place }) => isOwnPlace(place));
+  const owners = new Set(own.flatMap(({ members }) => members));
+  const needed: Chosen = new Map();
+  const choose = (chosen: Chosen, { place, members }: Candidates, wanted: number, sizeMin = 0) => {
     const ranked = bestFirst(members, (member) => [
       ...drawbacksOf(member, [place], choosing),
-      !chosen.has(member.fp),
+      !chosen.has(member.fp) && !earlier.includes(member.fp),
+      !needed.has(member.fp),
+      !owners.has(member),
     ]);
-    const picked = oneForEachApp(ranked, place, choosing.payload.leader_fp);
-    for (const member of ranked) if (picked.size < count) picked.add(member);
-    for (const { fp } of picked) chosen.add(fp);
-  }
+    const picked = oneForEachApp(ranked, place, choosing);
+    for (const member of ranked) if (picked.size < wanted) picked.add(member);
+    const add = ({ fp }: JudgedMember) =>
+      chosen.set(fp, chosen.get(fp) ?? (isOwnPlace(place) ? { ...place, on: fp } : place));
+    for (const member of picked) add(member);
+    for (const member of ranked) if (chosen.size < sizeMin) add(member);
+  };
+  const chosen: Chosen = new Map();
+  for (const candidates of own) choose(needed, candidates, 1);
+  for (const candidates of all) if (!isOwnPlace(candidates.place)) choose(chosen, candidates, count);
+  for (const candidates of own) choose(chosen, candidates, 1);
+  for (const candidates of own) if (chosen.size < count) choose(chosen, candidates, 1, count);
   return chosen;
+}
+
+/** The fewest first. */
+function candidatesOf({ changed, members }: Choosing): readonly Candidates[] {
+  const keyOf = (place: Place) => (isOwnPlace(place) ? place.name : place);
+  const all = new Map<string | Place, Candidates>(
+    changed.all.map((place) => [keyOf(place), { place, members: [] }]),
+  );
+  for (const member of members.filter(isReachable))
+    for (const place of followedPlaces(member, changed)) all.get(keyOf(place))?.members.push(member);
+  return [...all.values()].sort((left, right) => left.members.length - right.members.length);
 }
 
 /**
  * The best member of each app that follows the place, even if that takes more members than were asked for. The rarest app chooses first.
  * A member of an earlier release does not list its apps. It may have any app, and so it spares the leader.
  */
-function oneForEachApp(ranked: readonly JudgedMember[], place: Place, leader: string): Set<JudgedMember> {
+function oneForEachApp(
+  ranked: readonly JudgedMember[],
+  place: Place,
+  { payload, changed }: Choosing,
+): Set<JudgedMember> {
   const byApp = new Map<string, JudgedMember[]>();
   for (const member of ranked) {
-    for (const app of appsFollowing(member, place)) {
+    for (const app of new Set([
+      ...appsFollowing(member, place),
+      ...arrivingFollowers(member, place, changed),
+    ])) {
       const members = byApp.get(app) ?? [];
       byApp.set(app, members);
       members.push(member);
@@ -112,7 +165,9 @@ function oneForEachApp(ranked: readonly JudgedMember[], place: Place, leader: st
   const picked = new Set<JudgedMember>();
   for (const [app, members] of [...byApp].sort(([, left], [, right]) => left.length - right.length)) {
     const best =
-      members[0]?.fp === leader ? ranked.find((member) => tries(member, { app, place })) : members[0];
+      members[0]?.fp === payload.leader_fp
+        ? ranked.find((member) => member === members[0] || tries(member, { app, place }))
+        : members[0];
     if (best !== undefined && !members.some((member) => picked.has(member))) picked.add(best);
   }
   return picked;
@@ -169,7 +224,7 @@ function isReachable({ evidence: { heard, hasConflict }, verdict }: JudgedMember
 function drawbacksOf(
   member: JudgedMember,
   places: readonly Place[],
-  { payload }: Choosing,
+  { payload, failed = [] }: Choosing,
 ): readonly boolean[] {
   const { fp, evidence, verdict } = member;
   const details = evidence.heard === null ? null : detailsOf(evidence.heard.report);
@@ -180,6 +235,8 @@ function drawbacksOf(
     fp === payload.leader_fp,
     details?.troubles.some(awaitsOperator) === true,
     !places.some(({ name }) => listsName(details?.checked ?? '', name)),
+    // An own value that has failed would otherwise go out untried with the promotion.
+    !failed.some(({ on }) => on === fp),
     unsteady.some(({ app }) => tried.has(app)),
     // g[impl window.trial]
     appsWithClosedWindow(

@@ -2,6 +2,10 @@
 import { isFingerprint } from '../payload/names.ts';
 import type { Place } from '../types.ts';
 
+export function isOwnPlace({ on = '' }: Place): boolean {
+  return isFingerprint(on);
+}
+
 // g[impl trial.own-value]
 /**
  * Whether the place is the own value of a member outside the trial. A trial protects the members that are not in it, and no other

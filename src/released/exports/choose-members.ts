@@ -14,5 +14,8 @@ export function chooseMembers(choice: TrialChoice, count: number): readonly stri
   }));
   const of = (fp: string) => all.filter(({ name }) => choice.changedFor(fp).includes(name));
   const choosing = { ...choice, changed: { all, of } };
-  return [...new Set([...forEachPlace(choosing, 1), ...forEachPlace(choosing, count)])].slice(0, count);
+  return [...new Set([...forEachPlace(choosing, 1).keys(), ...forEachPlace(choosing, count).keys()])].slice(
+    0,
+    count,
+  );
 }
