@@ -7,6 +7,7 @@ import {
   type FailureCode,
   failureCode,
   hasGoodStateInPlace,
+  isAwaited,
   isFirstRollback,
   isPutOff,
   isTriedAgain,
@@ -17,7 +18,7 @@ import {
 import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
 import { windowSigns } from './app-windows.ts';
-import { isAwaited, isMoveDue } from './assigned-change.ts';
+import { isMoveDue } from './assigned-change.ts';
 import type { LiveApps } from './live-apps.ts';
 
 export interface SeenApps {

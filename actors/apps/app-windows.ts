@@ -2,6 +2,7 @@
 import {
   type AppSigns,
   alwaysOpen,
+  isAwaited,
   isPutOff,
   localTimestamp,
   readWindow,
@@ -16,7 +17,6 @@ import { restartRequest } from '../payloads/own-retries.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
 import { Absence } from './absence.ts';
-import { isAwaited } from './assigned-change.ts';
 
 export type WindowState =
   | { readonly is: 'open'; readonly untilMs: number }

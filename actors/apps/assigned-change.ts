@@ -1,10 +1,5 @@
-/**
- * What the grove's assignment means for the next change of a signed app.
- *
- * The definition is one more value that the app follows. A version may change it together with values that only the new
- * definition understands, so all values wait while a definition does, and the two are stored in one step.
- */
-import { type AppAsk, type AppDefinition, definitionParam } from '../../src/apps/rules/index.ts';
+/** What the grove's assignment means for a signed app. */
+import { definitionParam } from '../../src/apps/rules/index.ts';
 import type { AppRow, Assignment, CompleteAppStore, OfferAnswer } from '../../src/ports/index.ts';
 import { paramOfApp } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
@@ -14,31 +9,10 @@ export function assignmentOf(apps: CompleteAppStore, { definition }: AppRow): As
   return definition.signed === undefined ? null : apps.assignments.of(definition.name);
 }
 
-/** Whether a new definition or the app's withdrawal is pending. */
-export function isAwaited(assignment: Assignment | null | undefined): boolean {
-  return assignment?.is === 'offered' || assignment?.is === 'accepted' || assignment?.is === 'withdrawn';
-}
-
-// g[impl signed.one-step]
-export function keepsValuesWaiting(assignment: Assignment | null): boolean {
-  return isAwaited(assignment) || (assignment?.is === 'refused' && assignment.refusal.isUnanswered === true);
-}
-
 // g[impl signed.local-tried]
 /** Whether an equal local app may now become the signed app, because its trial has ended. `tried`: the apps of this member's trial. */
 export function isMoveDue({ app, is }: Assignment, tried: readonly string[] = []): boolean {
   return is === 'equal' && !tried.includes(app);
-}
-
-// g[impl signed.one-step]
-/** The definition that this decision takes. A request about one value does not cut the wait of a definition short. */
-export function dueDefinition(
-  assignment: Assignment | null,
-  { hold }: AppRow,
-  ask: AppAsk | null,
-): AppDefinition | null {
-  const mayRun = hold === null && (ask === null || ['resume', 'retry', 'run'].includes(ask.what));
-  return mayRun && assignment?.is === 'accepted' ? assignment.definition : null;
 }
 
 // g[impl signed.tried]

@@ -1,14 +1,14 @@
 /** Recovers one app at the node's start: classifies an interrupted run, and finds the remaining work. */
 import type { RecordDone, StartInput, StartRecorded, StartWork } from '../../machines/apps/worker-context.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { afterNodeStart, needsPrepare, type PhaseChange } from '../../src/apps/rules/index.ts';
+import { afterNodeStart, isAwaited, needsPrepare, type PhaseChange } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompleteAppStore, OperationRow } from '../../src/ports/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { recoverUntried } from '../trial/upgraded-in-trial.ts';
 import { stampOf, storedApp } from './app-values.ts';
-import { assignmentOf, isAwaited } from './assigned-change.ts';
+import { assignmentOf } from './assigned-change.ts';
 import { runKindOf } from './operation-actor.ts';
 import { rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';

@@ -1,9 +1,8 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
-import { type AppPhase, causeIn, isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
+import { type AppPhase, causeIn, isAwaited, isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
-import { isAwaited } from '../apps/assigned-change.ts';
 
 /** The part of a trial that concerns one member. */
 export interface OwnTrial {

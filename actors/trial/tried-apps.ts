@@ -7,6 +7,7 @@ import {
   type AppSigns,
   appStatus,
   hasHealthCheck,
+  isAwaited,
   recentFailures,
   storedSigns,
 } from '../../src/apps/rules/index.ts';
@@ -14,7 +15,6 @@ import type { CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { meaningOf, setbacksMax, type TriedApps } from '../../src/protocol/index.ts';
 import { failedApps, lacksOwnValue, paramsByApp, refusalOf } from '../apps/app-signs.ts';
 import { windowSigns } from '../apps/app-windows.ts';
-import { isAwaited } from '../apps/assigned-change.ts';
 import { groveValueOf } from '../apps/grove-value.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { isAtRest, isSetback, type OwnTrial, triedMappings } from './own-trial.ts';

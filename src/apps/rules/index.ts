@@ -11,6 +11,7 @@ export * from './app-safety.ts';
 export * from './app-sources.ts';
 export * from './app-status.ts';
 export type * from './app-types.ts';
+export * from './change-intake.ts';
 export * from './confirm-only.ts';
 export * from './declared-params.ts';
 export * from './definition-change.ts';
