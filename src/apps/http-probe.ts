@@ -1,4 +1,4 @@
-/** The request of `confirm.http`. Only the status of the answer is read. */
+/** The request of `confirm.http`. The status of the answer alone decides. */
 import type { ActionOutcome, HttpProbeRequest } from '../ports/index.ts';
 import { deliver, failed } from './action-failure.ts';
 import { fillHttpAddress, type HttpAddress } from './http-address.ts';
@@ -8,6 +8,10 @@ const causes: { readonly [code: string]: string | undefined } = {
   ECONNRESET: 'the connection was closed without an answer',
   ENOTFOUND: 'the host is not known',
 };
+
+/** The body is read and dropped, because a service logs an error when its client hangs up. These bounds end an endless body. */
+const bodyBytesMax = 1_048_576;
+const bodyMsMax = 1_000;
 
 // i[impl app.http]
 /** Messages show the address as it is written, because a value in it may be secret. */
@@ -49,12 +53,20 @@ async function statusOf({ isSecure, ...place }: HttpAddress, signal: AbortSignal
       signal,
       headers: { accept: '*/*', 'user-agent': 'grove' },
     });
+    let status: number | undefined;
+    const end = (error: Error) => (status === undefined ? reject(error) : resolve(status));
     request.on('response', (response) => {
-      resolve(response.statusCode ?? 0);
-      response.destroy();
+      status = response.statusCode ?? 0;
+      const overdue = AbortSignal.timeout(bodyMsMax);
+      overdue.addEventListener('abort', () => request.destroy(), { once: true });
+      let bytes = 0;
+      response.on('data', (part: Buffer) => {
+        bytes += part.length;
+        if (bytes > bodyBytesMax) request.destroy();
+      });
     });
-    request.on('error', reject);
+    request.on('error', end);
     // After an answer that switches protocols, this is the only event.
-    request.on('close', () => reject(new Error('closed')));
+    request.on('close', () => end(new Error('closed')));
   });
 }
