@@ -1,9 +1,11 @@
 /** The fields that stand in for shell. Scripts play apt and systemd here; `npm run test:packages -- declared` has the real ones. */
 import { once } from 'node:events';
 import { chmodSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { definitionNotes } from '../../src/apps/definition-notes.ts';
 import { probeHttp } from '../../src/apps/http-probe.ts';
@@ -228,6 +230,26 @@ describe('enable', () => {
     expect((await change()).steps).toBe('enable --stop --pid=77 start reload');
   });
 
+  it.each([
+    ['disabled', 'static', 'enable restart', 'disable restart'],
+    ['enabled', 'enabled', 'restart', 'restart'],
+    ['enabled', 'disabled', 'enable restart', 'restart'],
+  ])('follows Also= to units that are %s and %s', async (socket, timer, changed, undone) => {
+    const fields =
+      'render: [{target: HERE/conf, template: a}]\nrestart: {unit: web, enable: true}\nconfirm: true';
+    const { change, undo } = machine(fields, {
+      systemctl: `case $1$3 in
+        is-enabledweb.service) echo indirect ;;
+        is-enabledweb.socket) test -e enable && echo enabled || echo ${socket} ;;
+        is-enabledweb.timer) test -e enable && echo enabled || echo ${timer} ;;
+        cat*) echo [Install]; echo Also=web.socket web.timer ;;
+        is-active*) echo active ;;
+        --*) echo $2 >>steps; touch $2 ;;
+      esac`,
+    });
+    expect([(await change()).steps, (await undo(null)).steps]).toEqual([changed, undone]);
+  });
+
   it('changes nothing while systemd does not say whether the unit runs', async () => {
     expect(await withUnit('enabled', 'Failed to connect').change()).toMatchObject({
       failure: { step: 'restart' },
@@ -260,6 +282,29 @@ it('confirm.http passes only with a timely 2xx of its own host, and names the st
   server.close();
   expect((await probe({ port, path: '200' })).problem).toContain('ECONNREFUSED');
 });
+
+// i[verify app.http]
+it.each<[string, (response: ServerResponse) => void, boolean]>([
+  ['comes in parts', (response) => Readable.from(parts(100)).pipe(response), true],
+  ['is endless', (response) => Readable.from(parts(Infinity)).pipe(response), false],
+  ['never comes', (response) => response.flushHeaders(), false],
+  ['breaks off', (response) => response.write('a', () => response.destroy()), false],
+])('confirm.http passes with a body that %s', async (_, answer, isReadWhole) => {
+  const server = createServer();
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const outcome = new Promise((done) => probeHttp({ address, values: {}, timeoutMs: 600_000 }, done));
+  const [, response] = await once(server, 'request');
+  answer(response);
+  await once(response, 'close');
+  expect(response.writableEnded).toBe(isReadWhole);
+  expect(await outcome).toEqual({ ok: true, result: 200 });
+});
+
+async function* parts(count: number) {
+  for (let part = 0; part < count; part += 1) yield await nextTurn(Buffer.alloc(4_096));
+}
 
 // i[verify app.diagnose-built-in]
 it('diagnose: true goes on past a missing journal and a stopped unit', async () => {

@@ -10,12 +10,13 @@ import { fullUnitName } from '../rules/index.ts';
 import type { Steps, TaskRun } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
+type Enablement = Steps<{ readonly name: string; readonly enablement: string } | ChangeFailure>;
 
 /** Enough for a stop that systemd has to force. */
 const timeoutMs = 600_000;
 const answerCharactersMax = 300;
 /** Units without an `[Install]` section of their own. `is-enabled` exits with 0 for them, and for `enabled-runtime`. */
-const notInstallable = ['static', 'indirect', 'generated', 'transient'];
+const notInstallable = ['static', 'generated', 'transient'];
 
 /** Null for an app without `enable`. */
 export function* findUnit(run: TaskRun): Steps<EarlierUnit | ChangeFailure | null> {
@@ -73,6 +74,8 @@ export function* restoreUnits(
 }
 
 function* restoreEnablement(run: TaskRun, { unit, enablement }: EarlierUnit): Ending {
+  // `disable` would also disable those units of `Also=` that the site had enabled.
+  if (enablement === 'indirect') return null;
   const found = yield* enablementOf(run, unit);
   if ('step' in found) return found;
   if ((found.enablement === 'enabled') === (enablement === 'enabled')) return null;
@@ -120,19 +123,37 @@ function* mainProcessOf(run: TaskRun, unit: string): Steps<number | null> {
 }
 
 /** `name` differs from `unit` for an alias such as sshd.service, which systemd refuses to enable. */
-function* enablementOf(
-  run: TaskRun,
-  unit: string,
-  followsAlias = true,
-): Steps<{ readonly name: string; readonly enablement: string } | ChangeFailure> {
+function* enablementOf(run: TaskRun, unit: string, followsOthers = true): Enablement {
   // Debian 12's systemd has no word for a missing unit.
   const pattern = /^(?:[a-z-]+|Failed to get unit file state .*: No such file or directory)$/m;
   const word = yield* answerOf(run, ['systemctl', 'is-enabled', '--', unit], pattern);
   if (typeof word !== 'string') return word;
-  if (word !== 'alias' || !followsAlias)
+  if (word === 'indirect' && followsOthers) return yield* enablementThroughAlso(run, unit);
+  if (word !== 'alias' || !followsOthers)
     return { name: unit, enablement: word.includes(' ') ? 'not-found' : word };
   const name = yield* answerOf(run, ['systemctl', 'show', '--property=Id', '--', unit], /(?<=^Id=)\S+/m);
   return typeof name === 'string' ? yield* enablementOf(run, name, false) : name;
+}
+
+/**
+ * systemd calls a unit whose `[Install]` section has only `Also=` indirect, both before and after `enable`. So the named units decide.
+ * The word stays `indirect` when they disagree.
+ */
+function* enablementThroughAlso(run: TaskRun, unit: string): Enablement {
+  const text = yield* answerOf(run, ['systemctl', 'cat', '--', unit], /.*/s);
+  if (typeof text !== 'string') return text;
+  const words = new Set<string>();
+  for (const named of text
+    .match(/(?<=^Also *=).*/gm)
+    ?.join(' ')
+    .match(/\S+/g) ?? []) {
+    const found = yield* enablementOf(run, named, false);
+    // A name with a specifier such as %i cannot be looked up.
+    words.add('step' in found ? 'indirect' : found.enablement);
+  }
+  if (words.size > 1) words.delete('static');
+  const [agreed = 'indirect'] = words.size === 1 ? words : [];
+  return { name: unit, enablement: agreed };
 }
 
 /** The part of a program's output that matches, whatever its exit code is. */
