@@ -33,6 +33,7 @@ export class HookProcess {
   readonly #run: HookRun;
   readonly #clock: Clock;
   readonly #mark: string;
+  readonly #searchPath: string | undefined;
   readonly #gone: () => void;
   readonly #output = new HookOutput(hookOutputBytesMax);
   readonly #timers = new Set<unknown>();
@@ -55,6 +56,7 @@ export class HookProcess {
     this.#handler = handler;
     this.#clock = options.clock;
     this.#mark = options.mark;
+    this.#searchPath = options.environment.PATH;
     this.#gone = options.gone;
     this.#startedAt = options.clock.monotonicMs();
     this.#start(options);
@@ -210,7 +212,7 @@ export class HookProcess {
   #cannotStart(error: unknown): void {
     if (this.#isOver) return;
     const handler = this.#release();
-    handler?.cannotStart(startFailure(error, this.#run));
+    handler?.cannotStart(startFailure(error, this.#run, this.#searchPath));
     this.#gone();
   }
 

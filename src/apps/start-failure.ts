@@ -1,5 +1,6 @@
 /** Explains to operators why a command could not start. */
 import { existsSync, statSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
 import type { HookRun, HookStartFailure } from '../ports/index.ts';
 import { errorText, printable } from '../protocol/index.ts';
 import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from './rules/index.ts';
@@ -25,7 +26,7 @@ export function refuseRun(
 
 // i[impl app.start-failure]
 /** A reason of the system, as Node reports it. */
-export function startFailure(error: unknown, run: HookRun): HookStartFailure {
+export function startFailure(error: unknown, run: HookRun, searchPath?: string): HookStartFailure {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   const program = show(run.command[0] ?? '');
   const directory = run.workingDirectory;
@@ -33,7 +34,8 @@ export function startFailure(error: unknown, run: HookRun): HookStartFailure {
     const message = `the working directory ${show(directory)} does not exist, or is closed to the node`;
     return { kind: 'bad_directory', message };
   }
-  switch (code) {
+  // The system also says "permission denied" of a missing program, when a directory of PATH is closed to the node.
+  switch (code === 'EACCES' && isMissingFrom(searchPath, run) ? 'ENOENT' : code) {
     case 'ENOENT':
     case 'ENOTDIR':
       return { kind: 'not_found', message: notFound(run.command[0] ?? '', program) };
@@ -62,6 +64,16 @@ export function startFailure(error: unknown, run: HookRun): HookStartFailure {
       return { kind: 'other', message: `${program} cannot be started: ${show(reason)}` };
     }
   }
+}
+
+function isMissingFrom(
+  searchPath: string | undefined,
+  { command: [name = ''], workingDirectory }: HookRun,
+): boolean {
+  if (searchPath === undefined || name.includes('/')) return false;
+  return !searchPath
+    .split(delimiter)
+    .some((entry) => existsSync(resolve(workingDirectory ?? '/', entry, name)));
 }
 
 function notFound(path: string, program: string): string {

@@ -1,5 +1,5 @@
 /** Real programs that misbehave: each run ends in time, is reported, and leaves no process behind. */
-import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createHookRunner } from '../../src/apps/index.ts';
@@ -189,6 +189,16 @@ describe('a command that cannot start', () => {
     expect(await failureOf(hookRun({ command: [script] }))).toMatchObject(of('not_found', /interpreter/));
     const elsewhere = hookRun({ command: ['true'], workingDirectory: join(directory, 'missing') });
     expect(await failureOf(elsewhere)).toMatchObject(of('bad_directory', /missing does not exist/));
+  });
+
+  // i[verify app.start-failure]
+  it('is called missing also when a directory of PATH is closed to the node', async () => {
+    const directory = temporaryDirectory();
+    mkdirSync(join(directory, 'closed'), { mode: 0o400 });
+    writeFileSync(join(directory, 'text'), '');
+    const environment = { PATH: `${directory}/closed:${directory}` };
+    for (const [name, kind] of Object.entries({ missing: 'not_found', text: 'not_permitted' }))
+      expect(await failureOf(hookRun({ command: [name], environment }))).toMatchObject({ failure: { kind } });
   });
 
   // i[verify app.start-bounds]
