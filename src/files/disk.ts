@@ -1,4 +1,5 @@
 /** The disk that a directory is on: its free space, and whether it is another machine's or only memory. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync, statfsSync, statSync } from 'node:fs';
 
 export interface Disk {
@@ -16,18 +17,34 @@ export interface Disk {
 
 /** Throws the errors of the file system. */
 export function diskOf(directory: string): Disk {
-  const { type, bavail, bsize, files, ffree } = statfsSync(directory, { bigint: true });
+  const { type, bavail, files, ffree } = statfsSync(directory, { bigint: true });
   const kindBy = (judge: typeof networkKind) =>
     process.platform === 'linux'
       ? judge(Number(type & 0xffff_ffffn), statSync(directory).dev, readMounts)
       : null;
   return {
-    freeBytes: Number(bavail * bsize),
+    freeBytes: Number(bavail) * blockBytesOf(directory),
     // Some file systems count no files, and say 0 of 0.
     hasRoomForFiles: files === 0n || ffree > 0n,
     network: kindBy(networkKind),
     memory: kindBy(memoryKind),
   };
+}
+
+/** By device. */
+const fuseBlockBytes = new Map<number, number>();
+
+/**
+ * The unit in which `statfs` counts blocks. That is `frsize`, which Node 20 does not pass on. Its `bsize` is the best size of a transfer.
+ * The two differ on file systems that a program serves, such as virtiofs with 4 KiB and 1 MiB, so there `stat` is asked once.
+ */
+export function blockBytesOf(directory: string, { type, bsize } = statfsSync(directory)): number {
+  if (type !== fuseKind) return bsize;
+  const { dev } = statSync(directory);
+  const ask = () => spawnSync('stat', ['-f', '-c', '%S', '--', directory], { timeout: 5_000 }).stdout;
+  const bytes = fuseBlockBytes.get(dev) || Number(ask());
+  fuseBlockBytes.set(dev, bytes);
+  return bytes || bsize;
 }
 
 const readMounts = (): string => readFileSync('/proc/self/mountinfo', 'utf8');

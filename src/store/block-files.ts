@@ -7,13 +7,12 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  statfsSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileReason, isCode } from '../files/index.ts';
+import { diskOf, fileReason, isCode } from '../files/index.ts';
 import type { BlockStore } from '../ports/index.ts';
 import { isHex, manifestBytesMax } from '../protocol/index.ts';
 import type { StoreLog } from './log.ts';
@@ -83,8 +82,7 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
     remove,
     freeBytes: () =>
       orElse(0, () => {
-        const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dataDirectory);
-        return bavail * bsize;
+        return diskOf(existsSync(directory) ? directory : dataDirectory).freeBytes;
       }),
     isPinned,
   };

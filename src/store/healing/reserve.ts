@@ -12,6 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { blockBytesOf } from '../../files/index.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import { reservedBytesOf } from '../limits.ts';
 import { StoreError, wrapErrors } from '../store-error.ts';
@@ -158,14 +159,16 @@ export class Reserve {
 
   /** `unusedBytes` includes root's part. `wholeBytes`: the size of the whole file, which takes at most a third of a small disk. */
   #disk(): { readonly freeBytes: number; readonly unusedBytes: number; readonly wholeBytes: number } {
-    const { bavail, bfree, bsize, blocks } = statfsSync(this.#directory);
+    const { bavail, bfree, blocks } = statfsSync(this.#directory);
+    const blockBytes = blockBytesOf(this.#directory);
     // A file system without a size, such as ramfs, says 0 of 0.
     if (blocks === 0)
       return { freeBytes: Number.POSITIVE_INFINITY, unusedBytes: 0, wholeBytes: reserveBytesMax };
     return {
-      freeBytes: Math.max(bavail, process.geteuid?.() === 0 ? bfree - withheldBlocks(blocks) : 0) * bsize,
-      unusedBytes: bfree * bsize,
-      wholeBytes: Math.min(reserveBytesMax, inMebibytes((blocks * bsize) / 3)),
+      freeBytes:
+        Math.max(bavail, process.geteuid?.() === 0 ? bfree - withheldBlocks(blocks) : 0) * blockBytes,
+      unusedBytes: bfree * blockBytes,
+      wholeBytes: Math.min(reserveBytesMax, inMebibytes((blocks * blockBytes) / 3)),
     };
   }
 }
