@@ -110,7 +110,7 @@ function closingQuote(text: string, from: number, quote: string): number {
 function unquotedDoubt(value: string, isCut: boolean): string | null {
   if (isCut)
     return 'ends before ` #`, which begins a comment. For the whole text put it in quotes; for a comment put a blank after the #';
-  if (/^[“”„«»‘’‚‹›].*[“”«»‘’‹›]$/su.test(value))
+  if (/^[“”„«»‘’‚‹›].*[“”«»‘’‹›]$/s.test(value))
     return 'stands in curly quotes, which are read as part of the value: type straight ones';
   return variableDoubt(value);
 }

@@ -63,6 +63,10 @@ describe('a file in YAML', () => {
     );
   });
 
+  it('is read although millions of characters follow a curly quote', () => {
+    expect(new YamlFile(`a: “${'a'.repeat(9_000_000)}`, 1_000).warnings).toEqual([]);
+  });
+
   // i[verify text.empty-fields]
   it('is read with a warning where ~ may mean the home directory', () => {
     const { warnings } = new YamlFile('a: ~\nb: ~/x\nc:\nd: null\ne: "~"\n', 1_000);

@@ -91,7 +91,8 @@ export function paramNameOf(written: string): string {
   if (isName(written) && /[a-z]/.test(written)) return written;
   const name = written
     .toLowerCase()
-    .replace(/(?:[\s_.-]|::)+/g, '-')
+    .replaceAll('::', '-')
+    .replace(/[\s_.-]+/g, '-')
     .replace(/^-|-$/g, '');
   return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
 }

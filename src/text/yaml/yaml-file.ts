@@ -224,7 +224,7 @@ export class YamlFile {
   // i[impl text.yaml-quotes]
   /** Word processors turn typed quotes into curly ones, which are letters to YAML. */
   #findCurlyQuotes(text: string, at: number): void {
-    const inner = /^[“”„«»‘’‚‹›](.*)[“”«»‘’‹›]$/su.exec(text)?.[1];
+    const inner = /^[“”„«»‘’‚‹›](.*)[“”«»‘’‹›]$/s.exec(text)?.[1];
     if (inner === undefined) return;
     const [whole, bare] = [text, inner].map((part) => printable(part, shownTextCharactersMax));
     const problem = `has \`${whole}\`, whose curly quotes are read as part of the text. For ${bare} alone write "${bare}"; to keep them write "${whole}"`;
