@@ -86,6 +86,10 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   for (const [app, fetch] of live.fetches ?? []) {
     const row = apps.app(app);
     if (row === null) continue;
+    if (fetch.fetch.is_placing) {
+      mark(app, { fetch });
+      continue;
+    }
     // A restart of the running definition goes on beside the fetch, and its `--wait` must see it.
     const isDue = running.has(app) || (row.isRestartDue === true && !live.windows?.get(app)?.holdsRestart);
     // The app decides about its window when the files have come.

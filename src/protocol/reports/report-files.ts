@@ -12,17 +12,20 @@ export type FetchProgress = {
   readonly obstacle?: string;
   /** With `no-room`: how much has to be freed. */
   readonly missing_bytes?: number;
+  /** All files are here, and the app is putting them in place. An older leader sees the last tenth of the fetch. */
+  readonly is_placing?: true;
 };
 
 export function readFetchProgress(value: Json | undefined): FetchProgress | null {
   if (value === undefined || !isObject(value)) return null;
-  const { tenths, bytes, obstacle, missing_bytes } = value;
+  const { tenths, bytes, obstacle, missing_bytes, is_placing } = value;
   if (!isCount(tenths) || tenths > 9) return null;
   return {
     tenths,
     ...(isCount(bytes) && { bytes }),
     ...(typeof obstacle === 'string' && /^[a-z-]{1,32}$/.test(obstacle) && { obstacle }),
     ...(isCount(missing_bytes) && { missing_bytes }),
+    ...(is_placing === true && { is_placing }),
   };
 }
 

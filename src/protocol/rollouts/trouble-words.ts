@@ -21,7 +21,9 @@ const waits: Record<Exclude<TroubleCode, keyof typeof problemTable>, ProblemEntr
   changing: ({ app }) => ({ reason: `${app} is taking the new values`, next: null }),
   'window-closed': ({ app, window }) => ({ reason: `${app} waits for its window${window}`, next: null }),
   fetching: ({ app, fetch }) => ({
-    reason: `${app} is fetching its files (${fetchText(fetch)})`,
+    reason: fetch.is_placing
+      ? `${app} is placing its files`
+      : `${app} is fetching its files (${fetchText(fetch)})`,
     next: fetch.obstacle === undefined ? null : obstacleWords(fetch).remedy,
   }),
   'key-awaited': ({ app, names }) => ({ reason: `${app} waits for the key of ${names}`, next: null }),

@@ -9,7 +9,8 @@ export function sizeText(bytes: number): string {
 
 /** `30% of 40.0 MiB`, and the cause if nothing arrives. */
 export function fetchText(fetch: FetchProgress): string {
-  const { tenths, bytes, obstacle } = fetch;
+  const { tenths, bytes, obstacle, is_placing } = fetch;
+  if (is_placing) return '100%, now placing the files';
   const share = bytes === undefined ? `${tenths * 10}%` : `${tenths * 10}% of ${sizeText(bytes)}`;
   return obstacle === undefined ? share : `${share}; ${obstacleWords(fetch).cause}`;
 }
