@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * A step of `npm run build`: marks the exports below dist/ as deprecated, except those of `grove-node` itself. Only the declaration files
+ * A step of `npm run build`: marks the exports below dist/ as deprecated, except those of the package's two entries. Only the declaration files
  * change, so editors and linters warn, and a running program prints nothing new. `deprecate-deep-imports.mjs DIR` changes DIR.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ const publicNames = new Set(declaredNames(join(folder, entry)));
 const exported = new RegExp(`( ?\\*/\n)?(${declaration.source}|^export .* from )`, 'gm');
 
 for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-  if (!path.endsWith('.d.ts') || path === `${entry}.d.ts`) continue;
+  if (!path.endsWith('.d.ts') || [`${entry}.d.ts`, 'src/simulation/index.d.ts'].includes(path)) continue;
   const file = join(folder, path);
   const marked = readFileSync(file, 'utf8').replace(exported, (whole, commentEnd, statement) => {
     if (statement.split(/\W+/).some((/** @type {string} */ word) => publicNames.has(word))) return whole;

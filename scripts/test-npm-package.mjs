@@ -17,13 +17,14 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { newestNodeCommand } from './newest-node.mjs';
 import { PageBlocks } from './package-tests/page-blocks.mjs';
+import { simulationExample } from './simulation-example.mjs';
 
 /** @typedef {{ readonly [name: string]: string }} Variables */
 
 const usage = `npm run test:npm-package -- [--npm 12]... [--node DIR] [PART...]
   --npm 12     the release of npm for the installations (default: 10, 11 and 12)
   --node DIR   for npm 12, a Node 22 or newer in DIR/bin (default: this Node if it is new enough, else one that micromamba fetches)
-  file         installs the file of npm pack into a project
+  file         installs the file of npm pack into a project, and runs the test of docs/simulation.md there
   git          installs a git URL into a project
   global       installs the programs alone
   cure         installs without SQLite's binary, and runs the command that the error names
@@ -91,6 +92,10 @@ function tryFile(user) {
   run(user, documented('in your project, from a packed file'));
   checkPrograms(user);
   checkImport(user);
+  writeFileSync(join(user.cwd, 'gossip.test.mts'), simulationExample);
+  run(user, 'npm install --ignore-scripts typescript @types/node@20');
+  run(user, 'tsc --strict --module nodenext --types node gossip.test.mts');
+  assert.match(run(user, 'node --test --test-reporter=tap gossip.test.mjs'), /^# pass 1$/m);
 }
 
 /** @param {User} user */

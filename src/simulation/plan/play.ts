@@ -28,6 +28,8 @@ export interface PlayOptions extends Omit<WorldOptions, 'checks' | 'losePower'> 
   readonly progress?: (world: World, phase: Phase) => void;
   /** Called before anything happens, for who wants to watch. */
   readonly prepare?: (world: World) => void;
+  /** Called after the plan, while its faults still last. */
+  readonly beforeHealing?: (world: World) => void;
 }
 
 export type Phase = 'settling' | 'warming-up' | 'playing' | 'healing' | 'done';
@@ -79,6 +81,7 @@ export function play(options: PlayOptions): Played {
   world.traffic.reset();
   playActions(world, options.plan, () => tell('playing'));
   const traffic = world.traffic.totals();
+  options.beforeHealing?.(world);
   heal(world, () => tell('healing'));
   const onlyPublishes = options.plan.every((action) => action.do === 'publish');
   pass(world, onlyPublishes ? quietAfterPublishesMs : quietMs, () => tell('healing'));

@@ -6,7 +6,7 @@ import { mermaidOf, type Window } from '../report/mermaid.ts';
 import { spreadPlot } from '../report/plots.ts';
 import { resultOf } from '../report/result.ts';
 import { watchStates } from '../report/state-watch.ts';
-import { traceFormat, traceLine, writeTrace } from '../report/trace-file.ts';
+import { traceHeadOf, traceLine, writeTrace } from '../report/trace-file.ts';
 import { scenarioNamed } from '../scenarios/index.ts';
 import { playScenario, scriptOf } from '../scenarios/play-scenario.ts';
 import type { Failure, Job, JobDone, JobProgress } from './job.ts';
@@ -90,23 +90,8 @@ function planOf(job: Job, nodes: number): Plan {
 
 function writeFiles(job: Job, played: Played): void {
   const { trace, mermaid, plot } = job.files;
-  const { world, settledAt, hash } = played;
-  if (trace !== null) {
-    const { records, dropped } = world.trace;
-    writeTrace(
-      trace,
-      {
-        format: traceFormat,
-        nodes: world.nodes.length,
-        seed: job.seed,
-        scenario: job.scenario,
-        trace_hash: hash,
-        records: records.length,
-        dropped,
-      },
-      records,
-    );
-  }
+  const { world, settledAt } = played;
+  if (trace !== null) writeTrace(trace, traceHeadOf(played, job.scenario), world.trace.records);
   if (mermaid !== null)
     writeFileSync(mermaid, mermaidOf(world.trace.records, job.files.window ?? windowOf(played)));
   if (plot !== null) writeFileSync(plot, spreadPlot({ ...played, settledAt }));

@@ -1,5 +1,6 @@
 /** Writes traces as JSON lines, with a description of the run in the first line, and prints them as text. */
 import { writeFileSync } from 'node:fs';
+import type { Played } from '../plan/index.ts';
 import type { TraceRecord } from '../world/trace.ts';
 
 export const traceFormat = 'grove-trace/1';
@@ -19,11 +20,30 @@ export interface TraceHead {
 const chunk = 10_000;
 
 export function writeTrace(path: string, head: TraceHead, records: readonly TraceRecord[]): void {
-  writeFileSync(path, `${JSON.stringify(head)}\n`);
-  for (let from = 0; from < records.length; from += chunk) {
-    const lines = records.slice(from, from + chunk).map((record) => `${JSON.stringify(record)}\n`);
-    writeFileSync(path, lines.join(''), { flag: 'a' });
-  }
+  writeFileSync(path, '');
+  for (const part of traceParts(head, records)) writeFileSync(path, part, { flag: 'a' });
+}
+
+export function* traceParts(head: TraceHead, records: readonly TraceRecord[]): Generator<string> {
+  yield `${JSON.stringify(head)}\n`;
+  for (let from = 0; from < records.length; from += chunk)
+    yield records
+      .slice(from, from + chunk)
+      .map((record) => `${JSON.stringify(record)}\n`)
+      .join('');
+}
+
+export function traceHeadOf({ world, hash }: Played, scenario: string | null): TraceHead {
+  const { nodes, seed, trace } = world;
+  return {
+    format: traceFormat,
+    nodes: nodes.length,
+    seed,
+    scenario,
+    trace_hash: hash,
+    records: trace.records.length,
+    dropped: trace.dropped,
+  };
 }
 
 /** One record as a line: `12.345s n7 peer.o3(n1) greeting → linked (hello)`. */

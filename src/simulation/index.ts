@@ -1,0 +1,117 @@
+/**
+ * `grove-node/simulation`: plays a plan of faults in a simulated grove, and returns plain data.
+ *
+ * Later releases keep all that is exported here. So the types stand alone, and name only a part of what the simulation can do.
+ */
+import * as z from 'zod';
+import { membersMax } from '../protocol/index.ts';
+import { play } from './plan/index.ts';
+import { planSchema } from './plan/plan-schema.ts';
+import { watchStates } from './report/state-watch.ts';
+import { traceHeadOf, traceParts } from './report/trace-file.ts';
+import type { World } from './world/world.ts';
+
+/** `at`: virtual milliseconds after the grove has settled. Nodes go by their numbers, and node 0 leads first. */
+export type Step = { readonly at: number } & (
+  | { readonly do: 'publish'; readonly name?: string; readonly value: string }
+  | { readonly do: 'unset'; readonly name: string }
+  | { readonly do: 'partition'; readonly parts: readonly (readonly number[])[] }
+  | { readonly do: 'cut-one-way'; readonly from: readonly number[]; readonly to: readonly number[] }
+  | { readonly do: 'mend' }
+  | { readonly do: 'break-links'; readonly share: number }
+  | { readonly do: 'conditions'; readonly latencyMs?: number; readonly loss?: number }
+  | { readonly do: 'crash' | 'stop' | 'start'; readonly node: number }
+  | { readonly do: 'power-cut'; readonly nodes: readonly number[] }
+  | { readonly do: 'clock'; readonly node: number; readonly skewMs: number }
+  | { readonly do: 'full-disk'; readonly node: number; readonly full: boolean }
+  | { readonly do: 'revoke' | 'standby' | 'hand-over' | 'take-over'; readonly node: number }
+);
+
+export interface Simulation {
+  /** From 1 to 2,000. All are members from the start. */
+  readonly nodes: number;
+  /** A whole number. Within one release, the same simulation always gives the same result. */
+  readonly seed: number;
+  readonly plan: readonly Step[];
+}
+
+/** What a node has on its disk. */
+export interface NodeHolding {
+  /** The number of its newest version, or null without one. */
+  readonly seq: number | null;
+  readonly params: { readonly [name: string]: string };
+}
+
+export interface SimulationResult {
+  /** The checks that failed. `node` is a name such as `n3`, and `at` is a time of the trace. */
+  readonly violations: readonly {
+    readonly check: string;
+    readonly node: string;
+    readonly at: number;
+    readonly detail: string;
+  }[];
+  /** By node, five seconds after the last step. The faults that the plan has not ended still last. */
+  readonly afterPlan: readonly NodeHolding[];
+  /** By node, after all faults have ended and the grove has come to rest. */
+  readonly nodes: readonly NodeHolding[];
+  /** The text of a trace file, which the inspector opens. */
+  readonly trace: string;
+}
+
+const simulationSchema = z.strictObject({
+  nodes: z.int().min(1).max(membersMax),
+  seed: z.int().min(0),
+  plan: planSchema,
+});
+
+/** Runs synchronously, without sockets, files or timers. Throws a `TypeError` that names the mistakes of an invalid simulation. */
+export function simulate(simulation: Simulation): SimulationResult {
+  refuseMistakes(simulation);
+  let afterPlan: readonly NodeHolding[] = [];
+  const played = play({
+    ...simulation,
+    keepsTrace: true,
+    prepare: (world) => {
+      world.inspector = watchStates(world);
+    },
+    beforeHealing: (world) => {
+      afterPlan = holdingsOf(world);
+    },
+  });
+  const { world, violations } = played;
+  try {
+    return {
+      violations: violations.map(({ check, node, at, detail }) => ({ check, node, at, detail })),
+      afterPlan,
+      nodes: holdingsOf(world),
+      trace: [...traceParts(traceHeadOf(played, null), world.trace.records)].join(''),
+    };
+  } finally {
+    world.close();
+  }
+}
+
+function refuseMistakes(simulation: Simulation): void {
+  const { error } = simulationSchema.safeParse(simulation);
+  if (error !== undefined) throw new TypeError(`the simulation is invalid:\n${z.prettifyError(error)}`);
+  const { nodes, plan } = simulation;
+  for (const [index, step] of plan.entries()) {
+    const absent = nodesOf(step).find((node) => node >= nodes);
+    if (absent !== undefined)
+      throw new TypeError(`plan[${index}] names node ${absent}, but the nodes are 0 to ${nodes - 1}`);
+  }
+}
+
+function nodesOf(step: Step): readonly number[] {
+  if (step.do === 'partition') return step.parts.flat();
+  if (step.do === 'cut-one-way') return [...step.from, ...step.to];
+  if (step.do === 'power-cut') return step.nodes;
+  return 'node' in step ? [step.node] : [];
+}
+
+function holdingsOf(world: World): readonly NodeHolding[] {
+  return world.nodes.map(({ onDisk, store }) => ({
+    seq: onDisk?.seq ?? null,
+    params: Object.fromEntries(store.params().map(({ name, value }) => [name, value])),
+  }));
+}
