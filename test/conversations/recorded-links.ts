@@ -97,13 +97,7 @@ function messageText(bytes: Uint8Array, recording: Recording): string {
       return `replaced ${message.step} seq=${message.seq}`;
     case 'set-aside':
       return `set-aside seq=${String(message.payload.seq)}`;
-    case 'reports':
-    case 'chunk':
-    case 'roster':
-    case 'probe':
-    case 'diagnosis':
-    case 'history':
-    case 'enrolment':
+    default:
       return message.type;
   }
 }

@@ -5,6 +5,7 @@ import { linksMachine, supervisorMachine } from '../../../machines/index.ts';
 import { noteGreeted, welcomePeer } from '../../../machines/links/link-steps.ts';
 import { chain } from '../../../machines/links/links-context.ts';
 import { on } from '../../../machines/links/links-machine.ts';
+import { sideActors } from '../../../src/protocol/index.ts';
 import { withLinks } from '../../machines/supervisor/with-links.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';
@@ -13,18 +14,7 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
 const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
-const others = [
-  'reports',
-  'replaced',
-  'probes',
-  'diagnoses',
-  'history',
-  'enrolments',
-  'files',
-  'endpoint',
-  'bookkeeper',
-  'departGrove',
-];
+const others = ['reports', 'replaced', ...sideActors, 'files', 'endpoint', 'bookkeeper', 'departGrove'];
 const actors = Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never;
 const supervisor = supervisorMachine.provide({ actors });
 const links = linksMachine.provide({ actors });

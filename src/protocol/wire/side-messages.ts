@@ -1,0 +1,73 @@
+/**
+ * The messages beside gossip. Each goes from a wire straight to an actor of its own, as the event `TYPE.heard`.
+ * A row gives a message its parser, its bound, its route, and its actor's place under the supervisor.
+ */
+import { utf8Bytes } from '../encoding/bytes.ts';
+import { readEnrolment } from '../joining/passed-enrolment.ts';
+import { shortLineBytesMax } from '../limits.ts';
+import type { JsonObject } from '../types.ts';
+import { diagnosisLineBytesMax, readDiagnosis } from './diagnosis.ts';
+import { encodeHistory, readHistory } from './history-message.ts';
+import { encodeProbe, readProbe } from './probe-message.ts';
+
+interface Row {
+  readonly actor: string;
+  /** Never throws. Null for a malformed message, and `unknown` for a step of a later release. */
+  readonly read: (value: JsonObject, capacityBytes: number | undefined) => object | 'unknown' | null;
+  /** What the refusal of a malformed message names. */
+  readonly fields: string | null;
+  readonly encode: (message: never) => Uint8Array;
+  /** `payload`: as long as a line with a version. */
+  readonly lineBytesMax: number | 'payload';
+  /** The message is dropped if it comes before the peer's hello. */
+  readonly needsHello: boolean;
+}
+
+const usual = {
+  fields: null,
+  encode: (message: object) => utf8Bytes(JSON.stringify(message)),
+  lineBytesMax: shortLineBytesMax,
+  needsHello: false,
+};
+
+export const sideMessages = {
+  probe: { ...usual, actor: 'probes', read: readProbe, encode: encodeProbe },
+  diagnosis: {
+    ...usual,
+    actor: 'diagnoses',
+    read: readDiagnosis,
+    fields: 'id, app, route, body, key or signature',
+    lineBytesMax: diagnosisLineBytesMax,
+  },
+  history: {
+    actor: 'history',
+    read: readHistory,
+    fields: 'step, number, base, content or signature',
+    encode: encodeHistory,
+    lineBytesMax: 'payload',
+    needsHello: true,
+  },
+  enrolment: { ...usual, actor: 'enrolments', read: readEnrolment, fields: 'id, time, request or answer' },
+} as const satisfies { readonly [type: string]: Row };
+
+export type SideType = keyof typeof sideMessages;
+export type SideActor = (typeof sideMessages)[SideType]['actor'];
+export type SideMessage<Type extends SideType = SideType> = Extract<
+  ReturnType<(typeof sideMessages)[Type]['read']>,
+  object
+>;
+
+export const sideActors = Object.values(sideMessages).map(({ actor }) => actor);
+
+export function isSideType(type: string): type is SideType {
+  return Object.hasOwn(sideMessages, type);
+}
+
+export function isSideMessage(message: { readonly type: string }): message is SideMessage {
+  return isSideType(message.type);
+}
+
+export function encodeSideMessage(message: SideMessage): Uint8Array {
+  // TypeScript cannot relate a message to the row of its own type.
+  return sideMessages[message.type].encode(message as never);
+}
