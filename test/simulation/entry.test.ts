@@ -2,7 +2,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { simulationExample } from '../../scripts/simulation-example.mjs';
-import { readTrace } from '../../src/inspector/web/machines/read-trace.ts';
 import { type Simulation, simulate } from '../../src/simulation/index.ts';
 
 it("the manual's example passes with the built package", () => {
@@ -13,7 +12,7 @@ it("the manual's example passes with the built package", () => {
   );
 });
 
-it('a seed gives one result of plain data, with a trace that the inspector reads', () => {
+it('a seed gives one result of plain data, with the text of a trace file', () => {
   const plan: Simulation['plan'] = [
     { at: 0, do: 'power-cut', nodes: [2] },
     { at: 1, do: 'publish', name: 'motd', value: 'new' },
@@ -22,10 +21,12 @@ it('a seed gives one result of plain data, with a trace that the inspector reads
   expect(result.afterPlan.map(({ params }) => params.motd)).toEqual(['new', 'new', undefined]);
   expect(JSON.parse(JSON.stringify(result))).toStrictEqual(simulate({ nodes: 3, seed: 1, plan }));
   expect(simulate({ nodes: 3, seed: 2, plan }).trace).not.toBe(result.trace);
-  expect(readTrace(result.trace, 'run', [])).toMatchObject({
-    skipped: 0,
-    nodes: expect.arrayContaining(['n2']),
-  });
+  const [head, ...records] = result.trace
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  expect(head).toMatchObject({ format: 'grove-trace/1', records: records.length });
+  expect(records).toContainEqual(expect.objectContaining({ node: 'n2', event: 'state' }));
 });
 
 it.each([

@@ -5,7 +5,7 @@
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { readEnrolment } from '../joining/passed-enrolment.ts';
 import { shortLineBytesMax } from '../limits.ts';
-import type { JsonObject } from '../types.ts';
+import type { Json } from '../types.ts';
 import { diagnosisLineBytesMax, readDiagnosis } from './diagnosis.ts';
 import { encodeHistory, readHistory } from './history-message.ts';
 import { encodeProbe, readProbe } from './probe-message.ts';
@@ -13,7 +13,10 @@ import { encodeProbe, readProbe } from './probe-message.ts';
 interface Row {
   readonly actor: string;
   /** Never throws. Null for a malformed message, and `unknown` for a step of a later release. */
-  readonly read: (value: JsonObject, capacityBytes: number | undefined) => object | 'unknown' | null;
+  readonly read: (
+    value: { readonly [field: string]: Json },
+    capacityBytes: number | undefined,
+  ) => object | 'unknown' | null;
   /** What the refusal of a malformed message names. */
   readonly fields: string | null;
   readonly encode: (message: never) => Uint8Array;
