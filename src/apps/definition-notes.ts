@@ -74,7 +74,7 @@ export function sourceModeNotes(
     if (!isCopied || isExecutableMode(mode) || (kind === 'file' && mode !== null)) return [];
     return files.flatMap((file) => {
       const [from, to] = kind === 'file' ? [path, target] : [join(path, file.path), target + file.path];
-      return file.isExecutable || !isRun(to)
+      return file.isExecutable || file.link !== undefined || !isRun(to)
         ? []
         : `${definition.name}: ${to} is run as a program, but its source ${from} is not executable: run \`chmod +x\` on it, and sign again`;
     });

@@ -13,6 +13,7 @@ import {
   type SourcePin,
   sourceAdvice,
 } from '../protocol/index.ts';
+import { hasKeyMaterial } from '../text/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import { writtenListProblem } from './app-signers.ts';
 import { assignedDefinition } from './assigned-definitions.ts';
@@ -133,7 +134,7 @@ function readTemplate(template: string, definitionPath: string, params: readonly
   if (!real.startsWith(realpathSync(dirname(definitionPath)) + sep))
     throw new Error(`${named} is outside the directory of the definition: move it there`);
   const text = readTextFile(real, templateFileBytesMax, sourceAdvice);
-  if (/PRIVATE KEY-----\n[\w+/]/.test(text))
+  if (/PRIVATE KEY-----\n[\w+/]/.test(text) && hasKeyMaterial(text))
     throw new Error(
       `${named} contains a private key, and every member can read a definition: use a secret param`,
     );

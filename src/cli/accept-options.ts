@@ -9,18 +9,18 @@ export interface AcceptOptions {
 // i[impl guards.accept]
 export function addAcceptOptions(command: Command): Command {
   return command
-    .addOption(
-      new Option(
-        '--accept <code>',
-        'lift the guard with this code, which the refusal names; may be repeated',
-      ).argParser(withCodes),
-    )
+    .addOption(acceptOption())
     .option('--force', 'kept for scripts of earlier releases: lifts every guard without showing it');
 }
 
+export function acceptOption(): Option {
+  const help = 'lift the guard with this code, which the refusal names; may be repeated';
+  return new Option('--accept <code>', help).argParser(withCodes);
+}
+
 export function acceptParams({ accept, force }: AcceptOptions) {
-  // The command line decides this guard itself, and a node of an earlier release would refuse its code.
-  const codes = accept?.filter((code) => code !== 'not-joined');
+  // The command line decides these guards itself, and a node of an earlier release would refuse their codes.
+  const codes = accept?.filter((code) => !['not-joined', 'private-key', 'doubtful-source'].includes(code));
   return { accept: codes?.length === 0 ? undefined : codes, force };
 }
 

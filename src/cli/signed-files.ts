@@ -52,7 +52,10 @@ export async function readSignedFile(
   if (read !== null && !isUnchangedSince(checked.value.text, read))
     throw refusal(`${source} or a template of it has changed since it was signed: ${remedy}`);
   const sources = withSignedPins(
-    await refusing(() => readLocalSources(output, source, definition)),
+    // A new key is a change of its source, and is refused as such below.
+    await refusing(() =>
+      readLocalSources(output, source, definition, { signed: definition, acceptsKeys: true }),
+    ),
     definition,
   );
   const changed = changedSources(source, sources);

@@ -25,6 +25,7 @@ export {
   withHint,
 } from './misspellings.ts';
 export { isTimeZone, momentText, spanText, utcOffsetMs } from './moments.ts';
+export { hasKeyMaterial, hasPrivateKey, keyCharactersMax, keyMarks } from './private-keys.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';

@@ -37,7 +37,9 @@ const write = (path: string, content: string | Uint8Array) => {
   writeFileSync(at(path), content);
 };
 const remove = (path: string) => rmSync(at(path), { recursive: true });
-const sign = () => ctl(['apps', 'sign', at(''), '--key', key.file]);
+const sign = (...more: string[]) => ctl(['apps', 'sign', at(''), '--key', key.file, ...more]);
+const withFields = (fields: string) =>
+  write('kiosk.yaml', definition.replace('kiosk/}', `kiosk/, ${fields}}`));
 const check = (...more: string[]) => ctl(['check', at('../settings.yaml'), ...more]);
 const refused = (words: string, exitCode = 1) => ({ exitCode, stderr: expect.stringContaining(words) });
 const printed = (words: string) => ({ exitCode: 0, stdout: expect.stringContaining(words) });
@@ -73,7 +75,14 @@ describe('apps sign', () => {
   });
 
   it.each<[string, () => unknown]>([
-    ['site/key is a link', () => symlinkSync(key.file, at('web/site/key'))],
+    ['menu.json is a link', () => [remove('menu.json'), symlinkSync(key.file, at('menu.json'))]],
+    ['is a link whose text has a control', () => symlinkSync('a\nb', at('web/site/link'))],
+    ['cannot have . or ..', () => withFields('keep: [./data]')],
+    [
+      'does not match the one file',
+      () => write('kiosk.yaml', definition.replace('json}', 'json, keep: [a]}')),
+    ],
+    ['give each the same exclude', () => withFields('exclude: [a]}, {source: web/site/, target: /srv/b/')],
     ['web is a link', () => [remove('web'), symlinkSync(laptop.path, at('web'))]],
     ['is a special file', () => execFileSync('mkfifo', [at('web/site/pipe')])],
     ['.git belongs to git', () => write('web/site/.git/HEAD', '')],
@@ -89,6 +98,88 @@ describe('apps sign', () => {
     spoil();
     expect(await sign()).toMatchObject(refused(words));
     expect(existsSync(at('kiosk.yaml.signed'))).toBe(false);
+  });
+
+  it('carries links as their text, and names those that lead out, also through another link', async () => {
+    const links = { key: key.file, 'img/top': '..', up: 'img/top/..', logo: 'img/logo.png', loop: 'loop' };
+    for (const [path, text] of Object.entries(links)) symlinkSync(text, at(`web/site/${path}`));
+    expect((await sign()).stdout.match(/\S+(?= leads out)/g)).toEqual(['key', 'up']);
+    expect(readFileSync(at('kiosk.yaml.signed'), 'utf8')).toMatch(/site\/": \S+:2\n.*json": \S+:\d\d+\n/);
+    remove('web/site/logo');
+    symlinkSync('empty', at('web/site/logo'));
+    expect(await sign()).toMatchObject(printed('changed 1 file: logo\n'));
+  });
+
+  it('gives all refusals in one run, and looks at nothing that is excluded', async () => {
+    for (const path of ['.git/HEAD', 'a.pem', 'img/b.pem']) write(`web/site/${path}`, readFileSync(key.file));
+    remove('menu.json');
+    expect((await sign()).stderr).toMatch(/\.git belongs.*menu.json does not exist.*a\.pem.*b\.pem/s);
+    write('menu.json', '{}');
+    withFields('exclude: [.git/, "*.pem", "*.js", "!pem.js", EMPTY]');
+    expect(await sign()).toMatchObject(printed('added 3 files: empty, img/logo.png, pem.js\n'));
+  });
+
+  // i[verify sources.keys]
+  it('accepts a key for as long as its file is unchanged, and only by the same signer', async () => {
+    write('web/site/test.key', readFileSync(key.file));
+    expect(await sign()).toMatchObject(refused('--accept private-key'));
+    expect(await sign('--accept', 'private-key')).toMatchObject(printed('accepted the private key in'));
+    remove('kiosk.yaml.signed.files');
+    expect([await check(), await sign()]).toMatchObject([{ exitCode: 0 }, printed('unchanged')]);
+    write('web/site/new', '');
+    expect(await sign()).toMatchObject(printed('added 1 file: new'));
+    const other = makeSigningKey(at(''));
+    expect(await sign('--key', other.file)).toMatchObject(refused('test.key contains a private key'));
+    write('web/site/test.key', readFileSync(other.file));
+    expect(await sign()).toMatchObject(refused('test.key contains a private key'));
+  });
+
+  // i[verify sources.listed]
+  it('names the files that differ, as long as the list matches the signed hash', async () => {
+    await sign();
+    const list = readFileSync(at('kiosk.yaml.signed.files'), 'utf8');
+    write('kiosk.yaml.signed.files', `\uFEFF${list.replaceAll('\n', '\r\n')}`);
+    for (const name of 'abcdefghijkl') write(`web/site/${name}`, name);
+    chmodSync(at('web/site/pem.js'), 0o755);
+    remove('web/site/empty');
+    const named = /added 12 files: a, .*, j and 2 more\W+changed 1 file: pem.js\W+deleted 1 file: empty/;
+    expect((await sign('--dry-run')).stdout).toMatch(named);
+    expect((await check()).stderr).toMatch(named);
+    write('kiosk.yaml.signed.files', list.replace(/^empty.*\n/m, ''));
+    expect(await sign()).toMatchObject(printed('the differences cannot be named'));
+  });
+
+  // i[verify sources.doubts]
+  it('doubts a new .env, database or ignored file once, with cures that work', async () => {
+    write('.gitignore', '**/dist/*\n!.gitkeep\n*.log\nmenu.json\n');
+    for (const path of ['dist/.gitkeep', 'dist/app.js', '.env.example', 'zone.db'])
+      write(`web/site/${path}`, 'a');
+    for (const words of [
+      ['init', '-q'],
+      ['add', '.'],
+    ])
+      execFileSync('git', words, { cwd: at('') });
+    expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
+    write('web/site/.env', 'PASSWORD=1');
+    write('web/site/data/shop', 'SQLite format 3\0');
+    write('web/site/:[a].log', '');
+    const { stderr } = await sign('--dry-run');
+    const cures = (field: string) => stderr.match(new RegExp(`(?<=${field}: \\[).*(?=]\`)`, 'g'));
+    expect([cures('exclude')?.length, cures('keep')]).toEqual([2, ['/data/shop']]);
+    withFields(`exclude: [${cures('exclude')}], keep: [${cures('keep')}]`);
+    expect(await sign('--dry-run')).toMatchObject({ exitCode: 0, stderr: '' });
+    write('kiosk.yaml', definition);
+    expect(await sign()).toMatchObject({ ...printed('signer:'), stderr });
+    write('web/site/.env', 'PASSWORD=2');
+    expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it('doubts a directory that has become empty, also without the list', async () => {
+    await sign();
+    remove('kiosk.yaml.signed.files');
+    withFields('exclude: ["*"]');
+    expect(await sign()).toMatchObject(refused('web/site/ has become empty', 0));
+    expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
   });
 });
 

@@ -14,7 +14,12 @@ import {
   templateFileDoubts,
   withPins,
 } from '../../apps/index.ts';
-import { type AppDefinition, templateBytesMax, templateFileBytesMax } from '../../apps/rules/index.ts';
+import {
+  type AppDefinition,
+  sourceUses,
+  templateBytesMax,
+  templateFileBytesMax,
+} from '../../apps/rules/index.ts';
 import { readTextFile } from '../../files/index.ts';
 import { plainValue, readSignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
@@ -87,7 +92,11 @@ export class Definitions {
     if (this.#hashed.has(path)) return;
     this.#hashed.add(path);
     try {
-      const sources = await readLocalSources({}, path, definition);
+      const signed = sourceUses(definition).length > 0 ? await this.#signedBeside(path) : null;
+      const sources = await readLocalSources({}, path, definition, {
+        signed: signed?.definition ?? null,
+        acceptsKeys: false,
+      });
       for (const absent of sources.filter(({ here }) => here === null))
         this.notes.add(
           `${path}: the source ${absent.path} is not here, so \`apply\` needs a leader that holds it: \`seedling-ctl apps upload\` sends it`,
@@ -95,10 +104,9 @@ export class Definitions {
       for (const { path: source, here } of sources)
         for (const note of here ? sourceModeNotes(definition, source, here.manifest) : [])
           this.notes.add(note);
-      const signed = sources.length > 0 ? await this.#signedBeside(path) : null;
       if (signed !== null)
         for (const note of changedSources(path, withSignedPins(sources, signed.definition)))
-          this.notes.add(note);
+          this.notes.add(note.replaceAll('\n  ', '; '));
     } catch (error) {
       this.mistakes.add((error as Error).message);
     }

@@ -9,15 +9,18 @@ import {
   type DefinitionEffect,
   definitionEffect,
   lineDiff,
-  pinnedSource,
+  sourceUses,
 } from '../../apps/rules/index.ts';
-import { expandHome, isLink, replaceFileDurably } from '../../files/index.ts';
+import { expandHome, fileReason, isLink, replaceFileDurably } from '../../files/index.ts';
 import {
+  accepts,
+  manifestForm,
   paramOfApp,
   paramValueProblem,
   plainValue,
   readSignedApp,
   type SignedApp,
+  type SourcePin,
   safeKeyOf,
   sha256Hex,
   shortDigest,
@@ -25,13 +28,17 @@ import {
   sourceBytes,
   utf8Bytes,
 } from '../../protocol/index.ts';
+import { acceptOption } from '../accept-options.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showWarnings, terminalText, withWarnings } from '../output.ts';
 import { readInput, readsYes } from '../read-input.ts';
 import { refusal, refusing, signedSuffix } from '../signed-files.ts';
-import { type LocalSource, readLocalSources } from '../sources/local-sources.ts';
+import { fileChangeLines, fileChanges, outwardLinks } from '../sources/file-changes.ts';
+import { listSuffix, writeFileList } from '../sources/file-list.ts';
+import { type LocalSource, readLocalSources, unsignedKeys } from '../sources/local-sources.ts';
+import { sourceDoubts } from '../sources/source-doubts.ts';
 
 export interface SignOptions {
   readonly key: string;
@@ -40,7 +47,11 @@ export interface SignOptions {
   readonly accept?: readonly string[];
 }
 
-type Signable = SignableApp & { readonly path: string; readonly sources: readonly LocalSource[] };
+type Signable = SignableApp & {
+  readonly path: string;
+  readonly sources: readonly LocalSource[];
+  readonly last: SignedApp | null;
+};
 
 const effectWords: { readonly [Effect in DefinitionEffect]: string } = {
   nothing: 'runs nothing',
@@ -62,6 +73,7 @@ export function addSignCommand(apps: Command, run: Run): void {
     .argument('<files...>', 'definitions, or directories of them')
     .requiredOption('--key <file>', 'a private SSH key, or the public key of one in the agent')
     .option('--dry-run', 'show what differs and sign nothing')
+    .addOption(acceptOption())
     .option('--yes', 'do not ask at a terminal');
   withExamples(command, 'apps/ --key ~/.ssh/grove-apps').action(
     run((context: CommandContext, paths: string[], options: SignOptions) =>
@@ -81,21 +93,22 @@ export async function signDefinitions(
   const { io, output } = context;
   const { fingerprintOfKeyFile, isUnchangedSince, signAppText } = await import('../../apps/index.ts');
   const key = expandHome(options.key, io.env);
-  const signables = await readSignables(
-    context,
-    paths.map((path) => expandHome(path, io.env)),
-  );
+  const files = new Set(paths.flatMap((path) => definitionsAt(expandHome(path, io.env))));
   const signer = await fingerprintOfKeyFile(key, io.env);
+  const signables = await readSignables(context, files, signer, accepts(options, 'private-key'));
   await checkLists(context, signables, signer);
   const reviews = [];
   const apps = [];
-  for (const unpinned of signables) {
-    const last = await lastSigned(context, unpinned, signer);
-    const signable = await pinSources(context, unpinned, last);
+  const doubts: string[] = [];
+  for (const signable of signables) {
+    const { last } = signable;
     const { text } = last !== null && isUnchangedSince(last.text, signable) ? last : signable;
-    const reviewed = review(context, { ...signable, text }, last);
+    const reviewed = review(context, { ...signable, text });
     const definitions = signables.map(({ definition }) => definition);
     const earlier = await earlierDefinition(context, reviewed.file);
+    for (const source of signable.sources)
+      for (const doubt of sourceDoubts(context, source, earlier))
+        doubts.push(`${signable.path}: the source ${source.path} ${doubt}`);
     const dropped = tellDroppedFiles(context, earlier, signable.definition, definitions);
     // i[impl signing.effect]
     const runs = earlier === null ? 'every-step' : definitionEffect(earlier, signable.definition);
@@ -111,12 +124,8 @@ export async function signDefinitions(
   }
   const warnings = signables.flatMap((signable) => signable.warnings);
   showWarnings(output, warnings);
-  const doubts = signables.flatMap(({ path, sources }) =>
-    sources
-      .filter(({ here }) => here === null)
-      .map((source) => `${path}: the source ${source.path} does not exist here`),
-  );
   if (doubts.length > 0) stopAt?.(doubts);
+  showWarnings(output, doubts);
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
   for (const { text, file, digest } of due) {
@@ -126,10 +135,14 @@ export async function signDefinitions(
     replaceFileDurably(file, Buffer.from(value), 0o644);
     output.line(`signed ${safe(file)}: ${shortDigest(digest)}`);
   }
+  if (options.dryRun !== true) for (const signable of signables) listFiles(context, signable);
   if (due.length > 0) output.line(`signer: ${signer}`);
   return {
     apps,
-    result: withWarnings({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) }, warnings),
+    result: withWarnings({ signer, apps: reviews.map(({ text: _text, ...shown }) => shown) }, [
+      ...warnings,
+      ...doubts,
+    ]),
   };
 }
 
@@ -142,46 +155,70 @@ function serviceEffect({ restart, signal, on_change }: AppDefinition): string | 
 
 /** Reads all files before anything is signed, and reports all of their mistakes together. */
 async function readSignables(
-  { output }: CommandContext,
-  paths: readonly string[],
+  context: CommandContext,
+  files: ReadonlySet<string>,
+  signer: string,
+  acceptsKeys: boolean,
 ): Promise<readonly Signable[]> {
-  const { readSignableApp } = await import('../../apps/index.ts');
+  const { parseDefinitionFile, readSignableApp, withPins } = await import('../../apps/index.ts');
   const signables: Signable[] = [];
-  const problems = new Map<string, string>();
-  for (const path of new Set(paths.flatMap(definitionsAt))) {
+  const problems = new Map<string, Error>();
+  const parts: string[] = [];
+  for (const path of files) {
     try {
       if (isLink(path + signedSuffix)) throw new Error(`${path}${signedSuffix} is a link: delete it`);
       const app = readSignableApp(path);
-      signables.push({ ...app, path, sources: await readLocalSources(output, path, app.definition) });
+      parts.push(
+        ...app.templates,
+        ...sourceUses(app.definition).map((use) => resolve(dirname(path), use.path)),
+      );
+      const last = await lastSigned(context, path, signer);
+      const parsed = last && parseDefinitionFile(last.text, 'signed');
+      const judging = {
+        signed: parsed?.ok ? parsed.definition : null,
+        acceptsKeys,
+        needsPins: true,
+      } as const;
+      const sources = await readLocalSources(context.output, path, app.definition, judging);
+      signables.push(withPins({ ...app, path, sources, last }, pinsOf(sources)));
     } catch (error) {
-      problems.set(resolve(path), (error as Error).message);
+      problems.set(resolve(path), error as Error);
     }
   }
   // A template or a source can be a YAML file beside its definition.
-  for (const { templates, sources, path } of signables)
-    for (const part of [...templates, ...sources.map((source) => resolve(dirname(path), source.path))])
-      problems.delete(part);
-  if (problems.size > 0) throw refusal([...problems.values(), 'Nothing was signed.'].join('\n'));
-  return signables;
+  for (const part of parts) if (!(problems.get(part) instanceof CtlError)) problems.delete(part);
+  if (problems.size === 0) return signables;
+  const errors = [...problems.values()];
+  const guards = errors.flatMap((error) => (error instanceof CtlError && error.details?.guards) || []);
+  const message = [...errors.map((error) => error.message), 'Nothing was signed.'].join('\n');
+  throw new CtlError(
+    exitCodes.refused,
+    'requirements_invalid',
+    message,
+    guards.length > 0 ? { details: { guards } } : {},
+  );
 }
 
 /** Large files are often not in git, so an absent source keeps the pin that this key has signed. */
-async function pinSources(
-  { output }: CommandContext,
-  app: Signable,
-  last: SignedApp | null,
-): Promise<Signable> {
-  const { parseDefinitionFile, withPins } = await import('../../apps/index.ts');
-  const pins = app.sources.map(({ path, here }) => {
-    if (here !== null) return [path, here.pin] as const;
-    const signed = last && parseDefinitionFile(last.text, 'signed');
-    const pin = signed?.ok ? pinnedSource(signed.definition, path) : null;
-    const absent = `${app.path}: the source ${path} does not exist`;
-    if (pin === null) throw refusal(`${absent}: put it beside the definition\nNothing was signed.`);
-    showWarnings(output, [`${absent} here, and stays as it was last signed`]);
-    return [path, pin] as const;
+function pinsOf(sources: readonly LocalSource[]): { readonly [path: string]: SourcePin } {
+  const pins = sources.map(({ path, here, signedPin }) => [
+    path,
+    here === null ? signedPin : { ...here.pin, ...(manifestForm(here.manifest) === 2 && { form: 2 }) },
+  ]);
+  return Object.fromEntries(pins);
+}
+
+/** The list is optional, so a failure to write it is only a warning. */
+function listFiles({ output }: CommandContext, { path, sources }: Signable): void {
+  const manifests = sources.flatMap((source) => {
+    const manifest = source.here?.manifest ?? source.signedFiles;
+    return manifest === null ? [] : [[source.path, manifest] as const];
   });
-  return withPins(app, Object.fromEntries(pins));
+  try {
+    writeFileList(path, new Map(manifests));
+  } catch (error) {
+    showWarnings(output, [`${path}${listSuffix} cannot be written: ${fileReason(error)}`]);
+  }
 }
 
 // g[impl signers.own-key]
@@ -212,7 +249,7 @@ function definitionsAt(path: string): readonly string[] {
 /** Only this key's signature counts: the author of a pull request could hide a change by signing it with another key. */
 async function lastSigned(
   { io, output }: CommandContext,
-  { path }: Signable,
+  path: string,
   signer: string,
 ): Promise<SignedApp | null> {
   const file = path + signedSuffix;
@@ -226,11 +263,7 @@ async function lastSigned(
 }
 
 /** Prints every changed line in full and unbroken, because the signer answers for all of them. */
-function review(
-  { io, output }: CommandContext,
-  { path, text, definition, sources }: Signable,
-  last: SignedApp | null,
-) {
+function review({ io, output }: CommandContext, { path, text, definition, sources, last }: Signable) {
   const diff = lineDiff(last?.text ?? '', text);
   const unchecked = definition.params.filter(({ pattern }) => pattern === undefined).map(({ name }) => name);
   const changed = last?.text !== text;
@@ -238,22 +271,9 @@ function review(
     output.style.strong(`${safe(path)}: ${last === null ? 'new' : changed ? 'changed' : 'unchanged'}`),
   );
   if (changed && !output.json) io.stdout.write(`${terminalText(diff)}\n`);
-  const carried = sources.flatMap(({ path, here }) =>
-    here === null
-      ? []
-      : [
-          {
-            path,
-            sha256: here.pin.sha256,
-            files: here.manifest.files.length,
-            bytes: sourceBytes(here.manifest),
-          },
-        ],
-  );
-  for (const { path, files, bytes } of changed ? carried : [])
-    output.line(
-      `source ${safe(path)}: ${count(files, 'file')}, ${sizeText(bytes)}, which every member can read`,
-    );
+  const reviewed = sources.flatMap((source) => reviewSource(source) ?? []);
+  const carried = reviewed.map(({ shown }) => shown);
+  if (changed) for (const line of reviewed.flatMap(({ lines }) => lines)) output.line(line);
   if (unchecked.length > 0)
     output.line(`no pattern, so the leader can give any value: ${unchecked.join(', ')}`);
   return {
@@ -266,6 +286,28 @@ function review(
     without_pattern: unchecked,
     ...(carried.length > 0 && { sources: carried }),
     text,
+  };
+}
+
+/** Null for an absent source. */
+function reviewSource(source: LocalSource) {
+  const { path, here, signedPin, signedFiles } = source;
+  if (here === null) return null;
+  const [files, bytes] = [here.manifest.files.length, sourceBytes(here.manifest)];
+  const changes = signedPin !== null && signedFiles === null ? null : fileChanges(signedFiles, here.manifest);
+  const [outward_links, accepted_keys] = [outwardLinks(here.manifest), unsignedKeys(source)];
+  return {
+    shown: { path, sha256: here.pin.sha256, files, bytes, ...changes, outward_links, accepted_keys },
+    lines: [
+      `source ${safe(path)}: ${count(files, 'file')}, ${sizeText(bytes)}, which every member can read`,
+      ...(changes === null
+        ? ['  no list of files matches the last signature, so the differences cannot be named']
+        : fileChangeLines(changes)),
+      ...outward_links.map(
+        (one) => `  the link ${safe(one.path)} leads out of the source, to ${safe(one.link)}`,
+      ),
+      ...accepted_keys.map((key) => `  accepted the private key in ${safe(key)}`),
+    ],
   };
 }
 

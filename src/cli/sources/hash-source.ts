@@ -1,81 +1,89 @@
 /**
  * Makes the manifest of a source on the machine of the command line, with one block in memory at a time.
  *
- * Every member may read a source, and the signer sees only its hash. So a pull request must not be able to reach the signer's other
- * files: no name below the definition's directory may be a link.
+ * Every member may read a source. So a pull request must not be able to reach the signer's other files: a link inside a source is read
+ * as its text, and no name on the way to a source may be a link.
  */
 import { createHash } from 'node:crypto';
-import { constants, lstatSync, readdirSync, type Stats } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { closeSync, constants, lstatSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { pathMatcher } from '../../apps/patterns/index.ts';
 import type { SourceUse } from '../../apps/rules/index.ts';
 import { fileReason } from '../../files/index.ts';
 import {
   blockBytes,
   encodeManifest,
+  linkTextProblem,
   type Manifest,
   type ObjectRef,
   readManifest,
   type SourceFile,
+  sourceBytes,
   sourceBytesMax,
   sourceFilesMax,
   sourcePathProblem,
 } from '../../protocol/index.ts';
+import { hasPrivateKey, keyCharactersMax, keyMarks } from '../../text/index.ts';
 
 export interface HashedSource {
   readonly pin: ObjectRef;
   readonly manifest: Manifest;
   /** The directory to which the manifest's paths are relative. */
   readonly root: string;
+  /** The paths of the files that contain a private key, and of those that are databases. */
+  readonly keys: ReadonlySet<string>;
+  readonly databases: ReadonlySet<string>;
 }
 
-type ListedFile = Omit<SourceFile, 'blocks'>;
+export interface Reading {
+  onProgress(doneBytes: number, totalBytes: number): void;
+  /** Gets each reason why the source cannot be signed, with what to change. The reading goes on where it can. */
+  onRefusal(reason: string): void;
+}
 
-/** Each key has a mark that is quick to find. The pattern also needs the key's body, because parsers and manuals have the mark too. */
-const keyForms = [
-  {
-    mark: 'PRIVATE KEY',
-    pattern: /PRIVATE KEY( BLOCK)?-----(\s|\\[rn]){1,80}([\w+/]{20}|[\w-]{4,20}: |[\w+/=]{1,20}\s+-----END)/,
-  },
-  { mark: 'PuTTY-User-Key-File-', pattern: /PuTTY-User-Key-File-\d: / },
-  { mark: 'AGE-SECRET-KEY-1', pattern: /AGE-SECRET-KEY-1[0-9A-Z]{58}/ },
-  { mark: 'grove-recovery:', pattern: /grove-recovery:[0-9a-f]{64}/ },
-];
-/** Longer than the start of any key, which may lie across two blocks. */
-const overlapBytes = 256;
+const headBytes = 256;
+/** Signals and the connection to a node are served after so many blocks. */
+const turnBlocksMax = 64;
 
 // i[impl sources.signed]
-/** Null when the source is absent. Throws an `Error` that says what to change. */
+/** Null when the source is absent, or refused as a whole. */
 export async function hashSource(
   definitionPath: string,
-  { path, kind }: SourceUse,
-  onProgress: (doneBytes: number, totalBytes: number) => void,
+  { path, kind, render }: SourceUse,
+  reading: Reading,
 ): Promise<HashedSource | null> {
   try {
     const found = findBelow(dirname(definitionPath), path);
     if (found === null) return null;
-    if (plainStats(found).isDirectory() !== (kind === 'directory'))
+    if (lstatSync(found).isDirectory() !== (kind === 'directory'))
       throw new Error(
         kind === 'file'
           ? 'it is a directory: name a file, or end its target with /'
           : 'it is a file, and its target ends with /: name the whole path of the file there',
       );
     const root = kind === 'file' ? dirname(found) : found;
-    const listed = listFiles(root, kind === 'file' ? [basename(found)] : readdirSync(root));
-    const totalBytes = listed.reduce((sum, { size }) => sum + size, 0);
-    if (totalBytes > sourceBytesMax) throw new Error('it has more than 1 GiB: split it');
-    const bytes = encodeManifest({
-      kind,
-      files: await hashFiles(root, listed, (done) => onProgress(done, totalBytes)),
-    });
+    const listed =
+      kind === 'file' ? [listedFile(root, basename(found))] : listFiles(root, render?.exclude, reading);
+    const { files, ...contents } = await hashFiles(root, { kind, files: listed }, reading);
+    const bytes = encodeManifest({ kind, files });
     const manifest = readManifest(bytes);
     if (!manifest.ok) throw new Error(`it ${manifest.reason}`);
-    return { pin: { sha256: hashOf(bytes), size: bytes.length }, manifest: manifest.value, root };
-  } catch (cause) {
-    const { message, path: unread } = cause as NodeJS.ErrnoException;
-    const reason = unread === undefined ? message : `${unread} cannot be read: ${fileReason(cause)}`;
-    throw new Error(`${definitionPath}: the source ${path} is refused: ${reason}`, { cause });
+    return {
+      pin: { sha256: hashOf(bytes), size: bytes.length },
+      manifest: manifest.value,
+      root,
+      ...contents,
+    };
+  } catch (error) {
+    reading.onRefusal(reasonOf(error));
+    return null;
   }
+}
+
+function reasonOf(error: unknown): string {
+  const { message, path } = error as NodeJS.ErrnoException;
+  return path === undefined ? message : `${path} cannot be read: ${fileReason(error)}`;
 }
 
 /** The parser has refused `..` and full paths. */
@@ -83,79 +91,110 @@ function findBelow(directory: string, path: string): string | null {
   let found = directory;
   for (const name of path.split('/').filter((part) => part !== '' && part !== '.')) {
     found = join(found, name);
-    if (lstatSync(found, { throwIfNoEntry: false }) === undefined) return null;
-    plainStats(found);
+    const stats = lstatSync(found, { throwIfNoEntry: false });
+    if (stats === undefined) return null;
+    if (stats.isSymbolicLink()) throw new Error(`${found} is a link: put a copy in its place`);
   }
   return found;
 }
 
-function plainStats(path: string): Stats {
-  const stats = lstatSync(path);
-  if (stats.isSymbolicLink()) throw new Error(`${path} is a link: put a copy in its place`);
-  if (!stats.isFile() && !stats.isDirectory()) throw new Error(`${path} is a special file: remove it`);
-  return stats;
-}
-
-function listFiles(root: string, names: readonly string[]): readonly ListedFile[] {
-  const files: ListedFile[] = [];
-  const visit = (path: string): void => {
-    const full = join(root, path);
-    const problem = sourcePathProblem(path);
-    if (problem !== null) throw new Error(`${full} ${problem}: take it out of the source`);
-    const stats = plainStats(full);
-    if (stats.isDirectory()) for (const name of readdirSync(full)) visit(`${path}/${name}`);
-    else files.push({ path, size: stats.size, isExecutable: (stats.mode & constants.S_IXUSR) !== 0 });
-    if (files.length > sourceFilesMax) throw new Error('it has more than 10,000 files: split it');
+/** The files and links, as yet without blocks. An excluded directory is not entered. */
+function listFiles(root: string, exclude: readonly string[] | undefined, { onRefusal }: Reading) {
+  const isExcluded = pathMatcher(exclude);
+  const files: SourceFile[] = [];
+  const visit = (directory: string): void => {
+    for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
+      if (files.length > sourceFilesMax) return;
+      const path = directory + entry.name;
+      if (isExcluded(entry.isDirectory() ? `${path}/` : path)) continue;
+      const problem = sourcePathProblem(path);
+      try {
+        if (problem !== null)
+          onRefusal(`${join(root, path)} ${problem}: take it out of the source, or name it in \`exclude\``);
+        else if (entry.isDirectory()) visit(`${path}/`);
+        else files.push(listedFile(root, path));
+      } catch (error) {
+        onRefusal(reasonOf(error));
+      }
+    }
   };
-  names.forEach(visit);
+  visit('');
+  if (files.length > sourceFilesMax)
+    throw new Error('it has more than 25,000 files: split it, or name some in `exclude`');
   return files;
 }
 
-async function hashFiles(
-  root: string,
-  listed: readonly ListedFile[],
-  onProgress: (doneBytes: number) => void,
-): Promise<readonly SourceFile[]> {
-  const buffer = Buffer.alloc(blockBytes + overlapBytes);
-  const files: SourceFile[] = [];
-  let doneBytes = 0;
-  for (const file of listed) {
+function listedFile(root: string, path: string): SourceFile {
+  const full = join(root, path);
+  const stats = lstatSync(full);
+  if (stats.isFile())
+    return { path, size: stats.size, isExecutable: (stats.mode & constants.S_IXUSR) !== 0, blocks: [] };
+  if (!stats.isSymbolicLink())
+    throw new Error(`${full} is a special file: remove it, or name it in \`exclude\``);
+  const link = readlinkSync(full);
+  const problem = linkTextProblem(link);
+  if (problem !== null) throw new Error(`${full} is a link whose text ${problem}: name it in \`exclude\``);
+  return { path, size: 0, isExecutable: false, blocks: [], link };
+}
+
+async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal }: Reading) {
+  const totalBytes = sourceBytes(listed);
+  if (totalBytes > sourceBytesMax) throw new Error('it has more than 1 GiB: split it');
+  // A key may lie across two blocks.
+  const buffer = Buffer.alloc(blockBytes + keyCharactersMax);
+  const [keys, databases] = [new Set<string>(), new Set<string>()];
+  let [doneBytes, doneBlocks] = [0, 0];
+  async function hashFile(file: SourceFile): Promise<SourceFile> {
     const path = join(root, file.path);
     const blocks: string[] = [];
-    let isProgram = false;
+    let head = '';
     for (let offset = 0; offset < file.size; offset += blockBytes) {
-      const bytes = await readInto(buffer.subarray(0, file.size - offset), path, offset);
-      const head = offset === 0 ? bytes.toString('latin1', 0, overlapBytes) : '';
-      if (/^version \S+git-lfs\S+\r?\noid /.test(head))
-        throw new Error(`${path} is only a pointer of Git LFS: run \`git lfs pull\``);
+      const bytes = readInto(buffer.subarray(0, file.size - offset), path, offset);
+      if (offset === 0) head = bytes.toString('latin1', 0, headBytes);
       // Libraries for cryptography have keys for their self-tests compiled in.
-      isProgram ||= head.startsWith('\u007fELF');
-      if (!isProgram && hasPrivateKey(bytes))
-        throw new Error(
-          `${path} contains a private key, and every member can read a source: use a secret param`,
-        );
+      const isMarked = !head.startsWith('\u007fELF') && keyMarks.some((mark) => bytes.includes(mark));
+      if (isMarked && hasPrivateKey(bytes.toString('latin1'))) keys.add(file.path);
       const block = bytes.subarray(0, blockBytes);
       blocks.push(hashOf(block));
       doneBytes += block.length;
-      onProgress(doneBytes);
+      doneBlocks += 1;
+      onProgress(doneBytes, totalBytes);
+      if (doneBlocks % turnBlocksMax === 0) await nextTurn();
     }
-    files.push({ ...file, blocks });
+    if (/^version \S+git-lfs\S+\r?\noid /.test(head))
+      onRefusal(`${path} is only a pointer of Git LFS: run \`git lfs pull\``);
+    if (isDatabase(file.path, head)) databases.add(file.path);
+    return { ...file, blocks };
   }
-  return files;
+  const files: SourceFile[] = [];
+  for (const file of listed.files) {
+    try {
+      files.push(file.link === undefined ? await hashFile(file) : file);
+    } catch (error) {
+      onRefusal(reasonOf(error));
+    }
+  }
+  return { files, keys, databases };
+}
+
+/** Texts such as the zones of a name server end with `.db` too. */
+function isDatabase(path: string, head: string): boolean {
+  if (head.startsWith('SQLite format 3\0') || /\.sqlite3?$/i.test(path)) return true;
+  return /\.(db|sqlite3?)(-wal|-shm|-journal)?$/i.test(path) && (head === '' || head.includes('\0'));
 }
 
 /** Fills `buffer` from a file of a source. */
-export async function readInto(buffer: Buffer, path: string, offset: number): Promise<Buffer> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  const { bytesRead } = await file.read(buffer, 0, buffer.length, offset).finally(() => file.close());
-  if (bytesRead < buffer.length) throw new Error(`${path} changed while it was read`);
-  return buffer;
+export function readInto(buffer: Buffer, path: string, offset: number): Buffer {
+  const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  try {
+    if (readSync(file, buffer, 0, buffer.length, offset) < buffer.length)
+      throw new Error(`${path} changed while it was read`);
+    return buffer;
+  } finally {
+    closeSync(file);
+  }
 }
 
-function hasPrivateKey(bytes: Buffer): boolean {
-  return keyForms.some(({ mark, pattern }) => bytes.includes(mark) && pattern.test(bytes.toString('latin1')));
-}
-
-function hashOf(bytes: Uint8Array): string {
+export function hashOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }

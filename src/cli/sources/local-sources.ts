@@ -1,7 +1,11 @@
 /** The sources of a definition as they lie beside it, compared with its signed text. */
-import { type AppDefinition, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
-import type { ObjectRef } from '../../protocol/index.ts';
+import { join } from 'node:path';
+import { type AppDefinition, type AppRender, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
+import { guarded, type Manifest, type ObjectRef, type SourcePin } from '../../protocol/index.ts';
+import { CtlError, exitCodes } from '../exit.ts';
 import type { Output } from '../output.ts';
+import { fileChangeLines, fileChanges, filesByPath, hasSameContent } from './file-changes.ts';
+import { listedManifest } from './file-list.ts';
 import { type HashedSource, hashSource } from './hash-source.ts';
 import { progressOf } from './size-words.ts';
 
@@ -11,30 +15,79 @@ export interface LocalSource {
   readonly path: string;
   /** Null when the source is not on this machine. */
   readonly here: HashedSource | null;
+  /** The entries that place it. A package has none. */
+  readonly renders: readonly AppRender[];
+  /** Null when the source was not signed before. */
+  readonly signedPin: SourcePin | null;
+  /** The files of `signedPin`. Null when neither the source nor its list matches that pin. */
+  readonly signedFiles: Manifest | null;
 }
 
 export interface SignedSource extends LocalSource {
   readonly pin: ObjectRef;
+  readonly form: SourcePin['form'];
 }
 
-/** Each path once. `file`: the definition's. Throws an `Error` for a source that cannot be signed. */
+interface Judging {
+  /** The definition as it was last signed. Its files are not judged again. */
+  readonly signed: AppDefinition | null;
+  readonly acceptsKeys: boolean;
+  /** Refuses an absent source that `signed` does not have. */
+  readonly needsPins?: true;
+}
+
+/** Each path once. `file`: the definition's. Throws one `CtlError` with every reason why these sources cannot be signed. */
 export async function readLocalSources(
   output: Pick<Output, 'progress'>,
   file: string,
   definition: AppDefinition,
+  { signed, acceptsKeys, needsPins }: Judging,
 ): Promise<readonly LocalSource[]> {
+  const uses = sourceUses(definition);
   const sources = new Map<string, LocalSource>();
-  try {
-    for (const use of sourceUses(definition)) {
-      const { path, kind } = use;
-      if (sources.get(path)?.here?.manifest.kind === kind) continue;
-      const here = await hashSource(file, use, progressOf(output, `reading ${path}`));
-      sources.set(path, { app: definition.name, path, here });
-    }
-  } finally {
-    output.progress?.('');
+  const refusals: string[] = [];
+  for (const use of new Map(uses.map((one) => [`${one.kind} ${one.path}`, one])).values()) {
+    const { path } = use;
+    const refusedBefore = refusals.length;
+    const here = await hashSource(file, use, {
+      onProgress: progressOf(output, `reading ${path}`),
+      onRefusal: (reason) => refusals.push(`${file}: the source ${path} is refused: ${reason}`),
+    });
+    const signedPin = signed && pinnedSource(signed, path);
+    if (needsPins && here === null && signedPin === null && refusals.length === refusedBefore)
+      refusals.push(`${file}: the source ${path} does not exist: put it beside the definition`);
+    const signedFiles =
+      signedPin &&
+      (here?.pin.sha256 === signedPin.sha256 ? here.manifest : listedManifest(file, path, signedPin));
+    const renders = uses.flatMap((other) => (other.path === path && other.render) || []);
+    sources.set(path, { app: definition.name, path, here, renders, signedPin, signedFiles });
   }
-  return [...sources.values()];
+  output.progress?.('');
+  const guard = acceptsKeys ? null : keyGuard(file, [...sources.values()]);
+  if (guard !== null) refusals.push(guard.message);
+  if (refusals.length === 0) return [...sources.values()];
+  throw new CtlError(exitCodes.refused, 'requirements_invalid', refusals.join('\n'), {
+    details: guard?.details,
+  });
+}
+
+function keyGuard(file: string, sources: readonly LocalSource[]) {
+  const lines = sources.flatMap((source) =>
+    unsignedKeys(source).map(
+      (key) => `${file}: the source ${source.path} is refused: ${key} contains a private key`,
+    ),
+  );
+  return lines.length === 0 ? null : guarded('private-key', { lines: lines.join('\n') }).reason;
+}
+
+// i[impl sources.keys]
+/** The full paths of the files with a private key that were not signed as they are. */
+export function unsignedKeys({ here, signedFiles }: LocalSource): readonly string[] {
+  if (here === null || here.keys.size === 0) return [];
+  const signed = filesByPath(signedFiles);
+  return here.manifest.files
+    .filter((file) => here.keys.has(file.path) && !hasSameContent(file, signed.get(file.path)))
+    .map(({ path }) => join(here.root, path));
 }
 
 /** Leaves out the sources that `signed` does not name. */
@@ -44,17 +97,26 @@ export function withSignedPins(
 ): readonly SignedSource[] {
   return sources.flatMap((source) => {
     const pinned = pinnedSource(signed, source.path);
-    return pinned === null ? [] : [{ ...source, pin: { sha256: pinned.sha256, size: pinned.size } }];
+    return pinned === null
+      ? []
+      : [{ ...source, pin: { sha256: pinned.sha256, size: pinned.size }, form: pinned.form }];
   });
 }
 
 // i[impl sources.match]
-/** A sentence for each source that is here and differs from its signature. */
+/** Some lines for each source that is here and differs from its signature. */
 export function changedSources(file: string, sources: readonly SignedSource[]): readonly string[] {
-  return sources
-    .filter(({ here, pin }) => here !== null && here.pin.sha256 !== pin.sha256)
-    .map(
-      ({ path }) =>
-        `${file}: the source ${path} has changed since it was signed, in a byte, a name or an executable bit: run \`seedling-ctl apps sign ${file} --key KEY\``,
-    );
+  return sources.flatMap(({ path, here, pin, signedFiles }) => {
+    if (here === null || here.pin.sha256 === pin.sha256) return [];
+    const changes = signedFiles && fileChanges(signedFiles, here.manifest);
+    const lines = [
+      `${file}: the source ${path} has changed since it was signed, in a byte, a name or an executable bit: run \`seedling-ctl apps sign ${file} --key KEY\``,
+      ...(changes === null ? [] : fileChangeLines(changes)),
+    ];
+    if (changes !== null && changes.deleted.length > 0)
+      lines.push(
+        "  if only the signer's machine has a file, commit it, or name it in `exclude` and sign again",
+      );
+    return lines.join('\n');
+  });
 }

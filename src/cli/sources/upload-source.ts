@@ -85,7 +85,7 @@ async function askLacking({ request }: Asking, { pin }: HashedSource): Promise<r
 
 type Piece = { readonly sha256: string; readonly offset: number; readonly base64: string };
 /** Reads as many bytes as `buffer` has, and may use it. */
-type ReadPiece = (object: LackingObject, buffer: Buffer) => Promise<Buffer>;
+type ReadPiece = (object: LackingObject, buffer: Buffer) => Buffer;
 
 async function sendObjects(
   lacking: readonly LackingObject[],
@@ -109,7 +109,7 @@ async function sendObjects(
         pieces.push({
           sha256,
           offset,
-          base64: (await read(object, buffer.subarray(0, length))).toString('base64'),
+          base64: read(object, buffer.subarray(0, length)).toString('base64'),
         });
         bytes += length;
         object = offset + length < size ? { sha256, size, offset: offset + length } : queue.pop();
@@ -143,7 +143,7 @@ function pieceReader({ pin, manifest, root }: HashedSource): ReadPiece {
       blocks.map((sha256, index) => [sha256, { path, start: index * blockBytes }] as const),
     ),
   );
-  return async ({ sha256, offset }, buffer) => {
+  return ({ sha256, offset }, buffer) => {
     if (sha256 === pin.sha256) return encoded.subarray(offset, offset + buffer.length);
     const place = places.get(sha256);
     if (place === undefined)

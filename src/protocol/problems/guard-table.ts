@@ -79,6 +79,12 @@ export const guardTable = {
     risk: 'the warning ends although a former reader still knows the secret',
     button: 'Rename anyway',
   },
+  'private-key': {
+    words: ({ lines }: { lines: string }) =>
+      say`${lines}\nEvery member can read a source: use a secret param. Name a library's test key in \`exclude\`, or accept it when you sign`,
+    risk: 'every member can read these keys, and each file stays accepted until it changes',
+    button: 'Sign these keys',
+  },
 
   // Members
   'not-joined': {

@@ -1,0 +1,43 @@
+/** Asks git which files it ignores directly beside tracked ones. Such a file is seldom part of a build, and no clone has it. */
+import { spawnSync } from 'node:child_process';
+import { basename, dirname } from 'node:path';
+import { isCode } from '../../files/index.ts';
+import type { CtlIo } from '../context.ts';
+
+const gitTimeoutMs = 60_000;
+const outputBytesMax = 64 * 1_048_576;
+/** These only keep a wholly ignored directory in the repository. */
+const placeholders = ['.gitignore', '.gitkeep', '.keep'];
+
+/** Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails otherwise. */
+export function ignoredBesideTracked(
+  root: string,
+  paths: readonly string[],
+  env: CtlIo['env'],
+): readonly string[] {
+  if (paths.length === 0) return [];
+  const tracked = git(root, env, ['ls-files', '-z']).filter((path) => !placeholders.includes(basename(path)));
+  const directories = new Set(tracked.map((path) => dirname(path)));
+  // With `./`, a name that begins with a colon means nothing special.
+  const asked = paths.filter((path) => directories.has(dirname(path))).map((path) => `./${path}\0`);
+  if (asked.length === 0) return [];
+  return git(root, env, ['check-ignore', '-z', '--stdin'], asked.join('')).map((path) => path.slice(2));
+}
+
+function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = ''): readonly string[] {
+  // A source may look like a bare repository, whose configuration could name a program to run.
+  const settings = ['-c', 'core.fsmonitor=', '-c', 'safe.bareRepository=explicit'];
+  const { error, status, stdout, stderr } = spawnSync('git', [...settings, ...words], {
+    cwd,
+    // Inside a hook of git, these variables are meant for another working directory.
+    env: { ...env, LC_ALL: 'C', GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined },
+    input,
+    encoding: 'utf8',
+    timeout: gitTimeoutMs,
+    maxBuffer: outputBytesMax,
+  });
+  // Git has one exit code for all fatal errors, and exits with 1 when nothing is ignored.
+  if (isCode(error, 'ENOENT') || stderr?.includes('not a git repository')) return [];
+  if (error !== undefined || (status !== 0 && status !== 1)) throw error ?? new Error(stderr.split('\n')[0]);
+  return stdout.split('\0').slice(0, -1);
+}

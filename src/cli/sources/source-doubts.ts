@@ -1,0 +1,84 @@
+/** What a signer probably does not mean to sign. A file is doubted only while it is new, so an ordinary release raises no doubt. */
+import { basename } from 'node:path';
+import { pathMatcher } from '../../apps/patterns/index.ts';
+import { type AppDefinition, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
+import type { CommandContext } from '../context.ts';
+import { showWarnings } from '../output.ts';
+import { filesByPath, firstNames, namedFilesMax } from './file-changes.ts';
+import { ignoredBesideTracked } from './ignored-files.ts';
+import type { LocalSource } from './local-sources.ts';
+
+type Asking = Pick<CommandContext, 'io' | 'output'>;
+
+// i[impl sources.doubts]
+/** Each ends a sentence that begins with the source, and has its cure. `earlier`: the definition that any key has signed last. */
+export function sourceDoubts(
+  context: Asking,
+  source: LocalSource,
+  earlier: AppDefinition | null,
+): readonly string[] {
+  const { here, signedFiles, renders } = source;
+  if (here === null) return ['does not exist here, and stays as it was last signed'];
+  if (here.manifest.files.length === 0 && earlier !== null && differsFrom(earlier, source))
+    return ['has become empty, so members would delete its files: build it again, and check `exclude`'];
+  const isDirectory = here.manifest.kind === 'directory';
+  const known = filesByPath(signedFiles);
+  const isNew = (path: string, link?: string) =>
+    !known.has(path) || (link === undefined && known.get(path)?.link !== undefined);
+  const added = here.manifest.files.filter(({ path, link }) => isNew(path, link));
+  const paths = added.map(({ path }) => path);
+  const settings = added.flatMap(({ path, link }) => (link === undefined && isEnvFile(path) ? [path] : []));
+  // The parser has checked that the `keep` of a single file matches it.
+  const keepers = renders.map(({ keep }) => (isDirectory ? pathMatcher(keep) : () => keep !== undefined));
+  const databases = paths.filter(
+    (path) => here.databases.has(path) && !keepers.every((keeps) => keeps(path)),
+  );
+  const doubted = new Set([...settings, ...databases]);
+  // A single file is named in the definition, and a large one is often ignored on purpose.
+  const ignored = isDirectory ? askGit(context, here.root, paths).filter((path) => !doubted.has(path)) : [];
+  const doubt = (files: readonly string[], words: string) =>
+    files.length === 0 ? [] : [`has ${firstNames(files)}, ${words}`];
+  return [
+    ...doubt(
+      settings,
+      `which every member can read: ${isDirectory ? `add ${field('exclude', settings)}, and ` : ''}write passwords with a template and a secret param`,
+    ),
+    ...doubt(
+      databases,
+      `and a repair replaces a database that the service has changed: add ${isDirectory ? `${field('keep', databases)}, or exclude it` : '`keep: ["*"]`'}`,
+    ),
+    ...doubt(
+      ignored,
+      `which git ignores, so no clone matches the signature: add ${field('exclude', ignored)}, or commit it`,
+    ),
+  ];
+}
+
+/** Also compares with a source of another path that had the same target. */
+function differsFrom(earlier: AppDefinition, { path, renders, here }: LocalSource): boolean {
+  const uses = sourceUses(earlier);
+  const before =
+    uses.find((use) => use.path === path) ??
+    uses.find(({ render }) => renders.some(({ target }) => target === render?.target));
+  return before !== undefined && pinnedSource(earlier, before.path)?.sha256 !== here?.pin.sha256;
+}
+
+function isEnvFile(path: string): boolean {
+  return /^\.env($|\.)/i.test(basename(path)) && !/\.(example|sample|template|dist)$/i.test(path);
+}
+
+function askGit({ io, output }: Asking, root: string, paths: readonly string[]): readonly string[] {
+  try {
+    return ignoredBesideTracked(root, paths, io.env);
+  } catch (error) {
+    showWarnings(output, [`git cannot say which files of ${root} it ignores: ${(error as Error).message}`]);
+    return [];
+  }
+}
+
+/** The field with patterns that match exactly these paths. */
+function field(name: 'keep' | 'exclude', paths: readonly string[]): string {
+  const patterns = paths.slice(0, namedFilesMax).map((path) => `/${path.replace(/[\\*?[]| $/g, '\\$&')}`);
+  const written = patterns.map((pattern) => (/^[\w./-]+$/.test(pattern) ? pattern : JSON.stringify(pattern)));
+  return `\`${name}: [${written.join(', ')}]\``;
+}
