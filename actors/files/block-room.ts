@@ -55,7 +55,7 @@ function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Ho
 }
 
 // g[impl blocks.collected]
-/** Removes blocks of no kept source, oldest first, until the store has its size and the disk has room for `neededBytes` more. */
+/** Removes blocks of no kept source, the least recently named first, until the store has its size and the disk has room for `neededBytes` more. */
 export function collectBlocks(
   { sources, ports: { blocks, store } }: RoomNeeds,
   life: LifeNotice,

@@ -40,6 +40,8 @@ export class OwnedHolding {
   progressMs: number | null = null;
   /** The node needs the source whether or not a peer asks for it. */
   isNeeded = false;
+  /** A version has named the source, so it is more than an upload that nobody published. */
+  wasNamed = false;
   /** Peers ask this node to fetch the source, with so many hops left. */
   relaying: { readonly hops: number; readonly untilMs: number } | null = null;
   /** The marks of the nodes that the fetch waits for, nearest first. Null: it has no prospect now, and peers should ask elsewhere. */
@@ -68,16 +70,24 @@ export class OwnedHolding {
 
   /** Finds the source's lacking objects in the block store. */
   scan(): void {
+    if (this.manifest === null) this.#listObjects();
+    const lacking = this.objects.filter((object) => !this.#blocks.has(object));
+    this.#lacking = new Set(lacking.map(({ sha256 }) => sha256));
+    this.lackingBytes = sumOfSizes(lacking);
+  }
+
+  #listObjects(): void {
     const bytes = this.#blocks.has(this.source) ? this.#blocks.read(this.source.sha256) : null;
     const read = bytes === null ? null : readManifest(bytes);
     if (read?.ok === false) this.obstacle = { kind: 'bad-manifest', detail: read.reason };
     else if (read !== null) this.manifest = read.value;
     this.objects = [this.source, ...(this.manifest === null ? [] : blocksOfSource(this.manifest))];
-    const lacking = this.objects.filter((object) => !this.#blocks.has(object));
     this.#indexes = new Map(this.objects.map(({ sha256 }, index) => [sha256, index]));
-    this.#lacking = new Set(lacking.map(({ sha256 }) => sha256));
     this.totalBytes = sumOfSizes(this.objects);
-    this.lackingBytes = sumOfSizes(lacking);
+  }
+
+  sizeOf(sha256: string): number | undefined {
+    return this.objects[this.#indexes.get(sha256) ?? -1]?.size;
   }
 
   includes(sha256: string): boolean {

@@ -87,6 +87,7 @@ export class NodeSources {
       if (untilMs <= nowMs || this.#named.has(sha256)) this.#uploads.delete(sha256);
     for (const [sha256, holding] of this.#holdings) {
       const isNamed = this.#named.has(sha256);
+      holding.wasNamed ||= isNamed || wanted.has(sha256);
       holding.isNeeded = wanted.has(sha256) || (needsNamed && isNamed);
       if (!isNamed || holding.isWhole || (holding.relaying?.untilMs ?? 0) <= nowMs) holding.relaying = null;
       const isFetched = holding.lackingBytes > 0 && (holding.isNeeded || holding.relaying !== null);
@@ -95,9 +96,17 @@ export class NodeSources {
     return new Set([...this.#named, ...wanted, ...this.#uploads.keys()]);
   }
 
-  /** Drops the other holdings. Their fetches must have ended. */
+  // g[impl blocks.collected]
+  /** Drops the other holdings, whose fetches must have ended. The objects that only they had begin to age now. */
   keepOnly(kept: ReadonlySet<string>): void {
-    for (const sha256 of this.#holdings.keys()) if (!kept.has(sha256)) this.#holdings.delete(sha256);
+    for (const [sha256, { objects, wasNamed }] of this.#holdings) {
+      if (kept.has(sha256)) continue;
+      this.#holdings.delete(sha256);
+      if (!wasNamed) continue;
+      const others = [...this.#holdings.values()].filter((other) => other.wasNamed);
+      const freed = objects.filter((object) => !others.some((other) => other.includes(object.sha256)));
+      this.#blocks.touch?.(freed, this.#clock.now());
+    }
   }
 
   /** Replaces the sources that this app needs. They are fetched, and kept until the app no longer needs them. */
@@ -124,7 +133,11 @@ export class NodeSources {
 
   /** Asks the block store anew, because files may have been deleted behind the node's back. */
   isStored(source: ObjectRef): boolean {
-    return new OwnedHolding(source, this.#blocks).isWhole;
+    const known = this.#holdings.get(source.sha256);
+    if (known?.manifest == null) return new OwnedHolding(source, this.#blocks).isWhole;
+    return (
+      this.#blocks.read(source.sha256) !== null && known.objects.every((object) => this.#blocks.has(object))
+    );
   }
 
   /** Keeps a source that no version names yet. */

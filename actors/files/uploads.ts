@@ -14,7 +14,7 @@ type UploadNeeds = Needs<'sources', 'blocks' | 'store'>;
 /** At most 128 MiB, which a slow disk reads well within the deadline of an answer. */
 const pageObjectsMax = 512;
 /** Links and timers run after so many objects were hashed. */
-const turnObjectsMax = 8;
+const turnObjectsMax = 16;
 const unfinishedMax = 16;
 const done = { ok: true, value: null } as const;
 
@@ -36,7 +36,8 @@ export class Uploads implements SourceUploads {
 
   async begin(source: ObjectRef, from: number): Promise<Result<UploadPage, Refusal>> {
     const { sources } = this.#needs;
-    const holding = sources.beginUpload(source);
+    // Only the first page looks for all objects in the store.
+    const holding = (from > 0 && sources.holdings.get(source.sha256)) || sources.beginUpload(source);
     if (holding.obstacle?.kind === 'bad-manifest')
       return refuse('requirements_invalid', `the source ${holding.obstacle.detail}`);
     const missingBytes = holding.isWhole ? 0 : missingRoom(this.#needs, this.#life(), holding);
@@ -62,7 +63,7 @@ export class Uploads implements SourceUploads {
   put(source: ObjectRef, { sha256, offset, bytes }: UploadPiece): Result<null, Refusal> {
     const { sources } = this.#needs;
     const holding = sources.holdings.get(source.sha256);
-    const size = holding?.objects.find((object) => object.sha256 === sha256)?.size;
+    const size = holding?.sizeOf(sha256);
     if (size === undefined || !holding?.lacks(sha256)) return done;
     const object = this.#unfinished.get(sha256) ?? { bytes: new Uint8Array(size), filledBytes: 0 };
     if (offset + bytes.length > object.bytes.length)

@@ -7,7 +7,7 @@
 import type { ObjectRef } from '../protocol/sources/manifest.ts';
 
 export interface StoredObject extends ObjectRef {
-  /** When it was written, in milliseconds since the epoch. */
+  /** When it was written or last touched, in milliseconds since the epoch. */
   readonly storedMs: number;
 }
 
@@ -22,8 +22,10 @@ export interface BlockStore {
   read(sha256: string): Uint8Array | null;
   /** Stores the bytes if they have the hash. Null: they are stored. */
   put(sha256: string, bytes: Uint8Array): PutRefusal | null;
-  /** Makes these objects survive a power cut. Resolves to the reason if it cannot. */
+  /** Makes these objects survive a power cut. Resolves to the reason if it cannot. An object that is flushed already costs no write. */
   flush(objects: readonly ObjectRef[]): Promise<string | null>;
+  /** Sets `storedMs` of these objects. Absent: objects go in the order in which they were written. */
+  touch?(objects: readonly ObjectRef[], nowMs: number): void;
   list(): readonly StoredObject[];
   remove(sha256: string): void;
   /** Of the disk. */

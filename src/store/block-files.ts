@@ -8,16 +8,22 @@ import {
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { diskOf, fileReason, isCode } from '../files/index.ts';
 import type { BlockStore } from '../ports/index.ts';
-import { isHex, manifestBytesMax } from '../protocol/index.ts';
+import { isHex, manifestBytesMax, type ObjectRef } from '../protocol/index.ts';
 import type { StoreLog } from './log.ts';
 
 export const blocksDirectoryName = 'files';
+/** The sticky bit, which means nothing else on a file. It is set after the flush, so it outlives a restart and never comes too early. */
+const flushedMark = 0o1000;
+/** Flushes that wait together share a commit of the file system's journal. */
+const flushBatchMax = 16;
 
 export interface BlockFilesOptions extends Pick<BlockStore, 'isPinned'> {
   readonly dataDirectory: string;
@@ -28,7 +34,7 @@ export interface BlockFilesOptions extends Pick<BlockStore, 'isPinned'> {
 /** The directory is made with the first block. */
 export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOptions): BlockStore {
   const directory = join(dataDirectory, blocksDirectoryName);
-  const pathOf = (sha256: string) => join(directory, sha256);
+  const pathOf = (sha256: string) => `${directory}/${sha256}`;
   let lastWarning = '';
   /** An unreadable block counts as absent, so that it is fetched again. */
   const orElse = <Value>(absent: Value, work: () => Value): Value => {
@@ -45,6 +51,20 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
   const statsOf = (sha256: string) =>
     orElse(undefined, () => statSync(pathOf(sha256), { throwIfNoEntry: false }));
   const remove = (sha256: string) => orElse(undefined, () => rmSync(pathOf(sha256), { recursive: true }));
+  /** Counts of renames. The first stands for those of an earlier process. */
+  const renames = { made: 1, flushed: 0 };
+  // g[impl blocks.flushed]
+  async function flush(objects: readonly ObjectRef[]): Promise<void> {
+    // A caller that goes through many flushed objects must still let links and timers run.
+    await nextTurn();
+    const due = objects.filter(({ sha256 }) => (statSync(pathOf(sha256)).mode & flushedMark) === 0);
+    while (due.length > 0)
+      await Promise.all(due.splice(0, flushBatchMax).map(({ sha256 }) => flushObject(pathOf(sha256))));
+    const { made } = renames;
+    if (renames.flushed === made) return;
+    await Promise.all([directory, dataDirectory].map(flushDirectory));
+    renames.flushed = made;
+  }
   return {
     has: ({ sha256, size }) => statsOf(sha256)?.size === size,
     read: (sha256) => {
@@ -63,6 +83,7 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
         // One name is enough, because writes are synchronous. So a killed node leaves at most one unfinished file.
         writeFileSync(pathOf('new'), bytes, { mode: 0o600 });
         renameSync(pathOf('new'), pathOf(sha256));
+        renames.made += 1;
         return null;
       } catch (error) {
         remove('new');
@@ -70,10 +91,14 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
       }
     },
     flush: (objects) =>
-      flushAll([...objects.map(({ sha256 }) => pathOf(sha256)), directory, dataDirectory]).then(
+      flush(objects).then(
         () => null,
         (error) => `${directory} cannot be flushed: ${fileReason(error)}`,
       ),
+    touch: (objects, nowMs) => {
+      for (const { sha256 } of objects)
+        orElse(undefined, () => utimesSync(pathOf(sha256), nowMs / 1_000, nowMs / 1_000));
+    },
     list: () =>
       orElse([], () => readdirSync(directory)).flatMap((sha256) => {
         const stats = isHex(sha256, 32) ? statsOf(sha256) : undefined;
@@ -88,11 +113,20 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
   };
 }
 
-async function flushAll(paths: readonly string[]): Promise<void> {
-  for (const path of paths) {
-    const file = await open(path, 'r');
-    await file.sync().finally(() => file.close());
+async function flushObject(path: string): Promise<void> {
+  const file = await open(path, 'r');
+  try {
+    await file.sync();
+    // Where the file system refuses the mark, the object is only flushed again.
+    await file.chmod(0o600 | flushedMark).catch(() => {});
+  } finally {
+    await file.close();
   }
+}
+
+async function flushDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
+  await directory.sync().finally(() => directory.close());
 }
 
 function hashOf(bytes: Uint8Array): string {

@@ -1,8 +1,9 @@
 /** The promises of the block store, on a real directory and in the simulation. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { open as openFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { refOf, SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { openBlockFiles } from '../../src/store/index.ts';
 
@@ -12,8 +13,12 @@ const block = refOf(bytes);
 function onDisk() {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'grove-blocks-'));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
-  const blocks = openBlockFiles({ dataDirectory, warn: () => {}, isPinned: () => false });
-  return { blocks, damage: () => writeFileSync(join(dataDirectory, 'files', block.sha256), otherBytes) };
+  const reopen = () => openBlockFiles({ dataDirectory, warn: () => {}, isPinned: () => false });
+  return {
+    blocks: reopen(),
+    reopen,
+    damage: () => writeFileSync(join(dataDirectory, 'files', block.sha256), otherBytes),
+  };
 }
 
 function inMemory() {
@@ -39,4 +44,34 @@ it.each([
   expect(blocks.list()).toMatchObject([block]);
   damage();
   expect([blocks.read(block.sha256), blocks.has(block)]).toEqual([null, false]);
+});
+
+// g[verify blocks.flushed]
+it('a block is flushed once, also across a restart, until it is written again', async () => {
+  const { blocks, reopen } = onDisk();
+  const handle = await openFile(tmpdir());
+  const sync = vi.spyOn(Object.getPrototypeOf(handle), 'sync');
+  onTestFinished(() => sync.mockRestore());
+  await handle.close();
+  const flushesOf = async (store: typeof blocks) => {
+    sync.mockClear();
+    expect(await store.flush([block])).toBeNull();
+    return sync.mock.calls.length;
+  };
+  const directories = 2;
+  blocks.put(block.sha256, bytes);
+  expect([await flushesOf(blocks), await flushesOf(blocks), await flushesOf(reopen())]).toEqual([
+    1 + directories,
+    0,
+    directories,
+  ]);
+  blocks.put(block.sha256, bytes);
+  expect(await flushesOf(blocks)).toBe(1 + directories);
+});
+
+it('a touched block keeps its time across a restart', () => {
+  const { blocks, reopen } = onDisk();
+  blocks.put(block.sha256, bytes);
+  blocks.touch?.([refOf(otherBytes), block], 5_000);
+  expect(reopen().list()).toEqual([{ ...block, storedMs: 5_000 }]);
 });

@@ -47,6 +47,14 @@ export class SimulatedBlocks implements BlockStore {
     return objects.every((object) => this.has(object)) ? null : 'there is no such file';
   }
 
+  touch(objects: readonly ObjectRef[]): void {
+    for (const { sha256 } of objects) {
+      const bytes = this.objects.get(sha256);
+      this.objects.delete(sha256);
+      if (bytes !== undefined) this.objects.set(sha256, bytes);
+    }
+  }
+
   list(): readonly StoredObject[] {
     return [...this.objects].map(([sha256, { length }], storedMs) => ({ sha256, size: length, storedMs }));
   }
