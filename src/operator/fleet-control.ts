@@ -118,4 +118,6 @@ export interface FleetControl {
   apps(wanted: FleetWanted, showsOutput: boolean): Promise<Result<Fleet, Refusal>>;
   /** Null for a fingerprint that is no member's. */
   member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
+  /** The fingerprints of the members through which the reports of others come. */
+  forwarders?(): readonly string[];
 }

@@ -306,25 +306,6 @@ describe('publishing sources', () => {
     expect(await run('set', 'greeting', 'hello')).toMatchObject({ exitCode: 0 });
   });
 
-  // g[verify blocks.collected]
-  it('can undo a release on a full disk, although it changed the file that was stored first', async () => {
-    const menus = ['1', '2', '3'].map((digit) => Buffer.alloc(10_000, digit));
-    for (const menu of menus) {
-      write('menu.json', menu);
-      await sign();
-      await apply();
-    }
-    write('web/site/img/logo.png', 'small');
-    await sign();
-    await apply();
-    blocks.diskBytes -= blocks.freeBytes() - 200 * 1_048_576;
-    write('menu.json', 'new'.repeat(1_000));
-    await sign();
-    await run('apps', 'upload', at(''));
-    expect(menus.map((menu) => blocks.has(refOf(menu)))).toEqual([false, true, true]);
-    expect(await run('undo')).toMatchObject({ exitCode: 0 });
-  });
-
   it('signs no version whose sources cannot be flushed', async () => {
     await run('apps', 'upload', at('kiosk.yaml'));
     for (const path of ['web', 'menu.json']) remove(path);

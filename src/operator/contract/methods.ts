@@ -457,7 +457,11 @@ export const contract = {
   '/grove/sources/show': {
     role: 'read',
     params: sourceParams,
-    result: result<{ readonly is_whole: boolean; readonly is_leader: boolean }>(),
+    result: result<{
+      readonly is_whole: boolean;
+      readonly is_leader: boolean;
+      readonly features?: readonly string[];
+    }>(),
   },
   /** Begins or resumes the upload of a source: verifies a page of its objects, and lists those that the leader lacks. */
   '/grove/sources/begin': {

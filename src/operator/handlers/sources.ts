@@ -1,5 +1,5 @@
 /** `/grove/sources/…`: the upload of the files that signed apps carry. */
-import { namedSources, refusalOf } from '../../protocol/index.ts';
+import { namedSources, programFeatures, refusalOf } from '../../protocol/index.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { Refused } from '../errors.ts';
 import { implement, type Method } from '../method.ts';
@@ -7,7 +7,10 @@ import { implement, type Method } from '../method.ts';
 export const sourcesMethods = [
   implement('/grove/sources/show', (call, { source }) => {
     const is_whole = call.control.uploads.holds(source);
-    return { ok: true, value: { is_whole, is_leader: refuseUnlessLeader(call) === null } };
+    return {
+      ok: true,
+      value: { is_whole, is_leader: refuseUnlessLeader(call) === null, features: programFeatures },
+    };
   }),
   implement('/grove/sources/begin', async (call, { source, from }) => {
     const begun = refuseUnlessLeader(call) ?? (await call.control.uploads.begin(source, from));

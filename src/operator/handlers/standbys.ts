@@ -17,6 +17,7 @@ import { findMember } from '../find-member.ts';
 import { leftBehindNotes } from '../left-behind.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { leftByNewLeader } from '../outdated-members.ts';
+import { refuseOlderCarrier } from '../settings/older-apps.ts';
 import { refuseOlderLeader } from '../settings/older-members.ts';
 
 // i[impl grove.succession]
@@ -148,7 +149,7 @@ async function refuseOlderProgram(
   const older = await control.olderMembers(hasApps ? 'app-kind' : 'levels');
   if (older.some((known) => known.fingerprint === fingerprint))
     return refuseOlderLeader(member, hasApps ? 'knows no signed apps' : undefined);
-  if (isKnown) return null;
+  if (isKnown) return refuseOlderCarrier(control, member);
   const needs = hasApps ? 'signed apps' : 'groups, own values or a trial';
   return guarded('not-reported', { label, needs }, { never_heard: fingerprint });
 }

@@ -1,10 +1,20 @@
 /** Protects members whose program knows no signed apps, or not all that a definition may have: they would not run the app. */
 import { assignedDefinition } from '../../apps/index.ts';
 import { fieldsWith } from '../../apps/rules/index.ts';
-import { appValues, arrivingApps, guarded, placeKey, plainValue, usesApps } from '../../protocol/index.ts';
+import {
+  appValues,
+  arrivingApps,
+  guarded,
+  hasSecondFormPin,
+  placeKey,
+  plainValue,
+  secondFormWords,
+  usesApps,
+} from '../../protocol/index.ts';
 import type { Change, Payload } from '../../protocol/types.ts';
 import type { NodeControl } from '../control.ts';
 import type { Refused } from '../errors.ts';
+import { hubsAmong } from '../stranded-members.ts';
 import { labelsOf, mayAddLevels } from './older-members.ts';
 import type { NamedMember } from './types.ts';
 
@@ -70,6 +80,7 @@ export async function membersBehindDefinitions(
 
 // i[impl signing.newer-definition]
 export function refuseNewerDefinitions(
+  control: NodeControl,
   behind: readonly Behind[],
   before: Payload,
   after: Payload,
@@ -82,17 +93,86 @@ export function refuseNewerDefinitions(
       return novelty === undefined ? [] : [{ member, cause: `${param}, which has ${novelty}` }];
     }),
   );
-  if (refused.length === 0) return null;
-  const named = [...new Map(refused.map(({ member }) => [member.fingerprint, member])).values()];
+  const { hubs, standbys } = olderCarriers(control, behind, earlier, later);
+  const refusing = refused.map(({ member }) => member);
+  const named = eachOnce([...refusing, ...hubs, ...standbys]);
+  if (named.length === 0) return null;
   const causes = [...new Set(refused.map(({ cause }) => cause))].join(', and ');
-  const facts = { labels: labelsOf(named), lacks: 'is older', harms: `it would refuse ${causes}` };
+  const who = hubs.length + standbys.length === 0 ? 'it' : labelsOf(eachOnce(refusing));
+  const harms = [
+    ...(refusing.length === 0 ? [] : [`${who} would refuse ${causes}`]),
+    ...(hubs.length === 0 ? [] : [`the hub ${labelsOf(hubs)} could not pass on ${secondFormWords}`]),
+    ...(standbys.length === 0 ? [] : [`the standby ${labelsOf(standbys)} could not hold ${secondFormWords}`]),
+  ];
+  const facts = { labels: labelsOf(named), lacks: 'is older', harms: harms.join(', and ') };
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
+}
+
+function eachOnce(members: readonly NamedMember[]): readonly NamedMember[] {
+  return [...new Map(members.map((member) => [member.fingerprint, member])).values()];
+}
+
+// i[impl sources.older]
+/** The members that would have to carry a manifest which they cannot read, whether or not they run its app. */
+function olderCarriers(control: NodeControl, behind: readonly Behind[], before: Payload, after: Payload) {
+  const older = behind.filter(({ lacks }) => lacks === 'deploy');
+  const known = new Set(appValues(before).map(({ value }) => value));
+  const values = new Set(
+    appValues(after)
+      .map(({ value }) => value)
+      .filter(hasSecondFormPin),
+  );
+  if (older.length === 0 || values.size === 0) return { hubs: [], standbys: [] };
+  const receivers = after.members
+    .map(({ fp }) => fp)
+    .filter(
+      (fp) =>
+        fp !== after.leader_fp &&
+        [...arrivingApps(before, after, fp).values()].some((value) => values.has(value)),
+    );
+  const hubs = new Set(hubsFor(control, receivers));
+  const standbys = [...values].some((value) => !known.has(value)) ? (after.standby ?? []) : [];
+  return {
+    hubs: older.filter(({ fingerprint }) => hubs.has(fingerprint)),
+    standbys: older.filter(({ fingerprint }) => standbys.some(({ leader_fp }) => leader_fp === fingerprint)),
+  };
+}
+
+/** In one network every member can be dialled, so that makes a hub only while a receiver has no link to the leader. */
+function hubsFor(control: NodeControl, receivers: readonly string[]): readonly string[] {
+  const peers = control.peers();
+  if (!peers.ok || receivers.length === 0) return [];
+  const linked = new Set(
+    peers.value.filter(({ connected }) => connected).map(({ fingerprint }) => fingerprint),
+  );
+  const needsRelay = receivers.some((fingerprint) => !linked.has(fingerprint));
+  const dialable = hubsAmong(peers.value).filter(({ given_at }) => needsRelay || given_at !== undefined);
+  return [
+    ...dialable.map(({ fingerprint }) => fingerprint),
+    ...((needsRelay && control.fleet?.forwarders?.()) || []),
+  ];
+}
+
+// i[impl sources.older]
+/** For a member that is to become a standby or the leader. */
+export async function refuseOlderCarrier(control: NodeControl, member: NamedMember): Promise<Refused | null> {
+  const held = control.version();
+  if (!held.ok || !appValues(held.value).some(({ value }) => hasSecondFormPin(value))) return null;
+  const older = await control.olderMembers('deploy');
+  if (!older.some(({ fingerprint }) => fingerprint === member.fingerprint)) return null;
+  const facts = {
+    labels: labelsOf([member]),
+    lacks: 'is older',
+    harms: `it could not hold ${secondFormWords}`,
+  };
+  return guarded('older-apps', facts, { outdated: [member.fingerprint] });
 }
 
 function noveltyOf(value: string, feature: Feature): string | undefined {
   const file = assignedDefinition(value);
   if (!file.ok) return undefined;
   if (feature === 'records') return file.novelty;
+  if (feature === 'deploy' && hasSecondFormPin(value)) return secondFormWords;
   const field = {
     site: fieldsWith('needs', 'site').findLast((name) => file.definition[name] !== undefined),
     declare: file.declaringField,

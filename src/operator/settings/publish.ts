@@ -185,7 +185,7 @@ export async function publishChange(
     if (after.value !== null && hasOlder)
       objections.push(
         refuseOlderApps(withoutApps, held.value, after.value),
-        refuseNewerDefinitions(behind, held.value, after.value),
+        refuseNewerDefinitions(control, behind, held.value, after.value),
         refuseNewerHours(control, behindHours, held.value, after.value),
         refuseOlder(older, after.value, listChanges(diffPayloads(held.value, after.value))),
       );
