@@ -150,6 +150,10 @@ function checkPrograms(user) {
   const version = run(user, 'seedling-ctl --version');
   assert.match(version, /^\d+\.\d+\.\d+/);
   assert.equal(run(user, 'seedlingd --version'), version);
+  run(
+    user,
+    'cd "$(mktemp -d -p .)" && seedling-ctl apps new web --from nginx && seedling-ctl check web.yaml',
+  );
   run(user, 'grove-sim --nodes 3 --publishes 1');
 }
 

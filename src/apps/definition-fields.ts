@@ -193,7 +193,7 @@ function writtenSourceProblem(written: unknown): string | null {
 }
 
 /** A path, or a map of paths. A union would report a mistake in the map without its place. */
-const sourceField = z.unknown().transform((given, context) => {
+export const sourceField = z.unknown().transform((given, context) => {
   const report = (at: string[], message: string | null) => {
     if (message !== null) context.addIssue({ code: 'custom', path: at, message });
   };

@@ -25,6 +25,7 @@ export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
+export { definitionJsonSchema } from './definition-json-schema.ts';
 export { definitionNotes, mergeMarker, sourceModeNotes } from './definition-notes.ts';
 export {
   appDefinitionSchema,
@@ -71,6 +72,7 @@ export {
   anchorTemplates,
   rewriteTemplateFiles,
   templateFileDoubts,
+  templateNameNotes,
 } from './template-files.ts';
 export { namedZone, systemTimeZone } from './time-zones.ts';
 export { watchFiles } from './watch-files.ts';

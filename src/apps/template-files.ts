@@ -1,6 +1,6 @@
 /** The `template_file` fields of a definition: changes their paths in its text, keeping comments and lines, and warns of their content. */
-import { constants } from 'node:fs';
-import { resolve } from 'node:path';
+import { constants, existsSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { readTextFile } from '../files/index.ts';
 import {
@@ -61,6 +61,20 @@ export function readableSecretNotes({ name: app, render, params }: AppDefinition
     const secret = params.find(({ name, secret }) => secret && written.includes(name));
     if (secret === undefined) return [];
     return `${app} writes the secret ${secret.name} into ${target}, which everybody may read with the mode ${mode}: write 0600, or 0640 with a group`;
+  });
+}
+
+// i[impl check.notes]
+/** One sentence for each `template` that is only the name of a file in `directory`, where the definition lies. */
+export function templateNameNotes(
+  { name: app, render }: AppDefinition,
+  directory: string,
+): readonly string[] {
+  return render.flatMap(({ template, target }) => {
+    const name = template?.trim() ?? '';
+    const path = join(directory, name);
+    if (!existsSync(path) || !statSync(path).isFile()) return [];
+    return `${app}: ${target} gets the text "${name}", and not the content of that file: write template_file: ${name}`;
   });
 }
 

@@ -63,7 +63,7 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
   [
     'Configure programs on this machine',
     [
-      ['apps', 'define and run apps here, or list those of all members'],
+      ['apps', 'write a new app, deploy it to members, or run it here'],
       ['map', 'let an app param follow a param'],
       ['unmap', 'let an app param stop following its param'],
       ['mappings', 'list the app params that follow a param'],

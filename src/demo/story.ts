@@ -76,21 +76,23 @@ const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0";
 
 /** On each member an app follows the param. */
 async function follow({ leader, second, third }: Cast, report: Report): Promise<void> {
-  report.why('On each member an app follows the param: its command runs now and after every change.');
+  report.why('Each member gets an app with `follow: {text: greeting}`: it runs now and after every change.');
+  const { seq } = await readMember(leader);
   for (const node of [second, third]) {
     const file = join(node.dataDir, 'sign.json');
     const command = ['/bin/sh', '-c', signScript, node.signFile];
     writeFileSync(
       file,
-      JSON.stringify({ app: 'sign', params: [{ name: 'text' }], on_change: command, confirm: true }),
+      JSON.stringify({
+        app: 'sign',
+        params: [{ name: 'text' }],
+        follow: { text: 'greeting' },
+        on_change: command,
+        confirm: true,
+      }),
     );
     await node.run(['apps', 'apply', file]);
-    if (node === second) report.told(node, 'seedling-ctl apps apply sign.json', '');
-    const map = ['map', 'sign', 'text', 'greeting'];
-    const { seq } = await node.run<ResultOf<'/grove/map'>>(map);
-    if (seq === null) throw new DemoError(`${node.name} has no greeting for its app to follow`);
-    const line = await node.told(seq);
-    report.told(node, ['seedling-ctl', ...map].join(' '), line);
+    report.told(node, 'seedling-ctl apps apply sign.json', await node.told(seq));
   }
   // The leader plans a trial by the members' reports, which arrive a moment after their apps have run.
   await leader.askUntil(

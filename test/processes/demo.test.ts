@@ -153,7 +153,7 @@ describe.concurrent('the demo, run by a script', () => {
         outputs: Object.fromEntries(nodeNames.map((name) => [name, '* mōrena *'])),
       });
       expect(result.trial).toEqual({ state: 'aborted', reason: expect.stringContaining('clinic-2') });
-      // Mapped, and changed once. clinic-2 also ran with the tried value, and undid it.
+      // Applied, and changed once. clinic-2 also ran with the tried value, and undid it.
       const [onLeader, onSecond, onThird] = result.members.map(
         (member: { app_runs: number }) => member.app_runs,
       );

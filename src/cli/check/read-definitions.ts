@@ -12,6 +12,7 @@ import {
   readSignableApp,
   sourceModeNotes,
   templateFileDoubts,
+  templateNameNotes,
   withPins,
 } from '../../apps/index.ts';
 import {
@@ -70,6 +71,12 @@ export class Definitions {
 
   /** A definition by itself may be meant for `apps apply`, which takes some that cannot be signed. */
   async readAlone(path: string, text: string): Promise<void> {
+    const definition = this.readText(path, text);
+    if (definition !== null) await this.#checkSources(path, definition);
+  }
+
+  /** Checks a definition and its templates, without its sources. Null when it cannot be parsed. */
+  readText(path: string, text: string): AppDefinition | null {
     const directory = dirname(resolve(path));
     const parsed = parseDefinitionFile(anchorTemplates(text, directory), 'unsigned');
     const sentences = parsed.ok
@@ -79,11 +86,12 @@ export class Definitions {
         ]
       : [describeProblems(parsed.problems, path)];
     for (const sentence of sentences) this.mistakes.add(sentence);
-    if (!parsed.ok) return;
+    if (!parsed.ok) return null;
+    for (const note of templateNameNotes(parsed.definition, directory)) this.notes.add(note);
     for (const note of definitionNotes(parsed.definition)) this.notes.add(note);
     for (const { template_file } of parsed.definition.render)
       if (template_file !== null) this.#readTemplate(template_file, directory);
-    await this.#checkSources(path, parsed.definition);
+    return parsed.definition;
   }
 
   // i[impl sources.match]
@@ -147,6 +155,7 @@ export class Definitions {
   async #readSource(path: string): Promise<string> {
     const app = readSignableApp(path);
     for (const warning of app.warnings) this.mistakes.add(warning);
+    for (const note of templateNameNotes(app.definition, dirname(path))) this.notes.add(note);
     const signed = await this.#signedBeside(path);
     if (signed === null || !isUnchangedSince(signed.text, withPins(app, signed.definition.sources)))
       this.notes.add(`${path} is not signed as it stands: run \`seedling-ctl apps sign\` before \`apply\``);

@@ -26,7 +26,9 @@ import { inputName, readInput, readValue } from '../read-input.ts';
 import { isUnknownField } from '../released.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
+import { addDeployCommand } from './deploy-app.ts';
 import { addFleetCommand } from './fleet.ts';
+import { addNewCommand } from './new-app.ts';
 import { valueHelp } from './params.ts';
 import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
@@ -50,7 +52,9 @@ CMD is a program and its arguments, with quotes as in a shell. No shell runs it,
 export function addAppsCommands(program: Command, run: Run): void {
   const apps = program
     .command('apps')
-    .description('define and run the apps that configure programs on this machine');
+    .description('deploy apps to members, or define and run them on this machine');
+  addNewCommand(apps, run);
+  addDeployCommand(apps, run);
   const create = apps
     .command('create')
     .description('create an app, with its app params and the command that runs when they change')

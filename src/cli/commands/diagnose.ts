@@ -1,6 +1,6 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { Command } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
+import { type AnswerOf, OperatorError } from '../../operator/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -83,6 +83,19 @@ async function diagnoseGroup(
     const message = `${group.name} has no member${app === undefined ? '' : ` with the app ${app}`}`;
     throw new CtlError(exitCodes.refused, 'not_found', message);
   }
+}
+
+/** For a command that has failed already. A missing diagnosis is only a note, so that it does not hide that failure. */
+export async function offerDiagnosis(context: CommandContext, app: string, member: Named): Promise<void> {
+  const { output } = context;
+  const answer = await ask(context, app, member.fingerprint).catch((error: unknown) => {
+    if (error instanceof OperatorError || error instanceof CtlError) return error;
+    throw error;
+  });
+  if (answer instanceof Error) return showNotes(output, [`no diagnosis: ${answer.message}`]);
+  output.line(output.style.strong(`== diagnose ${app} --on ${safe(member.label)} ==`));
+  const failure = show(context, answer);
+  if (failure !== null) showNotes(output, [failure]);
 }
 
 /** Returns the node's refusal, and throws any other error. */

@@ -360,7 +360,7 @@ function levelNamed({ groups = [], members }: Payload, text: string): string {
   throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
 }
 
-async function setParam(
+export async function setParam(
   context: CommandContext,
   name: string,
   given: string | undefined,

@@ -46,6 +46,11 @@ export const guardTable = {
     risk: 'changes may wait for ever, or run at other hours than you mean',
     button: 'Publish these hours',
   },
+  'doubtful-source': {
+    words: ({ lines }: { lines: string }) => say`${lines}\nNothing was signed`,
+    risk: 'the sources are published as they are, and an absent one as it was last signed',
+    button: 'Deploy anyway',
+  },
   'unknown-app': {
     words: ({ app, hint, on }: { app: string; hint: string; on?: string }) =>
       say`${on === undefined ? 'no member reports an' : `${on} reports no`} app ${app}: ${hint}`,

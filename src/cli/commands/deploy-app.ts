@@ -1,0 +1,151 @@
+/** `apps deploy`: `check`, `apps sign` and `set --wait` for one definition. */
+import { type Command, Option } from 'commander';
+import { guarded, paramOfApp, unacceptedGuards } from '../../protocol/index.ts';
+import type { Json } from '../../protocol/types.ts';
+import { naturalOrder } from '../../text/index.ts';
+import { acceptParams } from '../accept-options.ts';
+import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
+import { levelText } from '../change-lines.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
+import { type Run, withExamples } from '../help.ts';
+import { count, labelList, named, safe, showNotes, showWarnings } from '../output.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
+import { readInput } from '../read-input.ts';
+import { refusal, refusing, sourceOf } from '../signed-files.ts';
+import { withSignedPins } from '../sources/local-sources.ts';
+import { uploadBeforePublish } from '../sources/send-sources.ts';
+import { offerDiagnosis } from './diagnose.ts';
+import { allValues, levelOption, setParam } from './params.ts';
+import { type SignOptions, signDefinitions } from './sign-apps.ts';
+
+type DeployOptions = PublishOptions & SignOptions & { readonly on?: string; readonly onAll?: true };
+
+/** What the wait of `set` adds to its result. */
+interface Awaited {
+  readonly rollout?: RolloutAnswer;
+  readonly trial_status?: TrialAnswer;
+}
+
+export function addDeployCommand(apps: Command, run: Run): void {
+  const command = apps
+    .command('deploy')
+    .description('check, sign, upload and publish an app, and wait until it runs')
+    .argument('<file>', 'the definition')
+    .requiredOption('--key <file>', 'a private SSH key, or the public key of one in the agent')
+    .addOption(levelOption('for this member or group (default: where the app is set already)'))
+    .addOption(new Option('--on-all', 'for the whole grove, with its leader and hubs').conflicts('on'))
+    .option('--dry-run', 'show what would change, and sign and publish nothing')
+    .option('--yes', 'do not ask at a terminal');
+  withExamples(
+    addPublishOptions(command),
+    'shop.yaml --key ~/.ssh/grove-apps --on sites',
+    'shop.yaml --key ~/.ssh/grove-apps --try-on 1 --promote',
+  ).action(run(deploy));
+}
+
+// i[impl deploy.command]
+async function deploy(context: CommandContext, given: string, options: DeployOptions): Promise<void> {
+  const { io, output } = context;
+  if (given === '-') throw usageError('name a file: its sources and its signature lie beside it');
+  const file = sourceOf(io, given);
+  const app = await checkedName(context, file);
+  const param = paramOfApp(app);
+  const { on, text: place } = await placeOf(context, param, options);
+  await checkOptions(context, on, options);
+  const { signing, sources, isChanged } = await sign(context, file, options);
+  // The leader previews only a signed definition.
+  if (options.dryRun === true && isChanged) {
+    const uploads = await uploadBeforePublish(context, sources, options);
+    output.line(`would sign ${safe(file)}, and set ${param} for ${place}`);
+    return output.result({ signing, ...uploads });
+  }
+  let awaited: Awaited = {};
+  const result = (answer: Json) => {
+    awaited = answer as Awaited;
+    output.result({ ...(answer as object), signing });
+  };
+  try {
+    await setParam({ ...context, output: { ...output, result } }, param, undefined, {
+      ...options,
+      ...(on !== undefined && { on }),
+      accept: acceptParams(options).accept ?? [],
+      kind: 'app',
+      file,
+      wait: true,
+    });
+  } catch (error) {
+    // i[impl deploy.diagnosis]
+    // A service's log must not end up in the log of a job, which more people can read.
+    const isWatched = output.style.terminal !== undefined && !output.json && io.signal?.aborted !== true;
+    const member = isWatched ? firstFailed(error, awaited) : undefined;
+    if (member !== undefined) await offerDiagnosis(context, app, member);
+    throw error;
+  }
+}
+
+/** The app's name, if `check` has no finding in its text. Signing judges the sources. */
+async function checkedName({ io, output }: CommandContext, file: string): Promise<string> {
+  const { Definitions } = await import('../check/read-definitions.ts');
+  const checked = new Definitions(io);
+  const definition = checked.readText(file, await readInput(io, file));
+  const findings = [...checked.mistakes].flatMap((mistake) => mistake.split('\n'));
+  showNotes(output, [...checked.notes]);
+  if (definition !== null && findings.length === 0) return definition.name;
+  throw refusal(
+    [...findings, `${file} has ${count(findings.length, 'finding')}. Nothing was signed.`].join('\n'),
+  );
+}
+
+// i[impl deploy.place]
+/** Without `on`, the place is the whole grove. */
+async function placeOf(
+  { request }: CommandContext,
+  param: string,
+  { on, onAll }: DeployOptions,
+): Promise<{ readonly on: string | undefined; readonly text: string }> {
+  if (on !== undefined || onAll) return { on, text: on === undefined ? 'the grove' : named(on) };
+  // An empty value exempts its members from the app.
+  const values = ((await allValues(request, param)) ?? []).filter(({ value }) => value !== '');
+  const places = new Map(values.map((one) => [one.member?.fingerprint ?? one.group, levelText(one)]));
+  const [only, ...others] = places;
+  if (only !== undefined && others.length === 0) return { on: only[0], text: only[1] };
+  const where =
+    only === undefined ? 'is not set anywhere yet' : `is set for ${labelList([...places.values()])}`;
+  throw usageError(`${param} ${where}: add --on with a member or a group, or --on-all for the whole grove`);
+}
+
+/** Previews an empty change, so that a misspelt member or a wrong node is refused before anything is signed. */
+async function checkOptions(context: CommandContext, on: string | undefined, options: DeployOptions) {
+  const publishing = await publishParams(context, options);
+  await context.request('/grove/params', { on });
+  await context.request('/grove/params/apply', { ...publishing, ...acceptParams(options), dry_run: true });
+}
+
+// i[impl deploy.guard]
+async function sign(context: CommandContext, file: string, options: DeployOptions) {
+  const { sourceModeNotes } = await import('../../apps/index.ts');
+  const stopAt = (doubts: readonly string[]) => {
+    const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
+    if (refused !== null) throw refusedError(refused);
+    showWarnings(context.output, doubts);
+  };
+  const { apps, result } = await refusing(() => signDefinitions(context, [file], options, stopAt));
+  for (const { definition, sources } of apps)
+    for (const { path, here } of sources)
+      if (here !== null) showNotes(context.output, sourceModeNotes(definition, path, here.manifest));
+  return {
+    signing: result,
+    sources: apps.flatMap(({ sources, definition }) => withSignedPins(sources, definition)),
+    isChanged: apps.some(({ changed }) => changed),
+  };
+}
+
+/** Among the members that the error names: others may fail in apps that this change does not concern. */
+function firstFailed(error: unknown, { rollout, trial_status }: Awaited) {
+  if (!(error instanceof CtlError) || error.exitCode !== exitCodes.unfollowed) return undefined;
+  const blamed = (error.details?.members ?? []) as readonly string[];
+  return [...(trial_status?.members ?? []), ...(rollout?.members ?? [])]
+    .filter(({ label, state }) => blamed.includes(label) && (state === 'failed' || state === 'failing'))
+    .sort((left, right) => naturalOrder(left.label, right.label))[0];
+}
