@@ -52,7 +52,8 @@ function writtenForms(parser: unknown, full: Schema): Schema[] | null {
       return [{ type: 'boolean' }, words, full];
     case diagnoseField:
       return [{ type: 'boolean' }, convert(commandField)];
-    case durationField:
+    // The inner schema, which the refined copies of this field share.
+    case durationField.out:
       return [{ type: 'string', pattern: '^\\s*[0-9.]' }, { const: 0 }];
     case sourceField: {
       const paths = Object.fromEntries(architectures.map((name) => [name, z.string().optional()]));
@@ -77,7 +78,7 @@ function forEditors(schema: Schema, path: readonly string[]): Schema {
       { description, ...(required.includes(name) ? value : { anyOf: [value, { type: 'null' }] }) },
     ];
   };
-  if (schema.type === 'string' && !schema.enum && !schema.pattern)
+  if ([schema.type].flat().includes('string') && !schema.enum && !schema.pattern)
     return { anyOf: [schema, { type: 'number' }, { type: 'boolean', doNotSuggest: true }] };
   return {
     ...schema,

@@ -1,0 +1,77 @@
+/** `apps deploy` from a directory to a real member. */
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { makeSigningKey } from '../apps/signing-key.ts';
+import { ctl } from '../cli/ctl.ts';
+import { formGrove } from './publishing.ts';
+import { createPlace } from './support.ts';
+
+const refused = (exitCode: number, words: string) => ({ exitCode, stderr: expect.stringContaining(words) });
+
+// i[verify deploy.command] i[verify deploy.place] i[verify deploy.guard] i[verify deploy.diagnosis]
+it('deploys a directory, signs nothing when it stops, and shows a terminal why a release failed', async () => {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const at = (path: string) => join(place.path, path);
+  const read = (path: string) => readFileSync(at(path), 'utf8');
+  const key = makeSigningKey(place.path);
+  const env = { SEEDLING_APP_SIGNERS: `${key.file}.pub` };
+  const [office, site] = await Promise.all([place.start('office', { env }), place.start('site', { env })]);
+  await formGrove(place, office, site);
+  await office.ask('group', 'add', 'sites', 'site');
+  const words = ['--data-dir', office.dataDir, 'apps', 'deploy', at('shop.json'), '--key', key.file];
+  const deploy = (...more: string[]) => ctl([...words, ...more]);
+  const release = (text: string) => writeFileSync(at('shop/page'), text);
+  const shop = {
+    app: 'shop',
+    user: 'root',
+    render: [{ source: 'shop/', target: at('www/') }],
+    confirm: { command: ['grep', 'good', at('www/page')], within: '2s' },
+    diagnose: ['printf', 'the %s of the shop', 'log'],
+  };
+  mkdirSync(at('shop'));
+  release('good 1');
+
+  writeFileSync(at('shop.json'), JSON.stringify({ ...shop, on_change: ['echo', '{{text}}'] }));
+  expect(await deploy('--on', 'sites')).toMatchObject(refused(1, 'has 1 finding'));
+  writeFileSync(at('shop.json'), JSON.stringify(shop));
+  expect(await deploy()).toMatchObject(refused(2, 'not set anywhere yet: add --on'));
+  expect(await deploy('--on', 'north')).toMatchObject(refused(1, 'north'));
+  expect(await deploy('--on', 'sites', '--try-on', 'north')).toMatchObject(refused(1, 'north'));
+  expect(await deploy('--on', 'sites', '--data-dir', site.dataDir)).toMatchObject(refused(1, 'leader'));
+  expect((await deploy('--on', 'sites', '--dry-run')).stdout).toContain('would upload shop/');
+  expect(existsSync(at('shop.json.signed'))).toBe(false);
+
+  const first = JSON.parse((await deploy('--on', 'sites', '--json')).stdout);
+  expect(read('www/page')).toBe('good 1');
+  expect(JSON.parse((await deploy('--json')).stdout)).toMatchObject({
+    seq: first.seq,
+    signing: { apps: [{ changed: false }] },
+  });
+
+  renameSync(at('shop'), at('away'));
+  expect(await deploy()).toMatchObject(refused(1, '--accept doubtful-source'));
+  renameSync(at('away'), at('shop'));
+  release('good 2');
+  writeFileSync(at('shop/.env'), 'LANG=C');
+  const signed = read('shop.json.signed');
+  expect(await deploy()).toMatchObject(refused(1, '.env'));
+  expect(read('shop.json.signed')).toBe(signed);
+  await office.ask('set', 'app-shop', '', '--on', 'office');
+  expect(await deploy('--accept', 'doubtful-source')).toMatchObject({ exitCode: 0 });
+  expect(read('www/page')).toBe('good 2');
+
+  const log = 'the log of the shop';
+  for (const flags of [['--try-on', 'site'], []]) {
+    release(`bad ${flags.length}`);
+    const run = await ctl([...words, '--yes', ...flags], { terminal: true });
+    expect(run).toMatchObject({ exitCode: 4, stdout: expect.stringContaining(log) });
+  }
+  expect(await deploy()).toMatchObject({ exitCode: 4, stdout: expect.not.stringContaining(log) });
+
+  release('good 3');
+  expect(await deploy('--on', 'site')).toMatchObject({ exitCode: 0 });
+  expect(await deploy()).toMatchObject(refused(2, 'the group sites, the member site: add --on'));
+  expect((await deploy('--on-all', '--dry-run')).stdout).toContain('+ app-shop:');
+}, 120_000);
