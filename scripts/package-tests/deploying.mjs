@@ -49,11 +49,14 @@ export async function tryGuide({ leader, sites, type }, express) {
   const next = (exitCode = 0) => type(page.take('on your computer'), exitCode);
   const orders = 'http://127.0.0.1:3000/orders';
   const assertSecondRelease = async () => {
-    for (const site of sites) await site.shows(`curl -fsS ${orders}`, new RegExp(`^Shop 2: for-${site.name}\n$`));
+    for (const site of sites)
+      await site.shows(`curl -fsS ${orders}`, new RegExp(`^Shop 2: for-${site.name}\n$`));
   };
   cpSync(express, join(leader.root, home, 'shop'), { recursive: true, verbatimSymlinks: true });
   await leader.run(`chown -R ana ${home}/shop`);
-  await type('mkdir shop/data; touch shop/data/orders.txt; echo PASSWORD=test >shop/.env; echo k8Zq-Vw3x >password.txt');
+  await type(
+    'mkdir shop/data; touch shop/data/orders.txt; echo PASSWORD=test >shop/.env; echo k8Zq-Vw3x >password.txt',
+  );
   await save(leader, 'shop/server.js', page.takeScript());
   await next();
   await save(leader, 'shop.yaml', page.take('shop.yaml'));
@@ -62,7 +65,10 @@ export async function tryGuide({ leader, sites, type }, express) {
   for (const site of sites) {
     await site.run(`curl -fsS -X POST -H 'password: k8Zq-Vw3x' ${orders}/for-${site.name}`);
     assert.equal(await site.run(`curl -fsS ${orders}`), `Shop 1: for-${site.name}`);
-    assert.equal(await site.run('test ! -e /srv/shop/.env; /srv/shop/node_modules/.bin/mime a.css'), 'text/css');
+    assert.equal(
+      await site.run('test ! -e /srv/shop/.env; /srv/shop/node_modules/.bin/mime a.css'),
+      'text/css',
+    );
   }
   await next();
   await assertSecondRelease();

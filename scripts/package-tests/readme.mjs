@@ -1,4 +1,4 @@
-/** Puts the README's app on a site with the README's two commands, and asks nginx there. */
+/** Puts the README's app on a site with the README's command, and asks nginx there. */
 import assert from 'node:assert/strict';
 import { home, say } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
@@ -29,18 +29,23 @@ export async function tryReadme(site, image) {
   await leader.run('seedling-ctl group add sites shop; seedling-ctl rollout --wait --all --timeout 3m');
 
   // Without a terminal, nobody can confirm the leader's fingerprint.
-  const trustLeader = `export SEEDLING_FINGERPRINT=${await leader.run('seedling-ctl fingerprint')}\n`;
-  await laptop.type(trustLeader + page.take('on your computer'));
+  const trustLeader = `export SEEDLING_HOST=leader.example.org:7891 SEEDLING_FINGERPRINT=${await leader.run('seedling-ctl fingerprint')}\n`;
+  const deploy = page.take('on your computer');
+  await laptop.type(trustLeader + deploy);
   const get = (/** @type {string} */ path) => shop.run(`curl -fsS http://127.0.0.1/${path}`);
   const served = await Promise.all(['', 'menu/today.txt', 'greeting.txt'].map(get));
   assert.deepEqual(served, ['Open', 'Tea', 'Hello']);
   await leader.run('seedling-ctl set greeting Welcome --wait');
   assert.equal(await get('greeting.txt'), 'Welcome');
 
-  // The tutorial's grove runs the first of these blocks, and `npm run test:npm-package` the others.
+  await laptop.type(`${trustLeader}rm site/index.html\n${deploy}`, 4);
+  await shop.shows('curl -fsS http://127.0.0.1/', /^Open$/);
+
+  // The parts `real` and `tutorial` run the first two of these blocks, and `npm run test:npm-package` the others.
+  page.take('on your computer, for a first app');
   page.take('on the leader');
   page.take('in a clone');
   page.take('in a clone, after npm ci');
   page.assertAllTaken();
-  say("after the README's two commands, nginx on a site serves the app's directory");
+  say("nginx on a site serves the README's app, and a release without its first page is undone");
 }

@@ -20,7 +20,10 @@ import { save } from './tutorial.mjs';
  */
 
 /** A source has no empty directories, so systemd makes those that DokuWiki needs. */
-const wikiDirectories = 'attic cache index locks log media_attic media_meta meta tmp'.replaceAll(/\w+/g, 'dokuwiki/data/$&');
+const wikiDirectories = 'attic cache index locks log media_attic media_meta meta tmp'.replaceAll(
+  /\w+/g,
+  'dokuwiki/data/$&',
+);
 const wikiPage = 'http://127.0.0.1:8001/doku.php?id=playground:playground';
 
 /** @type {Program} */

@@ -2,8 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { setUpReader, tryFirstApp, tryGuide } from './deploying.mjs';
 import { tryEach } from './machines.mjs';
-import { bootPair } from './recipes.mjs';
+import { notes, tryReleases, wiki } from './real-programs.mjs';
+import { foundGrove } from './recipes.mjs';
 
 export const realPackages = ['dokuwiki', 'php-cli', 'php-xml', 'nodejs', 'python3-venv', 'python3-flask'];
 
@@ -23,12 +25,25 @@ export function fetchExpress(place) {
  * @param {string} repository with `realPackages`
  */
 export async function tryReal(site, image, repository) {
-  const pair = await bootPair(site, image);
-  const { leader, member } = pair;
+  const [leader, ...sites] = await Promise.all([
+    site.boot('leader', 1, image),
+    site.boot('site-1', 3, image),
+    site.boot('site-2', 4, image),
+    site.boot('site-3', 5, image),
+  ]);
+  const [member] = sites;
+  await foundGrove(leader, sites);
   cpSync(repository, join(leader.root, 'var/www/html'), { recursive: true });
   for (const machine of site.machines)
     machine.write('/etc/apt/sources.list', `deb [trusted=yes] http://${leader.address}/ ./\n`);
-  await leader.run("ssh-keygen -q -t ed25519 -N '' -f signer");
-  await member.run(`seedling-ctl apps trust '${leader.read('signer.pub').trim()}'`);
-  await tryEach(site, {});
+  await leader.run('apt-get -qq update; apt-get -qq install python3-venv');
+  const reader = await setUpReader(leader, sites);
+  await tryEach(site, {
+    'apps new and apps deploy start a service': () => tryFirstApp(reader, member),
+    "the guide's Node service keeps its data on three sites": () =>
+      tryGuide(reader, join(site.place, 'express')),
+    'DokuWiki keeps its page through an update and an undo': () => tryReleases(reader, member, wiki),
+    'a Flask service in a venv keeps its database through an update and an undo': () =>
+      tryReleases(reader, member, notes),
+  });
 }

@@ -26,9 +26,9 @@ export async function trySignedApps(fleet, deb) {
 
 /** @param {Fleet} fleet */
 async function tryWrongCommand(fleet) {
-  const good = fleet.laptop.read(`${home}/config/web.yaml`);
+  const good = fleet.laptop.read(`${home}/web.yaml`);
   const wrong = `${good}on_change: [sh, -c, 'touch /srv/ran; systemctl stop nginx; ngnix']\n`;
-  await publish(fleet, wrong, { key: 'daily', exitCode: 4 });
+  await publish(fleet, wrong, { key: 'apps', exitCode: 4 });
   await serves(fleet, '<h2>Hi</h2>');
   assert.deepEqual(
     fleet.sites.map(({ root }) => existsSync(join(root, 'srv/ran'))),
@@ -52,13 +52,13 @@ async function tryNewKey(fleet) {
       .replace('KEY_FOR_DAILY_USE', keyOf(daily));
   const atOnce = { key: 'safe', flags: '--on sites' };
   await publish(fleet, list(2, 'new'), atOnce);
-  await publish(fleet, list(1, 'daily'), { key: 'safe', flags: '--on sites --timeout 20', exitCode: 4 });
+  await publish(fleet, list(1, 'apps'), { key: 'safe', flags: '--on sites --timeout 20', exitCode: 4 });
   await fleet.office.shows('seedling-ctl --json members site-1', /lower serial number/);
-  for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('daily')));
+  for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('apps')));
   await publish(fleet, list(2, 'new'), atOnce);
 
-  const web = laptop.read(`${home}/config/web.yaml`);
-  assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'daily', exitCode: 4 }), /trust/);
+  const web = laptop.read(`${home}/web.yaml`);
+  assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'apps', exitCode: 4 }), /trust/);
   await serves(fleet, '<h2>Hi</h2>');
   await settles(fleet);
   await publish(fleet, web.replaceAll('h2>', 'h3>'));
@@ -132,9 +132,9 @@ async function tryUpgrades(fleet, deb) {
  */
 async function publish({ laptop, office }, definition, { key = 'new', flags = onTrial, exitCode = 0 } = {}) {
   const app = /^app: (.*)$/m.exec(definition)?.[1];
-  await save(laptop, `${app}.yaml`, definition);
-  await laptop.type(`seedling-ctl apps sign ${app}.yaml --key .ssh/grove-${key}; scp ${app}.yaml* office:`);
-  const command = `sudo seedling-ctl set app-${app} --kind app --file ${app}.yaml ${flags} --wait`;
+  await save(laptop, 'next.yaml', definition);
+  await laptop.type(`seedling-ctl apps sign next.yaml --key .ssh/grove-${key}; scp next.yaml* office:`);
+  const command = `sudo seedling-ctl set app-${app} --kind app --file next.yaml ${flags} --wait`;
   return (await office.type(command, exitCode)).output;
 }
 

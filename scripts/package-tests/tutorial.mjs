@@ -21,8 +21,7 @@ export async function tryTutorial(site, deb) {
   const page = new PageBlocks('docs/tutorial.md');
   const fleet = await bootFleet(site, deb);
   const { laptop, office, hub, sites } = fleet;
-  const next = (/** @type {Machine} */ machine, exitCode = 0) =>
-    machine.type(page.take(`on ${machine.name}`), exitCode);
+  const next = (/** @type {Machine} */ machine) => machine.type(page.take(`on ${machine.name}`));
 
   const install = page.take('on every machine');
   await Promise.all(site.machines.map((machine) => machine.type(install)));
@@ -33,39 +32,47 @@ export async function tryTutorial(site, deb) {
   await hub.type(page.take('on hub').replace('INVITE', find(/grove1:\S+/, invited)));
   say('a leader behind NAT adds a hub');
 
-  await next(laptop);
-  for (const file of ['config/web.yaml', 'config/settings.yaml']) await save(laptop, file, page.take(file));
-  assert.match((await next(laptop)).output, /<h1>Hello<\/h1>/);
-  await next(laptop);
+  const operator = find(/^[0-9a-f]{64}$/m, await next(laptop));
+  const authorised = await office.type(page.take('on office').replace('FINGERPRINT', operator));
+  const variables = page
+    .take('on laptop')
+    .replace('LEADERS_FINGERPRINT', find(/^[0-9a-f]{64}$/m, authorised));
+  const onLaptop = (exitCode = 0) => laptop.type(variables + page.take('on laptop'), exitCode);
   const shown = page.take('on site-1 and site-2').trim();
   const line = find(new RegExp(shown.replaceAll(/[A-Z_]{5,}/g, '.+')), await next(office));
   for (const machine of sites) {
     assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
     await machine.type(line);
   }
-  await next(office);
+  await onLaptop();
+  await onLaptop();
+  await save(laptop, 'web.yaml', page.take('web.yaml'));
+  await onLaptop();
   assert.deepEqual(pagesOf(fleet), ['<h1>Hello</h1>', '<h1>Hello</h1>']);
   say('after one pasted line, two sites behind NAT install nginx and serve the page');
 
-  await next(office);
+  await onLaptop();
   assert.deepEqual(pagesOf(fleet), ['<h1>Good morning</h1>', '<h1>Good morning</h1>']);
-  await next(laptop);
   const writtenMs = sites[1].modifiedMs('/etc/nginx/conf.d/web.conf');
-  assert.match((await next(office, 4)).output, /site-1/);
+  assert.match((await onLaptop(4)).output, /site-1/);
   await serves(fleet, '<h1>Good morning</h1>');
-  assert.match(sites[0].read('/var/log/nginx/error.log'), /htlm/);
+  assert.match(sites[0].read('/var/log/nginx/error.log'), /wbe/);
   assert.equal(sites[1].modifiedMs('/etc/nginx/conf.d/web.conf'), writtenMs);
   say('a bad release is undone on one site, and never reaches the other');
 
-  await next(laptop);
-  await Promise.all([next(office), serves(fleet, '<h2>Good morning</h2>', '<h1>Good morning</h1>')]);
+  await Promise.all([onLaptop(), serves(fleet, '<h2>Good morning</h2>', '<h1>Good morning</h1>')]);
   assert.deepEqual(pagesOf(fleet), ['<h2>Good morning</h2>', '<h2>Good morning</h2>']);
   page.assertAllTaken();
   say('a changed template is tried on one site and promoted');
 
-  await office.type(new PageBlocks('README.md').take('on the leader'));
+  const readme = new PageBlocks('README.md');
+  await save(laptop, 'kiosk.yaml', readme.take('kiosk.yaml'));
+  await laptop.type(`${variables}mkdir site; echo Open >site/index.html\n${readme.take('on your computer')}`);
+  for (const { router, address } of sites) assert.equal(router?.fetch(`http://${address}/`), 'Open');
+  await office.type(readme.take('on the leader'));
   assert.deepEqual(pagesOf(fleet), ['<h2>Hi</h2>', '<h2>Kia ora</h2>']);
-  say('the commands of the README for params change the pages');
+  await office.type('sudo seedling-ctl unset app-kiosk --on sites --wait');
+  say("the README's app runs beside the tutorial's, and its commands for params change the pages");
   return fleet;
 }
 
@@ -152,7 +159,7 @@ export function serves(fleet, first, second = first) {
 
 /** @param {Fleet} fleet */
 function pagesOf({ sites }) {
-  return sites.map(({ router, address }) => router?.fetch(`http://${address}:8080/`));
+  return sites.map(({ router, address }) => router?.fetch(`http://${address}:8080/greeting.html`));
 }
 
 /**

@@ -12,7 +12,7 @@ const recipes = new URL('../../docs/recipes/', import.meta.url);
 function recipe(name: string) {
   const path = fileURLToPath(new URL(name, recipes));
   const text = readFileSync(path, 'utf8');
-  const yaml = /```yaml\n(# config\/web.yaml.*?)```/s.exec(text)?.[1] ?? text;
+  const yaml = /```yaml\n(# web.yaml.*?)```/s.exec(text)?.[1] ?? text;
   const parsed = parseDefinitionFile(anchorTemplates(yaml, dirname(path)), 'unsigned');
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed;

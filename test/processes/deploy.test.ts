@@ -19,6 +19,7 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   const env = { SEEDLING_APP_SIGNERS: `${key.file}.pub` };
   const [office, site] = await Promise.all([place.start('office', { env }), place.start('site', { env })]);
   await formGrove(place, office, site);
+  await office.ask('rename', 'member 0', 'site');
   await office.ask('group', 'add', 'sites', 'site');
   const words = ['--data-dir', office.dataDir, 'apps', 'deploy', at('shop.json'), '--key', key.file];
   const deploy = (...more: string[]) => ctl([...words, ...more]);
@@ -58,7 +59,7 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   const signed = read('shop.json.signed');
   expect(await deploy()).toMatchObject(refused(1, '.env'));
   expect(read('shop.json.signed')).toBe(signed);
-  await office.ask('set', 'app-shop', '', '--on', 'office');
+  await office.ask('set', 'app-shop', '', '--on', 'leader');
   expect(await deploy('--accept', 'doubtful-source')).toMatchObject({ exitCode: 0 });
   expect(read('www/page')).toBe('good 2');
 
