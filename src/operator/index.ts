@@ -65,7 +65,7 @@ export { OperatorError, type OperatorFailure } from './operator-error.ts';
 export { packageRoot, packageVersion } from './package-root.ts';
 export { completeControl } from './released.ts';
 export { parseRequest } from './request.ts';
-export { type Role, roles } from './roles.ts';
+export { type Role, refuseBelow, roles } from './roles.ts';
 export { ownWords } from './schema-words.ts';
 export {
   type FeedWanted,

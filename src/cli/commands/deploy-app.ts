@@ -1,6 +1,7 @@
 /** `apps deploy`: `check`, `apps sign` and `set --wait` for one definition. */
 import { type Command, Option } from 'commander';
-import { guarded, paramOfApp, unacceptedGuards } from '../../protocol/index.ts';
+import { refuseBelow } from '../../operator/index.ts';
+import { guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
 import { acceptParams } from '../accept-options.ts';
@@ -9,7 +10,7 @@ import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { count, labelList, named, safe, showNotes, showWarnings } from '../output.ts';
+import { count, labelList, named, safe, showNotes } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readInput } from '../read-input.ts';
 import { refusal, refusing, sourceOf } from '../signed-files.ts';
@@ -115,11 +116,17 @@ async function placeOf(
   throw usageError(`${param} ${where}: add --on with a member or a group, or --on-all for the whole grove`);
 }
 
-/** Previews an empty change, so that a misspelt member or a wrong node is refused before anything is signed. */
+/** A misspelt member, a wrong node or a key that only reads is refused before anything is signed. The preview of an empty change judges the options. */
 async function checkOptions(context: CommandContext, on: string | undefined, options: DeployOptions) {
   const publishing = await publishParams(context, options);
   await context.request('/grove/params', { on });
   await context.request('/grove/params/apply', { ...publishing, ...acceptParams(options), dry_run: true });
+  if (options.dryRun === true) return;
+  const status = await context.request('/grove/status');
+  if (status.is_member && status.own_fp !== status.leader_fp)
+    throw refusedError(refusalOf('not-leader', status.leader_fp));
+  const denied = refuseBelow('publish', (await context.request('/server/caller')).role, 'a deploy');
+  if (denied !== null) throw refusedError(denied);
 }
 
 // i[impl deploy.guard]
@@ -128,7 +135,6 @@ async function sign(context: CommandContext, file: string, options: DeployOption
   const stopAt = (doubts: readonly string[]) => {
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
     if (refused !== null) throw refusedError(refused);
-    showWarnings(context.output, doubts);
   };
   const { apps, result } = await refusing(() => signDefinitions(context, [file], options, stopAt));
   for (const { definition, sources } of apps)
