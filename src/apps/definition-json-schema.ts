@@ -23,7 +23,6 @@ const generatedFields = ['sources', ...appStateFields, ...paramStateFields.map((
 export function definitionJsonSchema(): Schema {
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
-    title: 'An app of Grove',
     ...forEditors(convert(definitionSchemas.unsigned), []),
   };
 }
@@ -54,7 +53,10 @@ function writtenForms(parser: unknown, full: Schema): Schema[] | null {
       return [{ type: 'boolean' }, convert(commandField)];
     // The inner schema, which the refined copies of this field share.
     case durationField.out:
-      return [{ type: 'string', pattern: '^\\s*[0-9.]' }, { const: 0 }];
+      return [
+        { type: 'string', pattern: '^\\s*[0-9.]' },
+        { type: 'integer', minimum: 0, maximum: 0 },
+      ];
     case sourceField: {
       const paths = Object.fromEntries(architectures.map((name) => [name, z.string().optional()]));
       return [{ type: 'string' }, convert(z.strictObject(paths))];
@@ -65,26 +67,39 @@ function writtenForms(parser: unknown, full: Schema): Schema[] | null {
 }
 
 /** Adds the hover texts, and what the reader of YAML allows: text without quotes, such as 8080, and an optional field without a value. */
-function forEditors(schema: Schema, path: readonly string[]): Schema {
-  const { properties, required = [], anyOf, items, additionalProperties: others } = schema;
+function forEditors({ anyOf, ...schema }: Schema, path: readonly string[]): Schema {
+  const { properties, required = [], items, additionalProperties: others } = schema;
   const inner = (part: unknown) => forEditors(part as Schema, path);
+  if (anyOf !== undefined) return { ...schema, ...either(anyOf.map(inner)) };
   const field = ([name, part]: [string, unknown]) => {
     const place = [...path, name];
     if (generatedFields.includes(place.join('.'))) return [name, { doNotSuggest: true }];
     const description = fieldHelp[place.join('.')] ?? commandHelp[name];
     const value = forEditors(part as Schema, place);
-    return [
-      name,
-      { description, ...(required.includes(name) ? value : { anyOf: [value, { type: 'null' }] }) },
-    ];
+    return [name, { description, ...(required.includes(name) ? value : either([value, { type: 'null' }])) }];
   };
-  if ([schema.type].flat().includes('string') && !schema.enum && !schema.pattern)
-    return { anyOf: [schema, { type: 'number' }, { type: 'boolean', doNotSuggest: true }] };
+  if (typesOf(schema).includes('string') && !schema.enum && !schema.pattern)
+    return either([schema, { type: 'number' }, { type: 'boolean' }]);
   return {
     ...schema,
     ...(properties && { properties: Object.fromEntries(Object.entries(properties).map(field)) }),
-    ...(anyOf && { anyOf: anyOf.map(inner) }),
     ...(items && { items: inner(items) }),
     ...(typeof others === 'object' && { additionalProperties: inner(others) }),
   };
+}
+
+/**
+ * Merges forms of different types into one schema, which works because a keyword applies only to its own type.
+ * With `anyOf`, an editor reports a misspelt field of a map as a wrong type.
+ */
+function either(forms: readonly Schema[]): Schema {
+  const type = [...new Set(forms.flatMap(typesOf))];
+  const merged = Object.assign({}, ...forms, { type });
+  return merged.enum && type.includes('null')
+    ? { ...merged, enum: [...new Set([...merged.enum, null])] }
+    : merged;
+}
+
+function typesOf({ type }: Schema): readonly string[] {
+  return [type ?? []].flat();
 }
