@@ -18,7 +18,7 @@ import {
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
-import type { LeftFile } from '../../src/protocol/index.ts';
+import { type FileNotice, type LeftFile, noticeText } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import { type Inbox, unsupervisedInbox } from '../inbox.ts';
 import { storingFindings } from '../released.ts';
@@ -49,12 +49,18 @@ interface WatchOwner {
 /** How the files of one app compare with its definition and values. */
 interface Findings {
   /** `mark` tells this difference from a later one; null for a difference that an upgrade does not excuse. */
-  readonly differs: { readonly text: string; readonly byOthers: boolean; readonly mark: string | null }[];
+  readonly differs: {
+    readonly text: string;
+    readonly byOthers: boolean;
+    readonly mark: string | null;
+    readonly stays?: boolean;
+  }[];
   /** Changes when a template file does; null for a file that could not be compared. */
   readonly templates: (string | null)[];
   /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
   readonly failed: string[];
   readonly leftFiles: Comparison['leftFiles'];
+  readonly notices: Comparison['notices'];
 }
 
 // g[impl apps.compared]
@@ -75,6 +81,7 @@ export class FileWatch {
   readonly #noted = new Set<string>();
   /** By signed app. The first comparison after a start finds them again. */
   readonly #left = new Map<string, readonly string[]>();
+  readonly #notices = new Map<string, readonly FileNotice[]>();
 
   constructor(parts: FileWatchParts) {
     this.#parts = parts;
@@ -142,6 +149,26 @@ export class FileWatch {
     if (paths.length === 0) this.#left.delete(app);
     else this.#left.set(app, paths);
     this.#owner?.stateChanged();
+  }
+
+  notices(): readonly FileNotice[] {
+    for (const app of this.#notices.keys())
+      if (this.#parts.ports.store.apps.app(app) === null) this.#notices.delete(app);
+    return [...this.#notices.values()].flat();
+  }
+
+  noteNotices(app: string, notices: readonly FileNotice[] = []): void {
+    if (JSON.stringify(notices) === JSON.stringify(this.#notices.get(app) ?? [])) return;
+    this.#notices.set(app, notices);
+    this.#owner?.stateChanged();
+  }
+
+  /** A successful change or undo has written every file of the app, apart from those that it has left to the site. */
+  noteWritten(app: string, notices: readonly FileNotice[] = []): void {
+    const staying = notices.filter(({ kind }) => kind === 'edited' || kind === 'too-large');
+    const difference = staying.length === 0 ? null : staying.map(noticeText).join('; ');
+    this.#parts.ports.store.apps.noteFiles(app, difference === null ? 'same' : 'differs', difference);
+    this.noteNotices(app, notices);
   }
 
   /** A file that one app has left may have moved to `app`, whose operation has just deleted it. */
@@ -304,6 +331,7 @@ export class FileWatch {
       (store.apps.operations(app, 1)[0]?.id ?? null) === operation;
     if (!isAsBefore || this.#retriesUndone(now, found)) return;
     this.noteLeft(app, found.leftFiles);
+    this.noteNotices(app, found.notices);
     const keepsGood = keepsGoodFiles(now);
     // Without last good values no file is restored: the template itself may have caused the refusal.
     const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && good !== null;
@@ -319,7 +347,9 @@ export class FileWatch {
     }
     store.apps.noteFiles(app, 'differs', [...differs.map(({ text }) => text), ...reasons].join('; '));
     const byOthers = differs.some((difference) => difference.byOthers);
-    const isForPeople = row.definition.on_drift === 'report' && byOthers;
+    const isForPeople =
+      (row.definition.on_drift === 'report' && byOthers) ||
+      (reasons.length === 0 && differs.every(({ stays }) => stays));
     // An app with a failed operation waits for its back-off and then writes all of its files.
     const isRetried = now.lastError !== null && !keepsGood;
     if (
@@ -383,9 +413,9 @@ function isCompared(definition: AppDefinition): boolean {
 }
 
 // g[impl apps.unit]
-function findingsOf({ files, unit, leftFiles }: Comparison): Findings {
-  const found: Findings = { differs: [], failed: [], templates: [], leftFiles };
-  for (const { target, isKnown, outcome } of files) {
+function findingsOf({ files, unit, leftFiles, notices }: Comparison): Findings {
+  const found: Findings = { differs: [], failed: [], templates: [], leftFiles, notices };
+  for (const { target, isKnown, outcome, staysDifferent = false } of files) {
     found.templates.push(outcome.ok ? (outcome.result.file?.madeFrom ?? '') : null);
     // Without a value that its template needs, a file that was never written is no difference.
     if (!outcome.ok)
@@ -397,6 +427,7 @@ function findingsOf({ files, unit, leftFiles }: Comparison): Findings {
       found.differs.push({
         text: `${target} ${how}`,
         byOthers,
+        stays: staysDifferent,
         mark: isLost ? null : JSON.stringify(file ?? target),
       });
     }

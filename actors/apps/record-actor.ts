@@ -95,8 +95,8 @@ function endOf(
     ...(failure === null ? {} : { step: failure.step }),
   } as const;
   const stored = (): RecordDone => {
-    // A successful change or undo has written every file of the app.
-    if (failure === null && run !== 'prepare') apps.noteFiles(app, 'same', null);
+    if (failure === null && run !== 'prepare') files.noteWritten(app, outcome.notices);
+    else if (outcome.notices !== undefined) files.noteNotices(app, outcome.notices);
     files.noteLeft(app, outcome.leftFiles);
     if (outcome.leftFiles !== undefined) files.lookAtLeftAfter(app);
     const mayHaveNewDirectory =

@@ -7,6 +7,7 @@ import type { SupervisorContext } from '../../machines/supervisor/supervisor-con
 import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   type AppReason,
+  type FileNotice,
   identityConflictMs,
   type LeftFile,
   type OwnDetails,
@@ -40,6 +41,7 @@ export interface ReporterSources {
   readonly windows?: Pick<AppWindows, 'all'>;
   readonly fetches?: Pick<AppFetches, 'all' | 'held'>;
   readonly leftFiles: () => readonly LeftFile[];
+  readonly notices?: () => readonly FileNotice[];
   readonly shelf: PayloadCache;
   readonly triedApps: (trial: OwnTrial) => TriedApps;
   /** The version of this program. */
@@ -259,9 +261,10 @@ export class Reporter {
       () => ({
         ...this.#summary(version, trial),
         leftFiles: this.#sources.leftFiles(),
+        notices: this.#sources.notices?.() ?? [],
         ...(trial === null ? {} : { trial: triedApps(trial) }),
       }),
-      () => ({ ...withoutApps, problems: ['store-unreadable'], leftFiles: [] }),
+      () => ({ ...withoutApps, problems: ['store-unreadable'], leftFiles: [], notices: [] }),
     );
     const payload = held?.signed.payload;
     // g[impl removal.key-leads]

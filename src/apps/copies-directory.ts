@@ -1,13 +1,25 @@
 /** The port for copies on this machine. An app's store is one directory, with a file for each object, named by its hash. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import {
+  type BigIntStats,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+} from 'node:fs';
+import { mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { replaceFileDurably } from '../files/index.ts';
 import type {
   ActionOutcome,
   AppContent,
   AppCopies,
   CopiesRecord,
+  FoundCopy,
+  InspectRequest,
+  PathEntry,
   PutCopyRequest,
   RenderResult,
   StagedCopy,
@@ -15,14 +27,18 @@ import type {
 import { blockBytes, blocksOfFile, type ObjectRef } from '../protocol/index.ts';
 import { failed, failedFile } from './action-failure.ts';
 import { differenceOfCopy } from './changes/index.ts';
-import { type BlockAt, type CopyAccess, hashOf, removeUnfinished, writeBlocks } from './copy-file.ts';
-import { ownerOf } from './file-owner.ts';
+import { commandPaths } from './command-paths.ts';
+import { type BlockAt, type CopyAccess, hashOf, rightsOf, type TakeBlock, writeBlocks } from './copy-file.ts';
+import { canOwnDirectories, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readMadeFrom } from './render-file.ts';
-import { syncDirectory, type TargetFiles } from './replace-file.ts';
+import { sealOf, syncDirectory, type TargetFiles, temporaryOf } from './replace-file.ts';
 import { debianArchitecture, someFileOf } from './rules/index.ts';
 
 export interface CopiesOptions {
+  readonly app: string;
+  /** The `PATH` of commands. */
+  readonly searched: string | undefined;
   /** Of this app's store. */
   readonly directory: string;
   /** Where this app's files lie while they are checked. */
@@ -33,12 +49,28 @@ export interface CopiesOptions {
 }
 
 const recordName = 'record.json';
-/** A copy in `overwritten/` is searched for secrets in memory, and an app has many. Larger files are kept only for the undo. */
-const overwrittenBytesMax = 8_388_608;
+/** A file system commits the flushes that wait together in one step. */
+const flushesAtOnce = 16;
+const looksPerTurn = 256;
 const succeeded = { ok: true, result: null } as const;
 
 export function openCopies(options: CopiesOptions): AppCopies {
-  const { directory, candidates, filesAt, copiesAt } = options;
+  const { app, directory, candidates, kept, filesAt, copiesAt } = options;
+  const inspect = inspector(copiesAt);
+  const unflushed = new Set<string>();
+  /** Changes one name of a directory, after deleting what a crash has left of an earlier try. */
+  async function change<Result>(
+    path: string,
+    access: CopyAccess,
+    work: (access: CopyAccess) => Promise<ActionOutcome<Result>>,
+  ) {
+    const temporary = temporaryOf(path);
+    const left = entryAt(temporary);
+    const tidied = left && (await access[left.is === 'directory' ? 'removeDirectory' : 'remove'](temporary));
+    const outcome = tidied?.ok === false ? tidied : await work(access);
+    if (outcome.ok && !access.isClosed) unflushed.add(dirname(path));
+    return outcome;
+  }
   const recordPath = join(directory, recordName);
   const writing = (work: Promise<void>) =>
     work.then(
@@ -95,15 +127,102 @@ export function openCopies(options: CopiesOptions): AppCopies {
           : filesAt(someFileOf(render.target)).groupRefusal(render.target, owner.gid);
       return refusal ?? { ok: true, result: owner };
     },
-    inspect: (request, done) => void copiesAt(request.target).inspect(request).then(done),
-    put: (request, done) => void put(options, request).then(done),
-    makeDirectory: (target, done) => void copiesAt(someFileOf(target)).makeDirectory(target).then(done),
+    canOwnDirectories,
+    commandPaths: (definition) => commandPaths(definition, options.searched).map(withoutLinks),
+    withoutLinks,
+    entryAt,
+    inspect: (request, done) => void inspect(request).then(done),
+    canSetAside: (size, besides) => kept.hasRoomFor(size, besides),
+    tidySetAside: () => kept.tidy(app),
+    put: (request, done) =>
+      void change(request.target, copiesAt(request.target), async (access) => {
+        const found = await inspect(request);
+        return found.ok ? put(options, access, request, found.result) : found;
+      }).then(done),
+    makeDirectory: (path, rights, done) =>
+      void change(path, copiesAt(someFileOf(`${path}/`)), (access) =>
+        access.makeDirectory(path, rights),
+      ).then(done),
+    removeDirectory: (path, done) =>
+      void change(path, copiesAt(path), (access) => access.removeDirectory(path)).then((outcome) => {
+        if (entryAt(path) === null) unflushed.delete(path);
+        done(outcome);
+      }),
+    flushDirectories(done) {
+      void flushDirectories(copiesAt, [...unflushed]).then(done);
+      unflushed.clear();
+    },
     stage: (files, done) =>
       void stage(options, files).then(
         () => done({ ok: true, result: candidates }),
         (error) => done(failedFile(error, 'written', candidates)),
       ),
   };
+}
+
+/** Undefined for a missing path, and null for one that cannot be reached. */
+function statusOf(path: string): BigIntStats | undefined | null {
+  try {
+    return lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  } catch {
+    // The next use of the path names the cause.
+    return null;
+  }
+}
+
+function entryAt(path: string): PathEntry | null {
+  const status = statusOf(path);
+  if (status == null) return null;
+  if (status.isDirectory()) return { is: 'directory', rights: rightsOf(status) };
+  if (!status.isSymbolicLink()) return { is: 'file' };
+  try {
+    return { is: 'link', destination: resolve(withoutLinks(dirname(path)), readlinkSync(path)) };
+  } catch {
+    // The link has just been removed.
+    return null;
+  }
+}
+
+function withoutLinks(path: string): string {
+  try {
+    return realpathSync.native(path);
+  } catch {
+    // The end of the path does not exist yet.
+    return path === dirname(path) ? path : join(withoutLinks(dirname(path)), basename(path));
+  }
+}
+
+// g[impl copies.compared]
+/**
+ * A missing or unchanged file costs one `lstat`. That opens nothing, so it needs no process of the directory's owner, and one judgement
+ * of the way serves all files of a directory. Every read and write judges the way again.
+ */
+function inspector(copiesAt: CopiesOptions['copiesAt']) {
+  const usable = new Set<string>();
+  let looks = 0;
+  return async ({ target, seen }: InspectRequest): Promise<ActionOutcome<FoundCopy | null>> => {
+    looks += 1;
+    if (looks % looksPerTurn === 0) await nextTurn();
+    const status = statusOf(target);
+    if (status === undefined) return succeeded;
+    const isAsSeen = seen !== null && status?.isFile() === true && seen.seal === sealOf(status);
+    if (!isAsSeen || (!usable.has(dirname(target)) && copiesAt(target).isClosed))
+      return copiesAt(target).inspect({ target, seen });
+    usable.add(dirname(target));
+    const { seal = '', size, blocks } = seen;
+    return { ok: true, result: { seal, content: { size, blocks, ...rightsOf(status) } } };
+  };
+}
+
+async function flushDirectories(
+  copiesAt: CopiesOptions['copiesAt'],
+  paths: readonly string[],
+): Promise<ActionOutcome<null>> {
+  for (const path of paths) {
+    const flushed = await copiesAt(someFileOf(`${path}/`)).flushDirectory(path);
+    if (!flushed.ok) return flushed;
+  }
+  return succeeded;
 }
 
 /** Gives the verified bytes of an object, which are valid until the next read. */
@@ -140,13 +259,12 @@ async function lacking(
   by: 'size' | 'hash',
 ): Promise<ObjectRef[]> {
   const read = objectReader(directory);
-  const hasSize = ({ sha256, size }: ObjectRef) =>
-    stat(join(directory, sha256)).then(
-      (found) => found.size === size,
-      () => false,
-    );
+  const hasSize = ({ sha256, size }: ObjectRef) => statusOf(`${directory}/${sha256}`)?.size === BigInt(size);
   const absent: ObjectRef[] = [];
-  for (const object of objects) if (!(await (by === 'size' ? hasSize : read)(object))) absent.push(object);
+  for (const [index, object] of objects.entries()) {
+    if (index % looksPerTurn === 0) await nextTurn();
+    if (!hasSize(object) || (by === 'hash' && (await read(object)) === null)) absent.push(object);
+  }
   return absent;
 }
 
@@ -158,10 +276,12 @@ async function store(directory: string, sha256: string, bytes: Uint8Array): Prom
 }
 
 async function flush(directory: string, objects: readonly ObjectRef[]): Promise<void> {
-  for (const { sha256 } of objects) {
+  const flushOne = async ({ sha256 }: ObjectRef) => {
     const file = await open(join(directory, sha256), 'r');
     await file.sync().finally(() => file.close());
-  }
+  };
+  for (let at = 0; at < objects.length; at += flushesAtOnce)
+    await Promise.all(objects.slice(at, at + flushesAtOnce).map(flushOne));
   if (objects.length > 0) await syncDirectory(directory);
 }
 
@@ -171,24 +291,21 @@ async function keepOnly(directory: string, hashes: ReadonlySet<string>): Promise
   if (hashes.size === 0) await rm(directory, { recursive: true });
 }
 
-async function put(options: CopiesOptions, request: PutCopyRequest): Promise<ActionOutcome<RenderResult>> {
-  const { target, seen, content, known, madeFrom, makesDirectory = false } = request;
-  const access = options.copiesAt(target);
+async function put(
+  options: CopiesOptions,
+  access: CopyAccess,
+  request: PutCopyRequest,
+  found: FoundCopy | null,
+): Promise<ActionOutcome<RenderResult>> {
+  const { target, content, known, madeFrom, makesDirectory = false } = request;
   const ended = (seal: string, changed: boolean, kept: string | null = null) =>
     ({ ok: true, result: { changed, kept, file: { target, seal, madeFrom } } }) as const;
-  const tidied = await removeUnfinished(access, target);
-  const inspected = tidied.ok ? await access.inspect({ target, seen }) : tidied;
-  if (!inspected.ok) return inspected;
-  const found = inspected.result;
   if (found === null && content === null) return ended('missing', false);
   const difference = found && content ? differenceOfCopy(found.content, content) : 'content';
   if (found !== null && difference === null) return ended(found.seal, false);
-  const foreignBytes =
-    difference === 'content' && found?.seal !== known?.seal ? (found?.content.size ?? 0) : 0;
-  const kept =
-    foreignBytes > 0 && foreignBytes <= overwrittenBytesMax
-      ? await keepOverwritten(options, request)
-      : succeeded;
+  const hasContent = found !== null && (found.content.size > 0 || found.content.link !== undefined);
+  const isOfSite = hasContent && difference === 'content' && found.seal !== known?.seal;
+  const kept = isOfSite ? await setAside(options.kept, access, request) : succeeded;
   if (!kept.ok) return kept;
   if (content === null) {
     const removed = await access.remove(target);
@@ -202,31 +319,33 @@ async function put(options: CopiesOptions, request: PutCopyRequest): Promise<Act
   return written.ok ? ended(written.result, true, kept.result) : written;
 }
 
-async function keepOverwritten(
-  { kept, copiesAt }: CopiesOptions,
+function setAside(
+  kept: KeptFiles,
+  access: CopyAccess,
   { app, target, known, secrets }: PutCopyRequest,
 ): Promise<ActionOutcome<string>> {
-  const parts: Buffer[] = [];
-  const read = await copiesAt(target).inspect({ target, seen: null }, async (bytes) => {
-    if (parts.push(Buffer.from(bytes)) * blockBytes > overwrittenBytesMax)
-      throw new Error('it is being written');
-  });
-  if (!read.ok) return read;
+  const read = async (take: TakeBlock) => {
+    const found = await access.inspect({ target, seen: null }, take);
+    if (!found.ok) throw new Error(found.failure.message);
+  };
   // The file may have been a template's, with a secret that the definition no longer has.
   const hadSecret = readMadeFrom(known?.madeFrom ?? '').secretNames.length > 0;
-  return kept
-    .keep(app, target, Buffer.concat(parts), { secrets: hadSecret ? null : secrets, wanted: null })
-    .then(
-      (result) => ({ ok: true, result }) as const,
-      (error) => failedFile(error, 'overwritten, since no copy of what is in it could be kept', target),
-    );
+  // A recovery does not know the secrets, and hiding every line would destroy the site's data.
+  return kept.setAside(app, target, read, { secrets: hadSecret ? null : (secrets ?? []), wanted: null }).then(
+    (result) => ({ ok: true, result }) as const,
+    (error) => failedFile(error, 'overwritten, since no copy of what is in it could be kept', target),
+  );
 }
 
 async function stage({ directory, candidates }: CopiesOptions, files: readonly StagedCopy[]): Promise<void> {
   await rm(candidates, { recursive: true, force: true });
   for (const { path, content } of files) {
     await mkdir(dirname(join(candidates, path)), { recursive: true, mode: 0o700 });
+    if (content.link !== undefined) continue;
     const file = await open(join(candidates, path), 'wx', 0o600 | (content.mode & 0o100));
     await writeBlocks(file, content.size, blocksFrom(directory, content)).finally(() => file.close());
   }
+  // Links come last, so that no file is written through one.
+  for (const { path, content } of files)
+    if (content.link !== undefined) await symlink(content.link, join(candidates, path));
 }

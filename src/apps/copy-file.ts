@@ -1,14 +1,28 @@
-/** Reads and writes a file of any size with the memory of one block. */
+/** Reads and writes the files, links and directories of sources. A file of any size needs the memory of one block. */
 import { createHash } from 'node:crypto';
-import { constants } from 'node:fs';
-import { type FileHandle, lstat, open, readdir, rm, rmdir } from 'node:fs/promises';
-import { dirname, join, normalize, resolve } from 'node:path';
+import { type BigIntStats, constants } from 'node:fs';
+import {
+  chmod,
+  type FileHandle,
+  lchown,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  readlink,
+  rename,
+  rmdir,
+  symlink,
+  unlink,
+} from 'node:fs/promises';
+import { dirname, join, normalize } from 'node:path';
 import { isCode } from '../files/index.ts';
-import type { ActionOutcome, FileOwner, FoundCopy, InspectRequest } from '../ports/index.ts';
-import { blockBytes, sourceBytesMax } from '../protocol/index.ts';
+import type { ActionOutcome, FileOwner, FileRights, FoundCopy, InspectRequest } from '../ports/index.ts';
+import { blockBytes } from '../protocol/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
 import { hasOwner } from './file-owner.ts';
-import { makeDirectory, sealOf, syncDirectory, temporaryOf, writeByRenaming } from './replace-file.ts';
+import { setAsideBytesMax } from './kept-files.ts';
+import { makeDirectory, sealOf, temporaryOf, writeByRenaming } from './replace-file.ts';
 
 /** The bytes of a block are valid only until the next one is read. */
 export type TakeBlock = (bytes: Uint8Array) => Promise<void>;
@@ -18,6 +32,7 @@ export interface WantedCopy extends FileOwner {
   readonly target: string;
   readonly size: number;
   readonly mode: number;
+  readonly link?: string;
   readonly makesDirectory: boolean;
 }
 
@@ -26,8 +41,13 @@ export interface CopyAccess {
   inspect(request: InspectRequest, take?: TakeBlock): Promise<ActionOutcome<FoundCopy | null>>;
   /** Resolves with the file's seal. */
   write(wanted: WantedCopy, blockAt: BlockAt): Promise<ActionOutcome<string>>;
-  makeDirectory(target: string): Promise<ActionOutcome<null>>;
   remove(target: string): Promise<ActionOutcome<null>>;
+  makeDirectory(path: string, rights: FileRights): Promise<ActionOutcome<null>>;
+  removeDirectory(path: string): Promise<ActionOutcome<null>>;
+  /** No other method flushes the directory that it changes. */
+  flushDirectory(path: string): Promise<ActionOutcome<null>>;
+  /** No user can safely use the path. */
+  readonly isClosed?: true;
 }
 
 /** With the rights of this process. */
@@ -36,12 +56,18 @@ export const ownCopies: CopyAccess = {
     inspect(request, take).catch((error) => failedFile(error, take ? 'copied' : 'read', request.target)),
   write: (wanted, blockAt) =>
     write(wanted, blockAt).catch((error) => failedFile(error, 'written', wanted.target)),
-  makeDirectory: async (target) => (await makeDirectory(resolve(target))) ?? { ok: true, result: null },
   remove: (target) => remove(target).catch((error) => failedFile(error, 'deleted', target)),
+  makeDirectory: (path, rights) =>
+    makeOwnedDirectory(path, rights).catch((error) => failedFile(error, 'made', path)),
+  removeDirectory: (path) => removeDirectory(path).catch((error) => failedFile(error, 'deleted', path)),
+  flushDirectory: (path) => flushDirectory(path).catch((error) => failedFile(error, 'made durable', path)),
 };
 
-/** A file is copied before it is replaced, and a much larger one than any source is somebody's data. */
-const replacedBytesMax = 2 * sourceBytesMax;
+const succeeded = { ok: true, result: null } as const;
+
+export function rightsOf({ mode, uid, gid }: BigIntStats): FileRights {
+  return { mode: Number(mode) & 0o7777, uid: Number(uid), gid: Number(gid) };
+}
 
 export function hashOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
@@ -52,6 +78,12 @@ async function inspect(
   { target, seen }: InspectRequest,
   take?: TakeBlock,
 ): Promise<ActionOutcome<FoundCopy | null>> {
+  const entry = await lstat(target, { bigint: true }).catch(nullIfMissing);
+  if (entry?.isSymbolicLink()) {
+    const content = { size: 0, blocks: [], link: await readlink(target), ...rightsOf(entry) };
+    await take?.(Buffer.from(content.link));
+    return { ok: true, result: { seal: sealOf(entry), content } };
+  }
   // Non-blocking, because opening a pipe would wait for its writer.
   const file = await open(target, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK).catch(
     nullIfMissing,
@@ -62,14 +94,15 @@ async function inspect(
     if (found.isDirectory()) return { ok: true, result: null };
     if (!found.isFile()) return failed('file', `${target} is not a plain file`);
     const [seal, size] = [sealOf(found), Number(found.size)];
-    if (size > replacedBytesMax)
-      return failed('file', `${target} has more than 2 GiB, and is not replaced: move it away`);
-    const blocks = seen?.seal === seal ? seen.blocks : await hashBlocks(file, size, take);
-    const owner = { uid: Number(found.uid), gid: Number(found.gid) };
-    return {
-      ok: true,
-      result: { seal, content: { size, blocks, mode: Number(found.mode) & 0o7777, ...owner } },
-    };
+    // Such a file is never replaced, so its seal stands in for its hashes.
+    const isTooLarge = size > setAsideBytesMax;
+    if (isTooLarge && take) return failed('file', `${target} has more than 2 GiB, and is not replaced`);
+    const blocks = isTooLarge
+      ? [seal]
+      : seen?.seal === seal
+        ? seen.blocks
+        : await hashBlocks(file, size, take);
+    return { ok: true, result: { seal, content: { size, blocks, ...rightsOf(found) } } };
   } finally {
     await file.close();
   }
@@ -110,8 +143,19 @@ async function write(wanted: WantedCopy, blockAt: BlockAt): Promise<ActionOutcom
   };
   const problem =
     (held === null && wanted.makesDirectory ? await makeDirectory(dirname(normalize(target))) : null) ??
-    (await writeByRenaming({ ...wanted, path: target, fill }, held, inPlace));
+    (wanted.link === undefined
+      ? await writeByRenaming({ ...wanted, path: target, fill, isInBatch: true }, held, inPlace)
+      : await writeLink(wanted, wanted.link));
   return problem ?? { ok: true, result: sealOf(await lstat(target, { bigint: true })) };
+}
+
+// g[impl copies.links]
+async function writeLink({ target, uid = -1, gid = -1 }: WantedCopy, text: string): Promise<null> {
+  const temporary = temporaryOf(target);
+  await symlink(text, temporary);
+  await lchown(temporary, uid, gid);
+  await rename(temporary, target);
+  return null;
 }
 
 export async function writeBlocks(file: FileHandle, size: number, blockAt: BlockAt): Promise<void> {
@@ -119,21 +163,42 @@ export async function writeBlocks(file: FileHandle, size: number, blockAt: Block
 }
 
 async function remove(target: string): Promise<ActionOutcome<null>> {
-  if ((await lstat(target).catch(nullIfMissing))?.isFile()) {
-    await rm(target);
-    await syncDirectory(dirname(target));
-  }
-  return { ok: true, result: null };
+  const found = await lstat(target).catch(nullIfMissing);
+  if (found?.isFile() || found?.isSymbolicLink()) await unlink(target);
+  return succeeded;
 }
 
-/** Deletes the part of a file that a power cut has left beside its target. */
-export function removeUnfinished(access: CopyAccess, target: string): Promise<ActionOutcome<null>> {
-  return access.remove(temporaryOf(target));
+/** The directory gets its name last. One that a crash had left with the wrong owner would count as the machine's, and stay so. */
+async function makeOwnedDirectory(
+  path: string,
+  { mode, uid = -1, gid = -1 }: FileRights,
+): Promise<ActionOutcome<null>> {
+  const unmade = await makeDirectory(dirname(path));
+  if (unmade !== null) return unmade;
+  const temporary = temporaryOf(path);
+  await mkdir(temporary, { mode: 0o700 });
+  await chmod(temporary, mode);
+  await lchown(temporary, uid, gid);
+  await rename(temporary, path);
+  return succeeded;
+}
+
+async function removeDirectory(path: string): Promise<ActionOutcome<null>> {
+  // A mount point is busy.
+  const staysWith = ['ENOTEMPTY', 'EEXIST', 'EBUSY'];
+  await rmdir(path).catch((error) => staysWith.some((code) => isCode(error, code)) || nullIfMissing(error));
+  return succeeded;
+}
+
+async function flushDirectory(path: string): Promise<ActionOutcome<null>> {
+  const directory = await open(path, constants.O_RDONLY | constants.O_DIRECTORY).catch(nullIfMissing);
+  await directory?.sync().finally(() => directory.close());
+  return succeeded;
 }
 
 // g[impl copies.paths]
 /**
- * Dropped files leave their directories behind. Returns false when there is anything else below `directory`. Only the way to a target
+ * Returns false when there is anything else below `directory`. Only the way to a target
  * has been judged, so nothing is deleted inside a directory in which another user could swap a name for a link.
  */
 async function removeIfEmpty(directory: string): Promise<boolean> {

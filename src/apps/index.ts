@@ -21,6 +21,7 @@ export {
   type MembersProblem,
   uncheckedFinding,
 } from './check-apps.ts';
+export { commandPaths } from './command-paths.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';

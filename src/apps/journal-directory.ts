@@ -4,7 +4,7 @@
  * of its sources, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
  */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
@@ -21,7 +21,7 @@ import { failed, failedFile } from './action-failure.ts';
 import { type AppActionsOptions, createAppActions } from './app-actions.ts';
 import { type AppChangesParts, type ClosableChanges, createAppChanges } from './changes/index.ts';
 import { type CopiesOptions, openCopies } from './copies-directory.ts';
-import { ownCopies } from './copy-file.ts';
+import { hashOf, ownCopies } from './copy-file.ts';
 import { ownFiles } from './replace-file.ts';
 import { openSecretBox } from './secret-box.ts';
 
@@ -55,6 +55,8 @@ export function openAppChanges({
     ledger: openLedger(join(directory, 'ledger')),
     copiesOf: (app) =>
       openCopies({
+        app,
+        searched: options.path,
         directory: join(directory, 'copies', app),
         candidates: resolve(candidates, app),
         kept: options.kept,
@@ -76,7 +78,12 @@ function entrySchema() {
       isCopy: z.boolean().exactOptional(),
       content: z
         .union([
-          z.object({ size: z.int(), blocks: z.array(z.string()), ...rights }),
+          z.object({
+            size: z.int(),
+            blocks: z.array(z.string()),
+            link: z.string().exactOptional(),
+            ...rights,
+          }),
           z.object({ bytes: z.string().transform((text) => Buffer.from(text, 'base64')), ...rights }),
         ])
         .nullable(),
@@ -86,6 +93,8 @@ function entrySchema() {
   return z.object({
     phase: z.enum(['replacing', 'placed', 'undone']),
     earlier: files,
+    earlierDirectories: z.array(z.object({ path: z.string(), ...rights })).optional(),
+    wasUnreadable: z.boolean().optional(),
     earlierUnits: z
       .array(z.object({ unit: z.string(), enablement: z.string(), wasRunning: z.boolean() }))
       .optional(),
@@ -172,24 +181,59 @@ function openSeals(directory: string): FileSeals {
   };
 }
 
+// g[impl copies.work]
+/**
+ * `APP.json` has all entries as they once were, and each line of `APP.log` the changes of one later write. A line begins with the hash
+ * of that `APP.json`, so the lines that a crash leaves beside a newer one do not count.
+ */
 function openLedger(directory: string): FileLedger {
-  const pathOf = (app: string) => join(directory, `${app}.json`);
+  const stored = (app: string) => {
+    const [path, logPath] = [join(directory, `${app}.json`), join(directory, `${app}.log`)];
+    const whole = existsSync(path) ? readFileSync(path) : Buffer.from('[]');
+    return { path, logPath, whole, hash: hashOf(whole), log: readIfThere(logPath) ?? '' };
+  };
   return {
     apps: () =>
       (existsSync(directory) ? readdirSync(directory) : []).flatMap(
         (name) => /^(.+)\.json$/.exec(name)?.[1] ?? [],
       ),
     read(app) {
-      try {
-        return JSON.parse(readIfThere(pathOf(app)) ?? '[]') as readonly LedgerFile[];
-      } catch (error) {
-        // A damaged ledger is begun anew. The app then deletes none of its older files, which is safe.
-        if (error instanceof SyntaxError) return [];
-        throw error;
-      }
+      const { whole, hash, log } = stored(app);
+      const changes = new Map(
+        log
+          .split('\n')
+          .filter((line) => line.startsWith(hash))
+          .flatMap((line) => listIn<[string, LedgerFile | null]>(line.slice(hash.length))),
+      );
+      const unchanged = listIn<LedgerFile>(whole.toString()).filter(({ target }) => !changes.has(target));
+      return [...unchanged, ...changes.values()].filter((file) => file !== null);
     },
-    write: (app, files) => writePrivately(pathOf(app), JSON.stringify(files)),
+    write(app, files, changes) {
+      const { path, logPath, whole, hash, log } = stored(app);
+      if (
+        changes === undefined ||
+        changes.size > files.length * logShareMax ||
+        log.length > whole.length * logShareMax
+      ) {
+        writePrivately(path, JSON.stringify(files));
+        return rmSync(logPath, { force: true });
+      }
+      appendFileSync(logPath, `\n${hash}${JSON.stringify([...changes])}`, { mode: 0o600, flush: true });
+      if (log === '') syncDirectory(directory);
+    },
   };
+}
+
+/** Of a ledger's size. */
+const logShareMax = 0.25;
+
+function listIn<Item>(text: string): readonly Item[] {
+  try {
+    return JSON.parse(text) as readonly Item[];
+  } catch {
+    // An app deletes no file whose entry is damaged, which is safe.
+    return [];
+  }
 }
 
 function readIfThere(path: string): string | null {

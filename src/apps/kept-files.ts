@@ -1,15 +1,22 @@
 /**
  * Copies changes made by others before the node overwrites a file of an app. The copies are in `overwritten/APP` of
- * the data directory, named after time and file. The newest of each app are kept.
+ * the data directory, named after time and file. `overwritten/.APP` lists the targets at which a carried file has replaced the site's
+ * content. That may be a service's data, so those copies have further rules.
  */
 import { createHash } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { isCode, syncDirectory } from '../files/index.ts';
+import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { type FileHandle, mkdir, open, readFile, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { diskOf, replaceFileDurably, syncDirectory } from '../files/index.ts';
 import { type CopySecrets, copyWithoutSecrets } from './secret-bytes.ts';
 
 export const keptFilesDirectoryName = 'overwritten';
 const keptPerAppMax = 32;
+const setAsideMs = 30 * 86_400_000;
+export const setAsideBytesMax = 2_147_483_648;
+/** Secrets are searched for in memory. A larger content is stored as it is, and no request returns it. */
+const searchedBytesMax = 8_388_608;
+const freeBytesMin = 200 * 1_048_576;
 /** Of the file's own name: the whole must fit a file system's 255 bytes. */
 const nameCharactersMax = 100;
 
@@ -22,6 +29,8 @@ export interface KeptFile {
   readonly bytes: number;
   /** A digest of the target's path, to tell which file it was. */
   readonly mark: string;
+  /** Known for the target of a carried file. */
+  readonly target?: string;
 }
 
 export class KeptFiles {
@@ -36,48 +45,125 @@ export class KeptFiles {
   // i[impl app.overwritten]
   /** On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file system throws. */
   async keep(app: string, target: string, bytes: Buffer, secrets: CopySecrets): Promise<string> {
-    const directory = join(this.#directory, app);
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-    const at = new Date(this.#now()).toISOString();
-    const own = basename(target)
-      .replace(/[^A-Za-z0-9._-]/g, '_')
-      .slice(-nameCharactersMax);
-    const path = join(directory, `${at}_${markOf(target)}_${own}`);
-    const file = await open(path, 'w', 0o600);
-    try {
-      await file.writeFile(copyWithoutSecrets(bytes, secrets));
-      await file.sync();
-    } catch (error) {
-      await rm(path, { force: true });
-      throw error;
-    } finally {
-      await file.close();
-    }
-    syncDirectory(directory);
-    for (const old of (await this.list(app)).slice(keptPerAppMax)) await rm(old.path, { force: true });
+    const path = this.#newPath(app, target);
+    await writePrivately(path, (file) => file.writeFile(copyWithoutSecrets(bytes, secrets)));
+    syncDirectory(dirname(path));
+    this.tidy(app);
     return path;
+  }
+
+  // g[impl copies.set-aside]
+  /** As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last of many. */
+  async setAside(
+    app: string,
+    target: string,
+    read: (take: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
+    secrets: CopySecrets,
+  ): Promise<string> {
+    // A copy that a crash has cut short must not count as the path's first content.
+    const unfinished = join(this.#directory, app, '.unfinished');
+    await writePrivately(unfinished, async (file) => {
+      const held: Buffer[] = [];
+      let size = 0;
+      await read(async (bytes) => {
+        held.push(Buffer.from(bytes));
+        size += bytes.length;
+        if (size > searchedBytesMax) for (const part of held.splice(0)) await file.writeFile(part);
+      });
+      if (size <= searchedBytesMax) await file.writeFile(copyWithoutSecrets(Buffer.concat(held), secrets));
+    });
+    // One synchronous step, so that `tidy` sees the line together with its copy.
+    const [path, list] = [this.#newPath(app, target), this.#listPath(app)];
+    const isFirst = !existsSync(list);
+    appendFileSync(list, `\n${target}`, { mode: 0o600, flush: true });
+    if (isFirst) for (const made of [list, this.#directory]) syncDirectory(dirname(made));
+    renameSync(unfinished, path);
+    syncDirectory(dirname(path));
+    return path;
+  }
+
+  /** `besides`: further bytes that are about to be written to the same disk. */
+  hasRoomFor(size: number, besides: number): boolean {
+    if (size <= searchedBytesMax) return true;
+    const directory = existsSync(this.#directory) ? this.#directory : dirname(this.#directory);
+    return size <= setAsideBytesMax && diskOf(directory).freeBytes - size - besides >= freeBytesMin;
+  }
+
+  // g[impl copies.set-aside]
+  /** Deletes the copies that have expired. Returns the targets whose content was set aside in the last 30 days, newest first. */
+  tidy(app: string): readonly string[] {
+    const copies = this.#copies(app);
+    const recent = new Map<string, { readonly newest: string; readonly first: string }>();
+    for (const { target, at, name } of copies)
+      if (target !== undefined && this.#now() - Date.parse(at) < setAsideMs)
+        recent.set(target, { newest: name, ...recent.get(target), first: name });
+    const spared = new Set([...recent.values()].flatMap(({ newest, first }) => [newest, first]));
+    const expired = new Set(copies.slice(keptPerAppMax).filter(({ name }) => !spared.has(name)));
+    for (const { path } of expired) rmSync(path, { force: true });
+    if ([...expired].some(({ target }) => target !== undefined)) {
+      const targets = new Set(copies.flatMap((copy) => (expired.has(copy) ? [] : (copy.target ?? []))));
+      replaceFileDurably(this.#listPath(app), Buffer.from([...targets].join('\n')), 0o600);
+    }
+    return [...recent.keys()];
   }
 
   /** Newest first. */
   async list(app: string): Promise<readonly KeptFile[]> {
-    const directory = join(this.#directory, app);
-    const names = await readdir(directory).catch((error: unknown) => {
-      if (isCode(error, 'ENOENT')) return [];
-      throw error;
-    });
-    const kept = names.flatMap((name) => {
-      const [, at, mark] = /^([^_]+Z)_([0-9a-f]{8})_/.exec(name) ?? [];
-      return at === undefined || mark === undefined ? [] : [{ name, at, mark, path: join(directory, name) }];
-    });
-    const sized = kept.map(async (file) => ({ ...file, bytes: (await stat(file.path)).size }));
-    return (await Promise.all(sized)).sort((left, right) => (left.name < right.name ? 1 : -1));
+    return this.#copies(app).map((copy) => ({ ...copy, bytes: statSync(copy.path).size }));
   }
 
-  /** The content of a kept copy; null when the app has no copy with this name. */
+  /** The content of a kept copy; null when the app has no copy with this name, or that copy was not searched for secrets. */
   async read(app: string, name: string): Promise<Buffer | null> {
     const found = (await this.list(app)).find((file) => file.name === name);
-    return found === undefined ? null : readFile(found.path);
+    const isUnsearched = found?.target !== undefined && found.bytes > searchedBytesMax;
+    return found === undefined || isUnsearched ? null : readFile(found.path);
   }
+
+  /** Newest first. */
+  #copies(app: string): readonly Omit<KeptFile, 'bytes'>[] {
+    const [directory, list] = [join(this.#directory, app), this.#listPath(app)];
+    if (!existsSync(directory)) return [];
+    const listed = existsSync(list) ? readFileSync(list, 'utf8').split('\n') : [];
+    const targets = new Map(listed.map((target) => [endingOf(target), target]));
+    return readdirSync(directory)
+      .sort()
+      .reverse()
+      .flatMap((name) => {
+        const [, at, mark] = /^([^_]+Z)_([0-9a-f]{8})_/.exec(name) ?? [];
+        if (at === undefined || mark === undefined) return [];
+        const target = targets.get(name.slice(at.length));
+        return { name, at, mark, path: join(directory, name), ...(target !== undefined && { target }) };
+      });
+  }
+
+  #newPath(app: string, target: string, ms = this.#now()): string {
+    const path = join(this.#directory, app, new Date(ms).toISOString() + endingOf(target));
+    return existsSync(path) ? this.#newPath(app, target, ms + 1) : path;
+  }
+
+  #listPath(app: string): string {
+    return join(this.#directory, `.${app}`);
+  }
+}
+
+async function writePrivately(path: string, fill: (file: FileHandle) => Promise<void>): Promise<void> {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  const file = await open(path, 'w', 0o600);
+  try {
+    await fill(file);
+    await file.sync();
+  } catch (error) {
+    await rm(path, { force: true });
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+/** The name of a copy after its time. */
+function endingOf(target: string): string {
+  const own = basename(target).replace(/[^A-Za-z0-9._-]/g, '_');
+  return `_${markOf(target)}_${own.slice(-nameCharactersMax)}`;
 }
 
 export function markOf(target: string): string {

@@ -192,6 +192,8 @@ export async function makeDirectory(path: string): Promise<Failed | null> {
 interface NewFile extends FileOwner {
   readonly path: string;
   readonly mode: number;
+  /** The caller flushes the directory, once for many files. */
+  readonly isInBatch?: boolean;
   readonly fill: (file: FileHandle) => Promise<void>;
 }
 
@@ -224,7 +226,7 @@ export async function writeByRenaming<Held extends Required<FileOwner>>(
     return inPlace(held);
   }
   try {
-    await syncDirectory(dirname(path));
+    if (wanted.isInBatch !== true) await syncDirectory(dirname(path));
   } catch (error) {
     return failedFile(error, 'made durable', path);
   }

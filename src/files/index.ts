@@ -25,4 +25,4 @@ export {
   withSafePath,
 } from './root-access.ts';
 export { isScratchName, makeScratchDirectory, removedAfter } from './scratch.ts';
-export { groupName, groupNamed, type Owner, userName, userNamed } from './users.ts';
+export { groupName, groupNamed, groupsOfUser, type Owner, userName, userNamed } from './users.ts';

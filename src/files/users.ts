@@ -17,6 +17,11 @@ export function userNamed(name: string): Owner | null {
   return uid === null || gid === null ? null : { uid: Number(uid), gid: Number(gid) };
 }
 
+/** Null when the system has no such user. */
+export function groupsOfUser(name: string): readonly number[] | null {
+  return askSystem('-G', name)?.split(' ').map(Number) ?? null;
+}
+
 export function groupName(gid: number): string | null {
   return groupEntry(String(gid))[0] ?? null;
 }
@@ -35,7 +40,7 @@ function groupEntry(group: string): readonly string[] {
   return status === 0 ? stdout.split(':') : [];
 }
 
-function askSystem(question: '-un' | '-u' | '-g', user: string): string | null {
+function askSystem(question: '-un' | '-u' | '-g' | '-G', user: string): string | null {
   const { status, stdout } = spawnSync('id', [question, '--', user], { encoding: 'utf8', timeout: 10_000 });
   const answer = status === 0 ? stdout.trim() : '';
   return answer === '' ? null : answer;

@@ -1,6 +1,7 @@
 /** The users of this machine, as its name service knows them. */
 import { spawnSync } from 'node:child_process';
 import { systemCalls } from '../apps/index.ts';
+import { groupsOfUser } from '../files/index.ts';
 import { assert } from '../protocol/index.ts';
 
 export interface Account {
@@ -23,9 +24,21 @@ export function findAccount(user: string): Account | null {
   return { name, uid: Number(uid), gid: Number(gid), home };
 }
 
+const remembered = new Map<string, Account | null>();
+
+/** `findAccount` for each of many files: it starts one process for a user, until `forgetAccounts`. */
+export function accountOf(user: string): Account | null {
+  if (!remembered.has(user)) remembered.set(user, findAccount(user));
+  return remembered.get(user) ?? null;
+}
+
+/** Called before each task, because the task before it may have made a user. */
+export function forgetAccounts(): void {
+  remembered.clear();
+}
+
 export function groupsOf({ name, gid }: Account): readonly number[] {
-  const { status, stdout } = spawnSync('id', ['-G', '--', name], { encoding: 'utf8', timeout: lookUpMsMax });
-  return status === 0 ? stdout.trim().split(' ').map(Number) : [gid];
+  return groupsOfUser(name) ?? [gid];
 }
 
 /** Gives up the rights of root for good. */

@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { existsSync, lstatSync } from 'node:fs';
 import { type CopyAccess, type Failed, failed, ownCopies, type WantedCopy } from '../apps/index.ts';
 import { fileReason, isRoot } from '../files/index.ts';
-import type { ActionOutcome, Clock, InspectRequest } from '../ports/index.ts';
-import { type Account, becomeUser, findAccount, ownUsers } from './accounts.ts';
+import type { ActionOutcome, Clock, FileRights, InspectRequest } from '../ports/index.ts';
+import { type Account, accountOf, becomeUser, ownUsers } from './accounts.ts';
 import { obstacleForRoot, pathProblem } from './trusted-paths.ts';
 
 export const copiesOption = '--copies';
@@ -20,7 +20,8 @@ const idleMs = 1_000;
 type Order =
   | ({ readonly method: 'inspect'; readonly givesBlocks: boolean } & InspectRequest)
   | ({ readonly method: 'write' } & WantedCopy)
-  | { readonly method: 'remove' | 'makeDirectory'; readonly target: string };
+  | ({ readonly method: 'makeDirectory'; readonly target: string } & FileRights)
+  | { readonly method: 'remove' | 'removeDirectory' | 'flushDirectory'; readonly target: string };
 /** `block`: the index of a block to write, or the bytes of one that was read. */
 type Reply<Block, Result> = { readonly block: Block } | { readonly outcome: ActionOutcome<Result> };
 type BlockAnswer = { readonly bytes: Uint8Array } | { readonly problem: string };
@@ -32,14 +33,14 @@ export function systemCopiesAt(clock: Clock, program = ''): (target: string) => 
   return (target) => {
     if (!isRoot()) {
       const problem = pathProblem(target, ownUsers(), { isTarget: true });
-      return problem === null ? ownCopies : closedCopies(failed('file', problem));
+      return problem === null ? ownCopies : closedCopies(failed('not_permitted', problem));
     }
     const obstacle = obstacleForRoot(target);
     if (obstacle === null) return ownCopies;
     const { uid = -1, problem } = obstacle;
-    const account = uid === -1 || owners.has(uid) ? null : findAccount(String(uid));
+    const account = uid === -1 || owners.has(uid) ? null : accountOf(String(uid));
     if (account !== null) owners.set(uid, copiesOf(account, program, clock));
-    return owners.get(uid) ?? closedCopies(failed('file', problem));
+    return owners.get(uid) ?? closedCopies(failed('not_permitted', problem));
   };
 }
 
@@ -52,6 +53,9 @@ function closedCopies(refusal: Failed): CopyAccess {
     write: async () => refusal,
     makeDirectory: async () => refusal,
     remove: unlessMissing,
+    removeDirectory: unlessMissing,
+    flushDirectory: unlessMissing,
+    isClosed: true,
   };
 }
 
@@ -116,7 +120,9 @@ function copiesOf({ name, uid, gid }: Account, program: string, clock: Clock): C
   return {
     inspect: (request, take) => ask({ ...request, method: 'inspect', givesBlocks: take !== undefined }, take),
     write: (wanted, blockAt) => ask({ ...wanted, method: 'write' }, blockAt),
-    makeDirectory: (target) => ask({ method: 'makeDirectory', target }),
+    makeDirectory: (target, rights) => ask({ ...rights, method: 'makeDirectory', target }),
+    removeDirectory: (target) => ask({ method: 'removeDirectory', target }),
+    flushDirectory: (target) => ask({ method: 'flushDirectory', target }),
     remove: (target) => ask({ method: 'remove', target }),
   };
 }
@@ -144,11 +150,13 @@ function carryOut(
       order,
       order.givesBlocks ? async (bytes) => void (await exchange(bytes)) : undefined,
     );
-  if (order.method !== 'write') return ownCopies[order.method](order.target);
+  if (order.method !== 'write' && order.method !== 'makeDirectory')
+    return ownCopies[order.method](order.target);
   // Only root can give a file away, so a file that root left here becomes the user's.
   const gid = order.gid ?? (existsSync(order.target) ? lstatSync(order.target).gid : undefined);
   const group = gid === undefined || process.getgroups?.().includes(gid) ? {} : { gid: ownGroup };
-  return ownCopies.write({ ...order, uid, ...group }, exchange);
+  const own = { ...order, uid, ...group };
+  return own.method === 'write' ? ownCopies.write(own, exchange) : ownCopies.makeDirectory(own.target, own);
 }
 
 async function exchange(block: number | Uint8Array): Promise<Uint8Array> {

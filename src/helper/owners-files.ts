@@ -13,7 +13,7 @@ import { rm } from 'node:fs/promises';
 import { type Failed, failed, ownFiles, type TargetFiles, type WantedFile } from '../apps/index.ts';
 import { groupName, isRoot } from '../files/index.ts';
 import { errorText } from '../protocol/index.ts';
-import { type Account, becomeUser, findAccount, groupsOf } from './accounts.ts';
+import { type Account, accountOf, becomeUser, groupsOf } from './accounts.ts';
 import { obstacleForRoot } from './trusted-paths.ts';
 
 export const fileOption = '--file';
@@ -35,7 +35,7 @@ export function systemFilesAt(program: string): (target: string) => TargetFiles 
   return (target) => {
     const obstacle = isRoot() ? obstacleForRoot(target) : null;
     if (obstacle === null) return ownFiles;
-    const account = obstacle.uid === undefined ? null : findAccount(String(obstacle.uid));
+    const account = obstacle.uid === undefined ? null : accountOf(String(obstacle.uid));
     return account === null ? closedFiles(failed('file', obstacle.problem)) : filesOf(account, program);
   };
 }
@@ -55,8 +55,8 @@ function closedFiles(refusal: Failed): TargetFiles {
 function filesOf(account: Account, program: string): TargetFiles {
   const { name } = account;
   return {
-    // A seal alone would cost a process too.
-    seal: async () => null,
+    // Taking a seal opens nothing, so it needs no process. After a failure the user's process reads the file, and names the cause.
+    seal: (path) => ownFiles.seal(path).catch(() => null),
     read: (path) => ask(account, program, { method: 'read', path }),
     remove: ({ keep, ...file }) => ask(account, program, { ...file, method: 'remove' }, keep),
     async replace({ keep, ...file }) {

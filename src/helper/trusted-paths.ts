@@ -3,30 +3,27 @@
  * its way, so nobody else can put a link there between this look and the use of the path.
  */
 
-import { accessSync, constants, lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
-import type { AppCommand, AppDefinition, AppRender } from '../apps/rules/app-types.ts';
-import { commandsOf, someFileOf, trustedFilesOf } from '../apps/rules/index.ts';
+import { lstatSync, readlinkSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { commandPaths } from '../apps/index.ts';
+import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
+import { someFileOf } from '../apps/rules/index.ts';
 import { fileReason } from '../files/index.ts';
-import { type Account, findAccount, ownUsers } from './accounts.ts';
+import { type Account, accountOf, forgetAccounts, ownUsers } from './accounts.ts';
 
 /** As many as Linux follows. */
 const linksMax = 40;
 const writableByOthers = 0o022;
 /** Everybody may add a name to such a directory, as to /tmp, and nobody may replace the name of another user. */
 const sticky = 0o1000;
-const interpreters = /^(?:(?:ba|da|k|z)?sh|env|node|perl|php|python|ruby)[\d.]*$/;
 
 // i[impl helper.trusted-paths]
 /** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
-export function untrustedPart(definition: AppDefinition, account: Account, searched: string): string | null {
+export function untrustedPart(definition: AppDefinition, account: Account, searched?: string): string | null {
   const users = [...ownUsers(), account.uid];
-  const read = [
-    ...trustedFilesOf(definition),
-    ...commandsOf(definition).flatMap(([, command]) => pathsOf(command, searched)),
-  ];
+  forgetAccounts();
   const problems = [
-    ...read.map((path) => pathProblem(path, users)),
+    ...commandPaths(definition, searched).map((path) => pathProblem(path, users)),
     ...definition.render.map((file) => targetProblem({ ...file, target: someFileOf(file.target) }, account)),
   ];
   const problem = problems.find((found) => found !== null);
@@ -70,7 +67,7 @@ function targetProblem({ target, owner }: AppRender, { uid }: Account): string |
   const obstacle = obstacleOn(target, {
     users: ownUsers(),
     isTarget: true,
-    owner: owner === undefined ? undefined : findAccount(owner)?.uid,
+    owner: owner === undefined ? undefined : accountOf(owner)?.uid,
     remedy: (user) => `give the file \`owner: ${user}\`, or use another place`,
   });
   return obstacle?.problem ?? null;
@@ -89,10 +86,10 @@ function walk(path: string, trust: Trust): Obstacle | null {
   const { users, isTarget } = trust;
   const left = path.split('/').filter(Boolean);
   let directory = '/';
+  let above = lstatSync(directory);
   let links = 0;
   for (let name = left.shift(); name !== undefined; name = left.shift()) {
     const isLast = left.length === 0;
-    const above = lstatSync(directory);
     const isShared = (above.mode & writableByOthers) !== 0;
     const closed = writerObstacle(directory, above, trust);
     if (closed !== null) return closed;
@@ -112,9 +109,9 @@ function walk(path: string, trust: Trust): Obstacle | null {
       if (links > linksMax) return { problem: 'its links lead in a circle' };
       const destination = readlinkSync(here);
       left.unshift(...destination.split('/').filter(Boolean));
-      if (destination.startsWith('/')) directory = '/';
+      if (destination.startsWith('/')) [directory, above] = ['/', lstatSync('/')];
     } else if (isLast) return writerObstacle(here, entry, trust);
-    else directory = here;
+    else [directory, above] = [here, entry];
   }
   return null;
 }
@@ -123,51 +120,15 @@ function writerObstacle(path: string, entry: Stats, { users, owner, remedy }: Tr
   const { uid, mode } = entry;
   const isDirectory = entry.isDirectory();
   if (!users.includes(uid) && !(isDirectory && uid === owner)) {
-    const user = findAccount(String(uid))?.name ?? `user ${uid}`;
-    const advice =
-      isDirectory && remedy ? remedy(user) : `use another place, chown it, or write \`user: ${user}\``;
-    return { problem: `${path} belongs to ${user} (${advice})`, ...(isDirectory && { uid }) };
+    const user = accountOf(String(uid))?.name;
+    const ofAccount = (name: string) =>
+      isDirectory && remedy ? remedy(name) : `use another place, chown it, or write \`user: ${name}\``;
+    const advice = user === undefined ? 'use another place, or chown it' : ofAccount(user);
+    return {
+      problem: `${path} belongs to ${user ?? `user ${uid}`} (${advice})`,
+      ...(isDirectory && { uid }),
+    };
   }
   const isOpen = (mode & writableByOthers) !== 0 && !(isDirectory && (mode & sticky) !== 0);
   return isOpen ? { problem: `other users can write ${path} (run chmod go-w ${path})` } : null;
-}
-
-/** The program, the places that are searched before it is found, its directory, and the script of an interpreter. */
-function pathsOf(
-  { command: [program = '', ...words], working_directory }: AppCommand,
-  searched: string,
-): string[] {
-  const places = program.includes('/')
-    ? [program]
-    : searched.split(':').map((directory) => resolve(working_directory ?? '/', directory, program));
-  const found = places.findIndex(isProgram);
-  const first = words.findIndex((word) => !word.startsWith('-'));
-  const isInline = words.slice(0, first).some((word) => /^-[a-z]*c$/.test(word));
-  const hasScript = interpreters.test(basename(program)) && first !== -1 && !isInline;
-  const script = resolve(working_directory ?? '/', words[first] ?? '');
-  return [
-    ...(found === -1 ? places : places.slice(0, found + 1)),
-    ...(working_directory === null ? [] : [working_directory]),
-    ...(hasScript && (words[first]?.startsWith('/') || isThere(script)) ? [script] : []),
-    // The script may come behind the value of an option, or behind a variable of `env`.
-    ...(hasScript ? words.filter((word) => word.startsWith('/') && isFile(word)) : []),
-  ];
-}
-
-function isFile(path: string): boolean {
-  return isThere(path) && statSync(path).isFile();
-}
-
-function isProgram(path: string): boolean {
-  return isThere(path, constants.X_OK) && !statSync(path).isDirectory();
-}
-
-function isThere(path: string, access: number = constants.F_OK): boolean {
-  try {
-    accessSync(path, access);
-    return true;
-  } catch {
-    // Missing, or a word that is no path.
-    return false;
-  }
 }

@@ -42,7 +42,6 @@ export interface UserChangesOptions {
 
 export const workerOption = '--worker';
 const workerDescriptor = 3;
-const pathDefault = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export class UserChanges {
   readonly #options: UserChangesOptions;
@@ -136,7 +135,7 @@ export function judgeSystemApp(definition: AppDefinition, environment: Environme
   if (account === null) return noAccount(user);
   if (![0, account.uid].includes(process.getuid?.() ?? -1))
     return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: run it as the service of the Debian package or of the archive, or take \`user\` out`;
-  return untrustedPart(definition, account, environment.PATH || pathDefault) ?? account;
+  return untrustedPart(definition, account, environment.PATH) ?? account;
 }
 
 export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {

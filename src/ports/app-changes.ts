@@ -16,8 +16,9 @@ import type {
   ParamChange,
 } from '../apps/rules/app-types.ts';
 import type { HookNews } from '../apps/rules/hook-input.ts';
+import type { FileNotice } from '../protocol/reports/report-file-notices.ts';
 import type { ActionOutcome, FileComparison, UnitRunState } from './app-actions.ts';
-import type { AppContent, FileBlocks, ReadObject } from './app-copies.ts';
+import type { AppContent, FileBlocks, FileRights, ReadObject } from './app-copies.ts';
 import type { AppFileRow, CheckResult } from './app-store.ts';
 
 export interface AppTask {
@@ -109,6 +110,8 @@ export interface ChangeOutcome {
   readonly hasNewFiles?: boolean;
   /** Of a signed app's change or undo that succeeded: as in `Comparison`. */
   readonly leftFiles?: readonly string[];
+  /** Of a change or an undo. Absent without any. */
+  readonly notices?: readonly FileNotice[];
   /** Of the last command or check. */
   readonly exitCode: number | null;
   readonly signal: string | null;
@@ -129,12 +132,16 @@ export interface Comparison {
     readonly target: string;
     /** The file was written for this app, or found right, at some time. */
     readonly isKnown: boolean;
+    /** A repair would leave all differing files of this source as they are. */
+    readonly staysDifferent?: boolean;
     readonly outcome: ActionOutcome<FileComparison>;
   }[];
   /** Null for an app that keeps no unit running. */
   readonly unit: { readonly name: string; readonly standing: UnitRunState } | null;
   /** Of a signed app: the files that an earlier definition wrote, that no app has now, and that are still there. */
   readonly leftFiles?: readonly string[];
+  /** Absent without any. */
+  readonly notices?: readonly FileNotice[];
 }
 
 export interface RunningTask {
@@ -175,6 +182,11 @@ export interface EarlierFile {
   readonly isForeign?: boolean;
 }
 
+/** A directory of a source that was there before a change. */
+export interface EarlierDirectory extends FileRights {
+  readonly path: string;
+}
+
 /** A unit as it was before a change with `restart.enable`. */
 export interface EarlierUnit {
   /** With its ending: `nginx.service`. */
@@ -184,7 +196,7 @@ export interface EarlierUnit {
   readonly wasRunning: boolean;
 }
 
-/** All files of an app as the node wrote them, with the values that they were made of. */
+/** The rendered files of an app as the node wrote them, with the values that they were made of. Grove 0.6.0 also listed all copies. */
 export interface FileSet {
   readonly values: AppValues;
   readonly files: readonly EarlierFile[];
@@ -193,7 +205,12 @@ export interface FileSet {
 export interface JournalEntry {
   /** `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: no change is open. */
   readonly phase: 'replacing' | 'placed' | 'undone';
+  /** All rendered files, and the copies that change. */
   readonly earlier: readonly EarlierFile[];
+  /** Those above `earlier`. */
+  readonly earlierDirectories?: readonly EarlierDirectory[] | undefined;
+  /** An undo could not read the entry before this one. */
+  readonly wasUnreadable?: boolean | undefined;
   readonly earlierUnits?: readonly EarlierUnit[] | undefined;
   /** The unconfirmed values that the app's commands may have received; null when they have the last good ones. */
   readonly tried: AppValues | null;
@@ -226,12 +243,19 @@ export interface LedgerFile {
   /** Of the content that the app wrote last; null when that is unknown, or no longer in place. */
   readonly digest: string | null;
   /** Of a copy of a source. Its seal is here and not in `FileSeals`, and is absent until the file has been written. */
-  readonly copy?: FileBlocks & Partial<Omit<AppFileRow, 'target'>>;
+  readonly copy?: FileBlocks & Partial<FileRights & Omit<AppFileRow, 'target'>>;
+  /** How many directories lie between the target of the copy's source and the copy. */
+  readonly depth?: number;
+  /** A source has placed a symbolic link here, or is about to. */
+  readonly isLink?: true;
+  /** A release has brought the file, and `keep` has given it to the service. */
+  readonly isKept?: true;
 }
 
 /** The files that each signed app has written. Each call is one synchronous step and may throw. A write is flushed. */
 export interface FileLedger {
   apps(): readonly string[];
   read(app: string): readonly LedgerFile[];
-  write(app: string, files: readonly LedgerFile[]): void;
+  /** `changes` has the entries that differ from the stored ones, by target, and null for a deleted one. */
+  write(app: string, files: readonly LedgerFile[], changes?: ReadonlyMap<string, LedgerFile | null>): void;
 }

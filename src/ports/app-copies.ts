@@ -5,7 +5,7 @@
  * undo must not depend on the node. Promises of every implementation: no method throws; `done` is called once, and never inside the
  * call; no byte is stored or written before its block has been verified.
  */
-import type { AppRender } from '../apps/rules/app-types.ts';
+import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
 import type { ObjectRef } from '../protocol/sources/manifest.ts';
 import type { ActionOutcome, FileContent, FileOwner, PutRequest, RenderResult } from './app-actions.ts';
 
@@ -15,9 +15,20 @@ export interface FileBlocks {
   readonly blocks: readonly string[];
 }
 
-export interface CopyContent extends FileBlocks, FileOwner {
+export interface FileRights extends FileOwner {
   readonly mode: number;
 }
+
+export interface CopyContent extends FileBlocks, FileRights {
+  /** The text of a symbolic link, which has no size and no blocks. */
+  readonly link?: string;
+}
+
+export type PathEntry =
+  | { readonly is: 'file' }
+  | { readonly is: 'directory'; readonly rights: FileRights }
+  /** `destination` is absolute. */
+  | { readonly is: 'link'; readonly destination: string };
 
 export type AppContent = FileContent | CopyContent;
 
@@ -59,7 +70,7 @@ export type ReadObject = (sha256: string, done: (bytes: Uint8Array | null) => vo
 
 type Done<Result> = (outcome: ActionOutcome<Result>) => void;
 
-/** The store of one app, and the access to its targets. */
+/** The store of one app, and the access to its targets, for one task. */
 export interface AppCopies {
   /** Debian's name for that of this machine. */
   readonly architecture: string;
@@ -81,12 +92,28 @@ export interface AppCopies {
   /** Keeping nothing deletes the store, with its record. */
   keepOnly(hashes: ReadonlySet<string>, done: Done<null>): void;
   ownerOf(render: AppRender): ActionOutcome<FileOwner>;
-  /** Null when there is no file, also because a directory has its name. */
+  /** Whether the source's owner could write its files in directories of its own: it can reach them, and is in the source's group. */
+  canOwnDirectories(render: AppRender): boolean;
+  /** The paths that the app's commands need to trust, without links. */
+  commandPaths(definition: AppDefinition): readonly string[];
+  /** Resolves the links in the part of the path that exists. */
+  withoutLinks(path: string): string;
+  /** Opens nothing. Null for a path that is missing or cannot be reached. */
+  entryAt(path: string): PathEntry | null;
+  /** Null when there is no file or link, also because a directory has its name. */
   inspect(request: InspectRequest, done: Done<FoundCopy | null>): void;
+  /** Whether a file of this size can be set aside, if `besides` further bytes are stored as well. */
+  canSetAside(size: number, besides: number): boolean;
+  /** Deletes the contents that were set aside and have expired. Gives the targets of the recent ones, newest first. May throw. */
+  tidySetAside(): readonly string[];
   /** As `putFile`, from the store. A directory without files gives way. */
   put(request: PutCopyRequest, done: Done<RenderResult>): void;
-  /** For a directory without files. */
-  makeDirectory(target: string, done: Done<null>): void;
+  /** Missing directories above `path` are made too, without these rights. */
+  makeDirectory(path: string, rights: FileRights, done: Done<null>): void;
+  /** Anything but an empty directory stays. */
+  removeDirectory(path: string, done: Done<null>): void;
+  /** The work of the three methods above survives a power cut only after this call, which may call `done` at once. */
+  flushDirectories(done: Done<null>): void;
   /** Puts private copies in place of the app's candidates, and answers with their directory. */
   stage(files: readonly StagedCopy[], done: Done<string>): void;
 }

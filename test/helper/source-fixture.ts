@@ -6,7 +6,7 @@ import type { AppChanges, ChangeHandler, ChangeOutcome, ReadObject } from '../..
 import { blockBytes, encodeManifest, pinOfSource } from '../../src/protocol/index.ts';
 import { refOf } from '../../src/simulation/world/simulated-blocks.ts';
 
-/** By path. A name that ends with `.sh` is executable. */
+/** By path. A name that ends with `.sh` is executable, and a text such as `-> ../a` is a link. */
 export type Files = { readonly [path: string]: string | Buffer };
 
 export function sourceTasks(port: () => AppChanges, sign = (text: string) => text) {
@@ -21,6 +21,8 @@ export function sourceTasks(port: () => AppChanges, sign = (text: string) => tex
     const isFile = Buffer.isBuffer(source);
     const files = Object.entries(isFile ? { [name.replace('./', '')]: source } : source).map(
       ([path, content]) => {
+        if (typeof content === 'string' && content.startsWith('-> '))
+          return { path, isExecutable: false, size: 0, blocks: [], link: content.slice(3) };
         const bytes = typeof content === 'string' ? Buffer.from(content) : content;
         const blocks = Array.from(
           { length: Math.ceil(bytes.length / blockBytes) },

@@ -107,6 +107,74 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
     expect(await sources.change(site(owned, 'link/site.conf'))).toMatchObject(failing('permission denied'));
   });
 
+  // g[verify copies.directory-owner] g[verify copies.emptied]
+  it("gets its owner's directories, apart from those that root relies on, also after an undo", async () => {
+    const { at, sources } = machine();
+    const owned = { source: 'site/', target: at('srv/wiki/'), owner: 'nobody' };
+    const site = (files: { [path: string]: string }) =>
+      sources.define(
+        {
+          render: [{ template: '', target: at('srv/wiki/conf/root.ini') }, owned],
+          on_change: { command: ['true'], working_directory: at('srv/wiki/bin') },
+        },
+        { 'site/': { 'bin/a': '', 'conf/a': '', ...files } },
+      );
+    const owners = () =>
+      ['..', '', 'bin', 'conf', 'lib', 'lib/deep'].map((path) => statSync(at(`srv/wiki/${path}`)).uid);
+    const good = site({ 'lib/deep/a': '1', 'lib/link': '-> deep/a' });
+    await sources.change(good);
+    await sources.accept(good);
+    expect(owners()).toEqual([0, 0, 0, 0, nobody, nobody]);
+    expect(await sources.change(site({ lib: '-> ../../private' }))).toMatchObject({ failure: null });
+    expect(await sources.undo(good)).toMatchObject({ failure: null });
+    expect([...owners(), readFileSync(at('srv/wiki/lib/link'), 'utf8')]).toEqual([
+      0,
+      0,
+      0,
+      0,
+      nobody,
+      nobody,
+      '1',
+    ]);
+    expect(await sources.compare(good)).toMatchObject({ result: { state: 'same' } });
+  });
+
+  // g[verify copies.directory-owner]
+  it.each([
+    ['wiki/', {}, nobody],
+    ['wiki/', { group: 'daemon' }, 0],
+    ['private/wiki/', {}, 0],
+  ])('is placed in a new %s with %j, which belongs to %i', async (target, more, uid) => {
+    const { at, sources } = machine();
+    const render = [{ source: 'site/', target: at(target), owner: 'nobody', ...more }];
+    const app = sources.define({ render }, { 'site/': { 'a/b': '1' } });
+    await sources.change(app);
+    expect([statSync(at(target)).uid, await sources.compare(app)]).toMatchObject([
+      uid,
+      { result: { state: 'same' } },
+    ]);
+  });
+
+  // g[verify copies.keep]
+  it.each([{}, { owner: 'nobody' }])(
+    'with %j blocks no release once it is kept, as the refusal advises',
+    async (owner) => {
+      const { at, sources } = machine();
+      const release = (entry: object, files = {}) =>
+        sources.change(
+          sources.define(
+            { render: [{ source: 'site/', target: at('app/'), ...owner, ...entry }] },
+            { 'site/': { 'data/.gitkeep': '', ...files } },
+          ),
+        );
+      await release({});
+      execFileSync('install', ['-d', '-o', '472', '-m', '700', at('app/data')]);
+      const next = { index: '2', 'data/new': '2' };
+      expect(await release({}, next)).toMatchObject(failing('`keep: [/data/]`'));
+      expect(await release({ keep: ['/data/'] }, next)).toMatchObject({ failure: null });
+    },
+  );
+
   it('is written once it names that owner, as the refusal advises, and is compared and dropped', async () => {
     const { at, change, compare, found } = machine();
     expect(await change('1', {})).toMatchObject(failing('give the file `owner: nobody`'));

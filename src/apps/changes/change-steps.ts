@@ -12,10 +12,8 @@ import type {
   FileComparison,
   JournalEntry,
   RenderRequest,
-  RenderResult,
   UndoRequest,
 } from '../../ports/index.ts';
-import { blocksOfFile } from '../../protocol/index.ts';
 import {
   type AppValues,
   effectiveValues,
@@ -26,7 +24,6 @@ import {
   isStepDue,
   isStoppableUnitFile,
   isTemporary,
-  isWithin,
   operationSteps,
   runningUnit,
   type StepProgress,
@@ -36,35 +33,32 @@ import {
   draftAll,
   fileOf,
   isAsWritten,
+  isRendered,
   isSameFile,
   isWritten,
+  needsEntry,
   renderRequest,
 } from './drafts.ts';
 import {
   droppedFiles,
-  isCopyAt,
   isTakenOver,
-  lastSeen,
   noteComing,
-  noteDeleted,
-  notePutBack,
-  noteWritten,
-  originOf,
   putBackForOthers,
   type RemovableFile,
   takenAway,
 } from './dropped-files.ts';
 import { checkApp, checkCandidates, checkFiles, isCheckedBlindly } from './file-checks.ts';
 import { installPackages } from './package-steps.ts';
-import { compareCopies, draftCopies, listCopies } from './source-files.ts';
-import { collect, gather, keepOnly, recordOf, removeStaged, saveOriginals } from './source-store.ts';
+import { placedLinkAbove, refusalBehind } from './placed-links.ts';
+import { forgetKept, placeAll, placeKept, remarkedFilesMax, removeAll, restoreAll } from './placing.ts';
+import { noticesOf } from './site-content.ts';
+import { earlierDirectories } from './source-directories.ts';
+import { compareCopies, type DraftOptions, draftCopies, listCopies, outdatedCopies } from './source-files.ts';
+import { collect, keepOnly, recordOf, removeStaged, saveOriginals } from './source-store.ts';
 import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 import { enableUnit, findUnit, needsEnabling, restoreUnits } from './unit-enablement.ts';
 
 type Ending = Steps<ChangeFailure | null>;
-
-/** A source may have thousands of files, and the remarks of a task are stored with it. */
-const remarkedFilesMax = 16;
 
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun): Ending {
@@ -87,17 +81,19 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   const failure = (yield* listCopies(run)) ?? (yield* putInForce(run, request));
   if (failure === null && run.definition.confirm === undefined)
     yield* collect(run, 'good', () => readEntry(run));
+  run.notices = noticesOf(run);
   return failure;
 }
 
 // i[impl app.all-or-none] i[impl app.journal]
 function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   const { definition, values, operation, reason, stamp } = request;
-  const drafts = yield* draftFiles(run, values, stamp);
+  const replacesEdits = reason === 'run' && request.isNewlySigned !== true;
+  const drafts = yield* draftFiles(run, values, stamp, { replacesEdits });
   if (!Array.isArray(drafts)) return drafts;
   const open = readJournal(run);
   const news = newsOf(run, { ...request, operation }, open);
-  const files = drafts.map(fileOf);
+  const files = drafts.filter(isRendered).map(fileOf);
   const byTarget = new Map(files.map((file) => [file.target, file]));
   run.hasNewFiles = goodFiles(open, values).some((good) => {
     const file = byTarget.get(good.target);
@@ -110,7 +106,7 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   if (unit !== null && 'step' in unit) return unit;
   const progress = {
     reason,
-    anyRendered: drafts.length > 0,
+    anyRendered: definition.render.length > 0,
     hasCommand: definition.on_change !== null,
     anyChanged:
       differing.length > 0 ||
@@ -126,6 +122,7 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
     return (
       stale ??
       (yield* placeAll(run, drafts)) ??
+      (yield* placeKept(run)) ??
       (yield* run.tell(news, progress, enableUnit)) ??
       (yield* nameLeft(run))
     );
@@ -146,10 +143,13 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
     isJudged ||
     open !== null ||
     differing.length > (isCheckedInPlace || definition.sources !== undefined ? 0 : 1);
+  const unconfirmed = open?.phase === 'undone' && open.tried === null ? null : open;
+  const earlier = earlierFiles(run, drafts, removable, unconfirmed);
   const entry: JournalEntry = {
     phase: 'replacing',
     good: open?.good,
-    earlier: earlierFiles(run, drafts, removable, open),
+    earlier,
+    earlierDirectories: earlierDirectories(run, earlier, unconfirmed),
     earlierUnits: earlierUnits(unit, open),
     tried: open?.tried ?? null,
   };
@@ -167,12 +167,17 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
       (yield* checkApp(run, news))
     );
   }
+  const dropped = removable.filter(({ isInTheWay }) => !isInTheWay);
   const placedFirst = drafts.filter((draft) => !afterOthers.includes(draft));
   const failure =
-    (yield* removeAll(run, inTheWay(removable, files))) ??
+    (yield* removeAll(
+      run,
+      removable.filter(({ isInTheWay }) => isInTheWay),
+    )) ??
     (yield* placeAll(run, placedFirst)) ??
-    (yield* stopDropped(run, removable, isCheckedInPlace ? check : null)) ??
-    (yield* removeAll(run, removable)) ??
+    (yield* placeKept(run)) ??
+    (yield* stopDropped(run, dropped, isCheckedInPlace ? check : null)) ??
+    (yield* removeAll(run, dropped)) ??
     (yield* check()) ??
     (isJournalled
       ? writeJournal(
@@ -201,13 +206,13 @@ function* draftFiles(
   run: TaskRun,
   values: AppValues,
   stamp: string | null,
-  skipped: ReadonlySet<string> = new Set(),
+  options: DraftOptions,
 ): Steps<Drafted[] | ChangeFailure> {
   const drafts: Drafted[][] = [];
-  for (const render of run.definition.render.filter(({ target }) => !skipped.has(target))) {
+  for (const render of run.definition.render.filter(({ target }) => !options.skipped?.has(target))) {
     const more = yield* render.source === undefined
       ? draftAll(run, [render], values, stamp)
-      : draftCopies(run, render, skipped);
+      : draftCopies(run, render, options);
     if (!Array.isArray(more)) return more;
     drafts.push(more);
   }
@@ -227,20 +232,6 @@ function saveReplaced(run: TaskRun, drafts: readonly Drafted[], removable: reado
   );
 }
 
-/** The dropped files that have to go first, because a directory takes the name of a file, or a file that of a directory. */
-function inTheWay(
-  removable: readonly RemovableFile[],
-  files: readonly EarlierFile[],
-): readonly RemovableFile[] {
-  if (removable.length === 0) return [];
-  const above = (path: string) => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
-  const targets = new Set(files.map(({ target }) => target));
-  const directories = new Set([...targets].flatMap(above));
-  return removable.filter(
-    ({ target }) => directories.has(target) || above(target).some((path) => targets.has(path)),
-  );
-}
-
 // g[impl change.try-later]
 /** A server may be away for days, and the undo of each try must not restart a service that has never read the new files. */
 function noteTryLater(run: TaskRun, failure: ChangeFailure, earlierInvocation: string): void {
@@ -256,13 +247,36 @@ function noteTryLater(run: TaskRun, failure: ChangeFailure, earlierInvocation: s
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (request.skipsSteps === true) return yield* skipSteps(run);
+  const failure = yield* bringBack(run, request);
+  run.notices = noticesOf(run);
+  return failure;
+}
+
+function* bringBack(run: TaskRun, request: UndoRequest): Ending {
   const { definition, values, reason, stamp } = request;
-  const open = readEntry(run);
+  const read = run.parts.journal.read(run.app);
+  const open = entryOf(run, read);
+  run.lacksJournal = !read.ok || open?.wasUnreadable === true;
   const unlisted = yield* listCopies(run);
   if (unlisted !== null && values !== null) return unlisted;
-  const saved = savedFiles(run, open, values);
-  const drafts =
-    values === null ? [] : yield* draftFiles(run, values, stamp, new Set(saved.map(({ target }) => target)));
+  // Copies that have been accepted here need no check. Without a journal, the ledger still knows the files that the change has added.
+  const hasGoodCopies = values !== null && isGoodFor(open, values);
+  const added = open === null && values !== null ? (yield* droppedFiles(run)).removable : [];
+  const saved = [
+    ...(hasGoodCopies ? yield* outdatedCopies(run) : []),
+    ...savedFiles(run, open, values),
+    ...added.map((file) => ({
+      target: file.target,
+      content: null,
+      isLost: false,
+      isCopy: !isRendered(file),
+    })),
+  ];
+  const skipped = new Set([
+    ...saved.map(({ target }) => target),
+    ...((hasGoodCopies && run.copied?.keys()) || []),
+  ]);
+  const drafts = values === null ? [] : yield* draftFiles(run, values, stamp, { skipped });
   if (!Array.isArray(drafts)) return drafts;
   const received = {
     ...request,
@@ -281,7 +295,9 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const entry: JournalEntry = {
     phase: 'replacing',
     good: open?.good,
-    earlier: [...saved, ...drafts.map(fileOf)],
+    earlier: [...saved, ...drafts.filter(needsEntry).map(fileOf)],
+    earlierDirectories: open?.earlierDirectories,
+    ...(run.lacksJournal && { wasUnreadable: true }),
     earlierUnits: open?.earlierUnits,
     tried: open?.tried ?? null,
   };
@@ -293,15 +309,19 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   // The next try needs the units' files to finish those steps.
   const stop = entry.earlierUnits === undefined ? null : run.stopped('undo');
   if (stop !== null) return stop;
-  if (entry.earlier.length === 0 && values === null && first === undefined) return writeJournal(run, null);
+  const hasFiles =
+    entry.earlier.length > 0 || ((open !== null || values !== null) && Boolean(run.copied?.size));
+  if (!hasFiles && values === null && first === undefined)
+    return writeJournal(run, run.lacksJournal ? { ...entry, phase: 'undone' } : null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
   if (unwritten !== null) run.remarks.push(unwritten.message);
   yield* stopCreated(run, entry.earlier);
-  const restored = yield* restoreAll(run, entry.earlier);
+  const restored = yield* restoreAll(run, entry.earlier, entry.earlierDirectories);
   run.isTouched ||= restored.anyChanged;
   run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
-  if (restored.failure !== null) return restored.failure;
+  const unplaced = restored.failure ?? (values === null ? null : yield* placeKept(run));
+  if (unplaced !== null) return unplaced;
   run.goodInvocation = open?.earlierInvocation ?? null;
   const refusal = yield* checkFiles(run, pending, news);
   // These files were rendered anew, and so are not known to be good.
@@ -313,7 +333,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
     );
   const progress = {
     reason,
-    anyRendered: entry.earlier.length > 0,
+    anyRendered: hasFiles,
     anyChanged: restored.anyChanged,
     isAfterFailure: reason !== 'drift',
   };
@@ -324,6 +344,10 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const unclosed = writeJournal(run, {
     ...entry,
     phase: 'undone',
+    // A later repair goes by the manifests, and must not touch what the service has since put in place of an undone copy.
+    ...(hasGoodCopies && {
+      earlier: entry.earlier.filter((file) => (file.content === null ? !file.isCopy : isRendered(file))),
+    }),
     tried: failure === null ? null : entry.tried,
     // A later repair must leave the units alone. A repeated first undo must still not start one.
     earlierUnits: failure === null && !isFirst ? undefined : entry.earlierUnits,
@@ -339,6 +363,7 @@ function differingTargets(drafts: readonly Drafted[]): string[] {
 function* skipSteps(run: TaskRun): Ending {
   run.isTouched = true;
   yield* listCopies(run);
+  run.notices = noticesOf(run);
   return yield* nameLeft(run);
 }
 
@@ -372,12 +397,16 @@ function savedFiles(
 
 /** None when the journal's good files were made of other values, as after the restore of an older database. */
 function goodFiles(open: JournalEntry | null, values: AppValues): readonly EarlierFile[] {
-  return open?.good !== undefined && hasSameValues(open.good.values, values) ? open.good.files : [];
+  return isGoodFor(open, values) ? (open?.good?.files ?? []) : [];
+}
+
+function isGoodFor(open: JournalEntry | null, values: AppValues): boolean {
+  return open?.good !== undefined && hasSameValues(open.good.values, values);
 }
 
 /** Leaves only the last good files in the journal. */
 function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure | null {
-  const isEmpty = good === undefined || good.files.length === 0;
+  const isEmpty = good === undefined || (good.files.length === 0 && run.definition.render.length === 0);
   return writeJournal(run, isEmpty ? null : { phase: 'undone', earlier: [], tried: null, good });
 }
 
@@ -421,6 +450,7 @@ export function* recover(run: TaskRun): Ending {
 }
 
 export function* forget(run: TaskRun): Ending {
+  forgetKept(run);
   return writeJournal(run, null) ?? (yield* keepOnly(run, new Set()));
 }
 
@@ -438,10 +468,14 @@ export function* compare(
       continue;
     }
     const request = renderRequest(run, render, values, stamp);
-    let outcome = yield* wait<ActionOutcome<FileComparison>>((resume) =>
-      run.parts.actions.compareFile(request, resume),
-    );
-    if (!outcome.ok && isEarlierDefinition === true)
+    const link = placedLinkAbove(run, render.target);
+    let outcome =
+      link !== null
+        ? refusalBehind(link, render.target)
+        : yield* wait<ActionOutcome<FileComparison>>((resume) =>
+            run.parts.actions.compareFile(request, resume),
+          );
+    if (!outcome.ok && link === null && isEarlierDefinition === true)
       outcome = yield* compareWithJournal(run, request, outcome);
     const comparison = outcome.ok ? outcome.result : null;
     if (comparison?.state === 'same' && comparison.file !== request.known && mayRemember())
@@ -454,9 +488,12 @@ export function* compare(
   }
   const name = runningUnit(definition);
   const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
-  if (definition.signed === undefined) return { files, unit };
+  run.lacksJournal = readJournal(run)?.wasUnreadable === true;
+  const notices = noticesOf(run);
+  const found = { files, unit, ...(notices.length > 0 && { notices }) };
+  if (definition.signed === undefined) return found;
   const { removable, left } = yield* droppedFiles(run, mayRemember);
-  return { files, unit, leftFiles: [...left, ...removable.map(({ target }) => target)] };
+  return { ...found, leftFiles: [...left, ...removable.map(({ target }) => target)] };
 }
 
 /** The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has replaced. */
@@ -489,17 +526,22 @@ function earlierFiles(
   run: TaskRun,
   drafts: readonly Drafted[],
   removable: readonly RemovableFile[],
-  open: JournalEntry | null,
+  unconfirmed: JournalEntry | null,
 ): EarlierFile[] {
-  const inherited = open === null || (open.phase === 'undone' && open.tried === null) ? [] : open.earlier;
-  const found = drafts.map((draft): EarlierFile => {
+  const inherited = unconfirmed?.earlier ?? [];
+  const found = drafts.filter(needsEntry).map((draft): EarlierFile => {
     const [{ target }, content] = [draft.render, draft.found];
     const kind = 'blocks' in draft.content && { isCopy: true };
     return content === null
       ? { target, content, isLost: isWritten(run.known(target)), ...kind }
       : { target, content, isLost: false, isForeign: !isAsWritten(run, draft), ...kind };
   });
-  const removed = removable.map(({ target, content }) => ({ target, content, isLost: false }));
+  const removed = removable.map(({ target, content, isForeign }) => ({
+    target,
+    content,
+    isLost: false,
+    isForeign,
+  }));
   const listed = new Set(inherited.map(({ target }) => target));
   const isNew = ({ target }: EarlierFile) => !listed.has(target);
   return [...inherited, ...[...found, ...removed].filter(isNew)];
@@ -510,25 +552,6 @@ function earlierUnits(found: EarlierUnit | null, open: JournalEntry | null): Jou
   const inherited = open?.tried == null ? undefined : open.earlierUnits;
   const isNew = found !== null && !inherited?.some(({ unit }) => unit === found.unit);
   return isNew ? [...(inherited ?? []), found] : inherited;
-}
-
-function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
-  for (const { render, content, madeFrom, isSame, seal } of drafts) {
-    if (isSame && seal !== null) {
-      noteWritten(
-        run,
-        { target: render.target, seal, madeFrom },
-        content,
-        (yield* originOf(run, render.target)).isCreated,
-      );
-      continue;
-    }
-    const stop = 'blocks' in content ? run.stopped('render') : null;
-    if (stop !== null) return stop;
-    const placed = yield* place(run, { target: render.target, content }, madeFrom);
-    if (!placed.ok) return failureOf('render', placed);
-  }
-  return null;
 }
 
 // i[impl app.stop-first]
@@ -558,49 +581,6 @@ function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void
   if (failure !== null) run.remarks.push(failure.message);
 }
 
-function* removeAll(run: TaskRun, files: readonly RemovableFile[]): Ending {
-  for (const { target, content } of files) {
-    const removed = yield* place(run, { target, content: null, isCopy: 'blocks' in content }, '');
-    if (!removed.ok) return failureOf('render', removed);
-    noteDeleted(run, target);
-  }
-  return null;
-}
-
-/** Goes on after a failure, so that as few wrong files as possible stay. */
-function* restoreAll(
-  run: TaskRun,
-  earlier: readonly EarlierFile[],
-): Steps<{ readonly anyChanged: boolean; readonly failure: ChangeFailure | null }> {
-  let anyChanged = false;
-  let failure: ChangeFailure | null = null;
-  // New copies go first: an earlier file may need their room on the disk, or their name.
-  const rank = ({ content, isCopy }: EarlierFile) => (content === null && isCopy === true ? 0 : 1);
-  for (const file of earlier.toSorted((one, other) => rank(one) - rank(other))) {
-    const { target, content, isLost, isForeign } = file;
-    if (yield* isTakenOver(run, target)) continue;
-    let placed = yield* place(run, file, '');
-    // A block of the app's store may be damaged, and the node may still have it.
-    if (
-      !placed.ok &&
-      content !== null &&
-      'blocks' in content &&
-      (yield* gather(run, target, blocksOfFile(content), 'hash')) === null
-    )
-      placed = yield* place(run, file, '');
-    // Somebody's edit does not become the node's own file by being put back.
-    if (placed.ok && isForeign === true) {
-      run.remember({ ...placed.result.file, madeFrom: putBackForOthers });
-      notePutBack(run, target);
-    }
-    failure ??= failureOf('render', placed);
-    anyChanged ||= placed.ok && placed.result.changed;
-    if (placed.ok && content === null && !isLost) noteDeleted(run, target);
-  }
-  run.ledger.write();
-  return { anyChanged, failure };
-}
-
 function* putBack(run: TaskRun, entry: JournalEntry): Ending {
   // The files of an unconfirmed change before this one go too, and that change may have started its units.
   if (entry.tried !== null) {
@@ -609,41 +589,12 @@ function* putBack(run: TaskRun, entry: JournalEntry): Ending {
     yield* restoreUnits(run, created, null);
     yield* stopCreated(run, entry.earlier);
   }
-  const { failure } = yield* restoreAll(run, entry.earlier);
+  const { failure } = yield* restoreAll(run, entry.earlier, entry.earlierDirectories);
   run.isTouched ||= failure !== null;
   if (failure !== null) return failure;
   return entry.tried === null
     ? closeJournal(run, entry.good)
     : writeJournal(run, { ...entry, phase: 'undone' });
-}
-
-function* place(
-  run: TaskRun,
-  file: Pick<EarlierFile, 'target' | 'content' | 'isCopy'>,
-  madeFrom: string,
-): Steps<ActionOutcome<RenderResult>> {
-  const { target, content } = file;
-  const isCopy = file.isCopy === true || isCopyAt(run, target) || (content !== null && 'blocks' in content);
-  const { isCreated, seal } = yield* originOf(run, target, isCopy);
-  const own = run.known(target);
-  const known = seal === undefined ? own : { target, madeFrom, ...own, seal };
-  const makesDirectory =
-    (isCopy && (known !== null || !run.definition.render.some((one) => one.target === target))) ||
-    run.definition.render.some(
-      (one) => (one.target === target && one.make_directory) || isWithin(target, one.target, (path) => path),
-    );
-  const request = { app: run.app, target, madeFrom, known, makesDirectory, secrets: run.secrets };
-  const placed = yield* wait<ActionOutcome<RenderResult>>((resume) =>
-    !isCopy && (content === null || 'bytes' in content)
-      ? run.parts.actions.putFile({ ...request, content }, resume)
-      : run.copies.put({ ...request, content, seen: lastSeen(run, target) }, resume),
-  );
-  if (!placed.ok) return placed;
-  if (placed.result.changed) run.changedFiles.push(target);
-  if (content !== null) noteWritten(run, placed.result.file, content, isCreated);
-  if (placed.result.kept !== null && run.remarks.length < remarkedFilesMax)
-    run.remarks.push(`what was in ${target} is kept: see \`apps overwritten ${run.app}\``);
-  return placed;
 }
 
 /** If the commands last received unconfirmed values, the changes are calculated against those values. */
@@ -680,9 +631,14 @@ function readJournal(run: TaskRun): JournalEntry | null {
 
 /** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */
 function readEntry(run: TaskRun): JournalEntry | null {
-  const entry = run.parts.journal.read(run.app);
-  if (!entry.ok) run.remarks.push(entry.failure.message);
-  return entry.ok ? entry.result : null;
+  return entryOf(run, run.parts.journal.read(run.app));
+}
+
+function entryOf(run: TaskRun, read: ActionOutcome<JournalEntry | null>): JournalEntry | null {
+  if (!read.ok) run.remarks.push(read.failure.message);
+  if (!read.ok || read.result === null) return null;
+  const rendered = (set: JournalEntry['good']) => set && { ...set, files: set.files.filter(isRendered) };
+  return { ...read.result, placed: rendered(read.result.placed), good: rendered(read.result.good) };
 }
 
 export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFailure | null {

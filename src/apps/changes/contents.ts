@@ -8,7 +8,7 @@ export function hasSameBytes(one: AppContent, other: AppContent): boolean {
     return (
       one.bytes.length === other.bytes.length && one.bytes.every((byte, index) => byte === other.bytes[index])
     );
-  return hashesOf(one).join() === hashesOf(other).join();
+  return linkOf(one) === linkOf(other) && hashesOf(one).join() === hashesOf(other).join();
 }
 
 export function differenceOfCopy(
@@ -16,7 +16,7 @@ export function differenceOfCopy(
   wanted: AppContent,
 ): 'content' | 'mode' | 'owner or group' | null {
   if (!hasSameBytes(found, wanted)) return 'content';
-  if (found.mode !== wanted.mode) return 'mode';
+  if (found.mode !== wanted.mode && linkOf(wanted) === undefined) return 'mode';
   const { uid = found.uid, gid = found.gid } = wanted;
   return uid === found.uid && gid === found.gid ? null : 'owner or group';
 }
@@ -24,10 +24,16 @@ export function differenceOfCopy(
 /** For the ledger. A file of up to one block has the same digest in both forms. */
 export function digestOf(content: AppContent): string {
   if ('bytes' in content) return contentDigest(content.bytes);
+  if (content.link !== undefined) return `link ${content.link}`;
   const [first = contentDigest(new Uint8Array()), second] = content.blocks;
   return second === undefined
     ? first
     : `blocks ${contentDigest(new TextEncoder().encode(content.blocks.join()))}`;
+}
+
+/** The text of a symbolic link. */
+export function linkOf(content: AppContent | null | undefined): string | undefined {
+  return content != null && 'link' in content ? content.link : undefined;
 }
 
 function hashesOf(content: AppContent): readonly string[] {

@@ -12,6 +12,7 @@ import type {
 import type { AppRender, AppValues } from '../rules/index.ts';
 import { hasSameBytes } from './contents.ts';
 import { putBackForOthers, takenAway } from './dropped-files.ts';
+import { placedLinkAbove } from './placed-links.ts';
 import { type Copy, failedStep, type Steps, type TaskRun, wait } from './task-run.ts';
 
 export interface Drafted extends Omit<FileDraft, 'content' | 'found'> {
@@ -35,7 +36,12 @@ export function* draftAll(
       run.parts.actions.draftFile(request, resume),
     );
     if (!draft.ok) return failedStep('render', draft.failure);
-    drafts.push({ ...draft.result, render });
+    const missing = placedLinkAbove(run, render.target) !== null && {
+      found: null,
+      seal: null,
+      isSame: false,
+    };
+    drafts.push({ ...draft.result, ...missing, render });
   }
   return drafts;
 }
@@ -59,6 +65,15 @@ export function renderRequest(
 
 export function fileOf({ render: { target }, content }: Drafted): EarlierFile {
   return { target, content, isLost: false };
+}
+
+export function isRendered({ content }: Pick<EarlierFile, 'content'>): boolean {
+  return content !== null && 'bytes' in content;
+}
+
+/** The journal leaves out the copies that are in place: their manifest has them. */
+export function needsEntry(draft: Drafted): boolean {
+  return isRendered(draft) || !draft.isSame;
 }
 
 export function isSameFile(one: EarlierFile, other: EarlierFile): boolean {

@@ -4,7 +4,8 @@
  * Nobody is on site to delete such a file, and it may grant access. But it may also be a file of the distribution that the app
  * only replaced, or hold somebody's edit. So a ledger notes for each written file whether a signed app created it, and a digest
  * of its content. A dropped file is deleted only if it was created and is unchanged. Every other one stays and is named, so
- * an entry that is lost or out of date never costs a file. A file that has moved to another app is not dropped.
+ * an entry that is lost or out of date never costs a file. A file that has moved to another app is not dropped, and neither is a kept one.
+ * A dropped copy in the way of a new file goes in any case, and the site's content in it is set aside.
  */
 import type {
   ActionOutcome,
@@ -16,8 +17,10 @@ import type {
   InspectRequest,
   LedgerFile,
 } from '../../ports/index.ts';
-import { isSamePlace, isWithin } from '../rules/index.ts';
+import { directoriesAbove, directoriesAboveAll, fileNameOf, isSamePlace, isWithin } from '../rules/index.ts';
 import { digestOf, hasSameBytes } from './contents.ts';
+import { placedLinkAbove } from './placed-links.ts';
+import { depthOf, withKeepAdvice } from './source-directories.ts';
 import { type Steps, type TaskRun, wait } from './task-run.ts';
 
 /** The seal of a file that the node has deleted: its absence is no drift. */
@@ -28,6 +31,9 @@ export const putBackForOthers = 'put back';
 export interface RemovableFile {
   readonly target: string;
   readonly content: AppContent;
+  /** A directory takes the name of the file, or a file that of its directory. */
+  readonly isInTheWay: boolean;
+  readonly isForeign: boolean;
 }
 
 export interface DroppedFiles {
@@ -42,20 +48,39 @@ export function* droppedFiles(run: TaskRun, mayNote: () => boolean = () => true)
   const own = new Set(run.targets);
   // Without its manifest, every file below a directory may be the app's.
   const reserved = [...run.filesOfOthers, ...(run.copied === null ? own : [])];
-  let places: ReadonlySet<string> | undefined;
-  for (const entry of [...(run.ledger.entries?.values() ?? []), ...unlisted(run)]) {
+  const entries = [...(run.ledger.entries?.values() ?? []), ...unlisted(run)];
+  for (const entry of entries)
+    if (mayNote() && run.ledger.entryOf(entry.target) === null) run.ledger.note(entry.target, entry);
+  const dropped = entries.filter(
+    ({ target, isKept }) =>
+      !own.has(target) && !isKept && !run.isKept(target) && !isAmong(run, target, reserved),
+  );
+  if (dropped.length === 0) return { removable, left };
+  const names = new Set(dropped.map(({ target }) => fileNameOf(target)));
+  const namesakes = [...own].filter(
+    (path) => names.has(fileNameOf(path)) && placedLinkAbove(run, path) === null,
+  );
+  const places = new Set(namesakes.map((path) => run.parts.actions.placeOf(path)));
+  const directories = directoriesAboveAll([...own, ...run.kept.map(({ target }) => target)]);
+  for (const entry of dropped) {
     const { target } = entry;
-    if (mayNote() && run.ledger.entryOf(target) === null) run.ledger.note(target, entry);
-    if (own.has(target) || isAmong(run, target, reserved)) continue;
-    places ??= new Set([...own].map((path) => run.parts.actions.placeOf(path)));
     if (places.has(run.parts.actions.placeOf(target))) continue;
     const found = yield* readTarget(run, target);
     if (!found.ok) left.push(target);
     else if (found.result === null) {
       if (mayNote()) noteDeleted(run, target);
-    } else if (entry.isCreated && holds(entry, found.result.content))
-      removable.push({ target, content: found.result.content });
-    else left.push(target);
+    } else {
+      const { content } = found.result;
+      const isInTheWay = directories.has(target) || directoriesAbove(target).some((path) => own.has(path));
+      const isForeign = !holds(entry, content);
+      const givesWay =
+        isInTheWay &&
+        'blocks' in content &&
+        (!isForeign || run.copies.canSetAside(content.size, content.size));
+      if (givesWay || (entry.isCreated && !isForeign))
+        removable.push({ target, content, isInTheWay, isForeign });
+      else left.push(target);
+    }
   }
   return { removable, left };
 }
@@ -83,7 +108,7 @@ export function* originOf(run: TaskRun, target: string, isCopy?: boolean): Steps
   const { content, seal } = found.result;
   const digest = digestOf(content);
   const isHeld = (entry: LedgerFile) => entry.digest === digest && isAmong(run, target, [entry.target]);
-  const writer = own !== null && isHeld(own) ? own : run.ledger.ofAllApps().find(isHeld);
+  const writer = own !== null && isHeld(own) ? own : run.ledger.namesakesOf(target).find(isHeld);
   // A power cut may have come between a copy and its entry.
   const copy = run.copied?.get(target);
   const isSigned = writer !== undefined || (copy !== undefined && hasSameBytes(copy.content, content));
@@ -97,16 +122,49 @@ export function isAsListed(run: TaskRun, target: string, content: AppContent): b
 
 export function noteWritten(run: TaskRun, file: AppFileRow, content: AppContent, isCreated: boolean): void {
   const { target, ...row } = file;
-  const copy = 'blocks' in content && { copy: { size: content.size, blocks: content.blocks, ...row } };
-  run.ledger.note(target, { target, isCreated, digest: digestOf(content), ...copy });
-  run.remember(file);
+  const entry = { target, isCreated, digest: digestOf(content) };
+  run.ledger.note(
+    target,
+    'blocks' in content ? { ...entry, ...copyFields(run, target, content, row) } : entry,
+  );
+  if ('bytes' in content || run.ledger.entries === undefined) run.remember(file);
   run.seen.delete(target);
 }
 
 /** Lists a new copy before it is written, so that it counts as created although the task may be cut short. */
 export function noteComing(run: TaskRun, target: string, content: CopyContent): void {
-  const { size, blocks } = content;
-  run.ledger.note(target, { target, isCreated: true, digest: digestOf(content), copy: { size, blocks } });
+  run.ledger.note(target, {
+    target,
+    isCreated: true,
+    digest: digestOf(content),
+    ...copyFields(run, target, content),
+  });
+}
+
+function copyFields(
+  run: TaskRun,
+  target: string,
+  { link, ...copy }: CopyContent,
+  row?: Omit<AppFileRow, 'target'>,
+) {
+  return {
+    copy: { ...copy, ...row },
+    depth: depthOf(run, target),
+    ...(link !== undefined && { isLink: true as const }),
+  };
+}
+
+/** Whether the ledger has all about a copy that was found right with this seal. */
+export function isNoted(run: TaskRun, { target, seal, madeFrom }: AppFileRow): boolean {
+  const copy = run.ledger.entryOf(target)?.copy;
+  return copy?.seal === seal && copy.madeFrom === madeFrom && copy.mode !== undefined;
+}
+
+// g[impl copies.keep]
+export function noteKept(run: TaskRun, target: string): void {
+  const { isLink, isCreated = false, digest = null } = run.ledger.entryOf(target) ?? {};
+  const copy = { size: 0, blocks: [] };
+  run.ledger.note(target, { target, isCreated, digest, copy, isKept: true, ...(isLink && { isLink }) });
 }
 
 export function noteDeleted(run: TaskRun, target: string): void {
@@ -146,21 +204,25 @@ export function isCopyAt(run: TaskRun, target: string): boolean {
   return run.copied?.has(target) === true || run.ledger.entryOf(target)?.copy !== undefined;
 }
 
-export function readTarget(
+export function* readTarget(
   run: TaskRun,
   target: string,
   isCopy = isCopyAt(run, target),
 ): Steps<ActionOutcome<FoundFile | FoundCopy | null>> {
-  return isCopy ? inspect(run, target) : wait((resume) => run.parts.actions.readFile(target, resume));
+  if (isCopy) return yield* inspect(run, target);
+  if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
+  return yield* wait((resume) => run.parts.actions.readFile(target, resume));
 }
 
 export function* inspect(run: TaskRun, target: string): Steps<ActionOutcome<FoundCopy | null>> {
+  if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
+  const seen = lastSeen(run, target);
   const found = yield* wait<ActionOutcome<FoundCopy | null>>((resume) =>
-    run.copies.inspect({ target, seen: lastSeen(run, target) }, resume),
+    run.copies.inspect({ target, seen }, resume),
   );
-  if (found.ok && found.result !== null)
+  if (found.ok && found.result !== null && found.result.seal !== seen?.seal)
     run.seen.set(target, { ...found.result.content, seal: found.result.seal });
-  return found;
+  return withKeepAdvice(run, target, found);
 }
 
 export function lastSeen(run: TaskRun, target: string): InspectRequest['seen'] {

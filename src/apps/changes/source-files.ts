@@ -1,51 +1,76 @@
 /** Turns the sources of a definition into single files, which a change then places, undoes and compares like rendered ones. */
-import type { ActionOutcome, ChangeFailure, Comparison, FileComparison } from '../../ports/index.ts';
+import type {
+  ActionOutcome,
+  ChangeFailure,
+  Comparison,
+  EarlierFile,
+  FileComparison,
+} from '../../ports/index.ts';
 import { blocksOfFile } from '../../protocol/index.ts';
+import { pathMatcher } from '../patterns/index.ts';
 import {
   type AppRender,
   appSignersName,
+  directoriesAboveAll,
   fileNameOf,
   isDirectoryTarget,
   pinnedSource,
   sourcePathOn,
 } from '../rules/index.ts';
-import { differenceOfCopy } from './contents.ts';
+import { differenceOfCopy, linkOf } from './contents.ts';
 import type { Drafted } from './drafts.ts';
-import { inspect, noteWritten, putBackForOthers, readTarget } from './dropped-files.ts';
+import { inspect, isNoted, noteWritten, putBackForOthers, readTarget } from './dropped-files.ts';
+import { isListedLink, refusalBehind } from './placed-links.ts';
+import { sizeLimit, staysEdited } from './site-content.ts';
 import { gather, manifestOf } from './source-store.ts';
-import { type Copy, failedStep, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Copy, failedStep, type Steps, type TaskRun } from './task-run.ts';
 
 /** Neither values nor a template file have a part in a copy. */
 const madeFrom = 'source';
 
 // g[impl copies.directory]
-/** Fills `run.copied`. Of two entries that have one file, the one with the longer target writes it. */
+/** Fills `run.copied` and `run.kept`. Of two entries that have one file, the one with the longer target writes it. */
 export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
-  const copied = new Map<string, Copy>();
+  const [copied, kept] = [new Map<string, Copy>(), new Map<string, Copy>()];
   for (const render of run.definition.render.toSorted(
     (one, other) => one.target.length - other.target.length,
   )) {
-    copied.delete(render.target);
+    for (const files of [copied, kept]) files.delete(render.target);
     if (render.source === undefined) continue;
     const isDirectory = isDirectoryTarget(render.target);
     const manifest = yield* manifestOf(run, pathOf(run, render), isDirectory ? 'directory' : 'file');
     if ('step' in manifest) return manifest;
     const owner = run.copies.ownerOf(render);
     if (!owner.ok) return failedStep('render', owner.failure);
-    for (const { path, isExecutable, size, blocks } of manifest.files) {
+    const isKept = pathMatcher(render.keep);
+    for (const { path, isExecutable, size, blocks, link } of manifest.files) {
       const target = isDirectory ? render.target + path : render.target;
       // The rules that keep an older list from coming back need its text in the definition.
       if (fileNameOf(target) === appSignersName)
         return { step: 'render', message: `${target} is a list of signers, which only a template may write` };
-      copied.set(target, {
+      const [own, other] = isKept(isDirectory ? path : fileNameOf(target)) ? [kept, copied] : [copied, kept];
+      other.delete(target);
+      own.set(target, {
         render,
         target,
-        content: { size, blocks, mode: modeOf(render, isExecutable), ...owner.result },
+        content: {
+          size,
+          blocks,
+          mode: modeOf(render, isExecutable),
+          ...owner.result,
+          ...(link !== undefined && { link }),
+        },
       });
     }
   }
   run.copied = copied;
-  return null;
+  run.kept = [...kept.values()];
+  const { targets } = run;
+  const link = [...directoriesAboveAll(targets)].find(
+    (path) => linkOf(copied.get(path)?.content) !== undefined,
+  );
+  const behind = link && targets.find((target) => target.startsWith(`${link}/`));
+  return link && behind ? failedStep('render', refusalBehind(link, behind).failure) : null;
 }
 
 function pathOf(run: TaskRun, render: AppRender): string {
@@ -65,43 +90,77 @@ function copiesOf(run: TaskRun, render: AppRender): readonly Copy[] {
   return [...(run.copied?.values() ?? [])].filter((copy) => copy.render === render);
 }
 
-/** The files of one source apart from `skipped`, with their blocks in the store. */
+export interface DraftOptions {
+  readonly skipped?: ReadonlySet<string>;
+  /** Also with `on_drift: report`. */
+  readonly replacesEdits?: boolean;
+}
+
+/** The files of one source, with their blocks in the store. Kept files are left out, and those whose content on the site stays. */
 export function* draftCopies(
   run: TaskRun,
   render: AppRender,
-  skipped: ReadonlySet<string>,
+  { skipped, replacesEdits = false }: DraftOptions,
 ): Steps<Drafted[] | ChangeFailure> {
   const { check, ...unchecked } = render;
-  const all = copiesOf(run, render);
+  const copies = copiesOf(run, render);
+  const due = copies.filter(({ target }) => !skipped?.has(target));
+  if (due.length === 0 && copies.length > 0) return [];
+  const isTooLarge = sizeLimit(run, 2);
   const drafts: Drafted[] = [];
-  for (const { target, content } of all.filter((copy) => !skipped.has(copy.target))) {
+  for (const { target, content } of due) {
     const entry = run.ledger.entryOf(target);
     // A rendered file may hold a secret, so it goes into the sealed journal and not into the store.
     const read = yield* readTarget(run, target, entry?.digest == null || entry.copy !== undefined);
     if (!read.ok) return failedStep('render', read.failure);
     const { content: found = null, seal = null } = read.result ?? {};
     const isSame = found !== null && differenceOfCopy(found, content) === null;
+    if (found !== null && !isSame) {
+      if ((!replacesEdits && staysEdited(run, target, content)) || isTooLarge(target, read.result, content))
+        continue;
+      if (linkOf(found) !== undefined && content.link === undefined && !isListedLink(run, target))
+        return {
+          step: 'render',
+          message: `${target} cannot be read: it is a symbolic link: name the file it leads to`,
+        };
+    }
     drafts.push({ render: { ...unchecked, target }, content, found, seal, isSame, madeFrom });
   }
   const differing = drafts.filter(({ isSame }) => !isSame);
   const first = differing[0] ?? drafts[0];
-  if (first === undefined && all.length > 0) return [];
+  const all = [...copies, ...run.kept.filter((copy) => copy.render === render)];
   const path = pathOf(run, render);
   const blocksOf = (files: readonly Pick<Drafted, 'content'>[]) =>
     files.flatMap(({ content }) => ('blocks' in content ? blocksOfFile(content) : []));
   const manifest = [pinnedSource(run.definition, path) ?? []].flat();
   const failure =
-    (yield* gather(run, path, [...manifest, ...blocksOf(check === undefined ? differing : all)], 'hash')) ??
-    (yield* gather(run, path, blocksOf(drafts.filter(({ isSame }) => isSame)), 'size'));
+    (yield* gather(run, path, [...manifest, ...blocksOf(differing)], 'hash')) ??
+    (yield* gather(run, path, blocksOf(all), check === undefined ? 'size' : 'hash', 'new'));
   if (failure !== null) return failure;
-  if (first === undefined)
-    return (
-      failureOf('render', yield* wait((resume) => run.copies.makeDirectory(render.target, resume))) ?? []
-    );
-  if (check === undefined) return drafts;
+  if (first === undefined || check === undefined) return drafts;
   // One file stands for a directory, whose check runs once.
   const directory = isDirectoryTarget(render.target) && { directory: { target: render.target, files: all } };
   return drafts.with(drafts.indexOf(first), { ...first, render: { ...first.render, check }, ...directory });
+}
+
+// g[impl copies.work]
+/** The copies that an undo has to write. One that cannot be read is among them, so that its failure stops no other. */
+export function* outdatedCopies(run: TaskRun): Steps<EarlierFile[]> {
+  const outdated: EarlierFile[] = [];
+  for (const { target, content } of run.copied?.values() ?? []) {
+    const inspected = yield* inspect(run, target);
+    const found = inspected.ok ? inspected.result : null;
+    if (found !== null && differenceOfCopy(found.content, content) === null)
+      noteRight(run, target, found.seal, content);
+    else if (found === null || !staysEdited(run, target, content))
+      outdated.push({ target, content, isLost: false });
+  }
+  return outdated;
+}
+
+function noteRight(run: TaskRun, target: string, seal: string, content: Copy['content']): void {
+  const file = { target, seal, madeFrom };
+  if (!isNoted(run, file)) noteWritten(run, file, content, run.ledger.entryOf(target)?.isCreated === true);
 }
 
 // g[impl copies.compared]
@@ -118,23 +177,22 @@ export function* compareCopies(
   });
   if (unlisted !== null) return answer({ ok: false, failure: { kind: 'file', message: unlisted.message } });
   const differences: { readonly path: string; readonly how: string; readonly seal: string }[] = [];
+  const isTooLarge = sizeLimit(run, 2);
   let byOthers = false;
+  let staysDifferent = true;
   for (const { target, content } of copiesOf(run, render)) {
     const inspected = yield* inspect(run, target);
     if (!inspected.ok) return answer(inspected);
     const [found, known] = [inspected.result, run.known(target)];
     const difference = found && differenceOfCopy(found.content, content);
     if (found !== null && difference === null) {
-      noteWritten(
-        run,
-        { target, seal: found.seal, madeFrom },
-        content,
-        run.ledger.entryOf(target)?.isCreated === true,
-      );
+      noteRight(run, target, found.seal, content);
       continue;
     }
     const seal = found?.seal ?? 'missing';
     byOthers ||= seal !== known?.seal || known.madeFrom === putBackForOthers;
+    if (found === null || !(staysEdited(run, target, content) || isTooLarge(target, found, content)))
+      staysDifferent = false;
     differences.push({
       path: target.slice(render.target.length),
       how: found === null ? 'is missing' : `has another ${difference}`,
@@ -147,5 +205,8 @@ export function* compareCopies(
   const count = differences.length === 1 ? 'one file' : `${differences.length} files`;
   const how = first.path === '' ? first.how : `differs in ${count}: ${first.path} ${first.how}`;
   const texts = { found: `(${how})\n`, wanted: `(a copy of ${pathOf(run, render)})\n` };
-  return answer({ ok: true, result: { state: 'differs', how, byOthers, file, ...texts } });
+  return {
+    ...answer({ ok: true, result: { state: 'differs', how, byOthers, file, ...texts } }),
+    staysDifferent,
+  };
 }

@@ -49,6 +49,7 @@ export function* gather(
   name: string,
   objects: readonly ObjectRef[],
   by: 'size' | 'hash',
+  flushes: 'all' | 'new' = by === 'hash' ? 'all' : 'new',
 ): Ending {
   const distinct = [...new Map(objects.map((object) => [object.sha256, object])).values()];
   const absent = yield* lacking(run, distinct, by);
@@ -61,7 +62,7 @@ export function* gather(
     if (missed === missedMax) break;
   }
   if (missed > 0) return lacks(run, name);
-  return yield* write(run, (done) => run.copies.flush(by === 'hash' ? distinct : absent, done));
+  return yield* write(run, (done) => run.copies.flush(flushes === 'all' ? distinct : absent, done));
 }
 
 // g[impl copies.kept]

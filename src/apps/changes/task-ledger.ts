@@ -1,8 +1,9 @@
 /**
- * The ledger of a signed app while one task runs. A source may have 10,000 files, so the ledger is read once, and the entries of copies
+ * The ledger of a signed app while one task runs. A source may have 25,000 files, so the ledger is read once, and the entries of copies
  * are written together, before the journal moves on. After a power cut in between, the journal brings the listed files back.
  */
 import type { FileLedger, LedgerFile } from '../../ports/index.ts';
+import { fileNameOf } from '../rules/index.ts';
 
 /** Runs `use`, and gives undefined if it fails. */
 type Guard = <Result>(use: () => Result) => Result | undefined;
@@ -12,8 +13,8 @@ export class TaskLedger {
   readonly #app: string;
   readonly #guard: Guard;
   #entries: Map<string, LedgerFile> | undefined;
-  #ofOthers: readonly LedgerFile[] | undefined;
-  #isChanged = false;
+  #byName: Map<string, LedgerFile[]> | undefined;
+  readonly #changes = new Map<string, LedgerFile | null>();
 
   /** Without `ledger` there are no entries, and nothing is noted. */
   constructor(ledger: FileLedger | undefined, app: string, guard: Guard) {
@@ -34,11 +35,22 @@ export class TaskLedger {
     return this.entries?.get(target) ?? null;
   }
 
-  /** The entries of all apps, as they were at the last write. */
-  ofAllApps(): readonly LedgerFile[] {
+  /** The entries of all apps that have the target's file name, as they were at the last write. Links may lead them to the same file. */
+  namesakesOf(target: string): readonly LedgerFile[] {
     const ledger = this.#ledger;
-    this.#ofOthers ??= ledger && this.#guard(() => ledger.apps().flatMap((app) => ledger.read(app)));
-    return this.#ofOthers ?? [];
+    if (ledger !== undefined && this.#byName === undefined) {
+      const entriesOf = (app: string) =>
+        app === this.#app ? [...(this.entries?.values() ?? [])] : ledger.read(app);
+      this.#byName = new Map();
+      for (const entry of this.#guard(() => ledger.apps().flatMap(entriesOf)) ?? []) {
+        const name = fileNameOf(entry.target);
+        if (!this.#byName.has(name)) this.#byName.set(name, []);
+        this.#byName.get(name)?.push(entry);
+      }
+    }
+    const namesakes = this.#byName?.get(fileNameOf(target)) ?? [];
+    // A link that this task has taken away may have given way to one of the machine.
+    return namesakes.filter((entry) => !entry.isLink || this.#changes.get(entry.target) !== null);
   }
 
   /** Null deletes the entry. */
@@ -47,16 +59,16 @@ export class TaskLedger {
     if (this.#entries === undefined || JSON.stringify(before) === JSON.stringify(entry)) return;
     this.#entries.delete(target);
     if (entry !== null) this.#entries.set(target, entry);
-    this.#isChanged = true;
+    this.#changes.set(target, entry);
     if ((entry ?? before)?.copy === undefined) this.write();
   }
 
   write(): void {
-    if (!this.#isChanged) return;
-    this.#ofOthers = undefined;
+    if (this.#changes.size === 0) return;
+    this.#byName = undefined;
     this.#guard(() => {
-      this.#ledger?.write(this.#app, [...(this.#entries?.values() ?? [])]);
-      this.#isChanged = false;
+      this.#ledger?.write(this.#app, [...(this.#entries?.values() ?? [])], this.#changes);
+      this.#changes.clear();
     });
   }
 }

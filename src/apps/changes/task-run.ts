@@ -25,7 +25,8 @@ import type {
   InspectRequest,
   UnitRunState,
 } from '../../ports/index.ts';
-import { assert, errorText } from '../../protocol/index.ts';
+import { assert, errorText, type FileNotice } from '../../protocol/index.ts';
+import { pathMatcher } from '../patterns/index.ts';
 import {
   type AppCommand,
   type AppDefinition,
@@ -40,6 +41,7 @@ import {
   hookInput,
   hookTimeoutMsDefault,
   httpProbeTimeoutMs,
+  isDirectoryTarget,
   isStepDue,
   isTemporary,
   isUnitFile,
@@ -117,6 +119,15 @@ export class TaskRun {
   copied: ReadonlyMap<string, Copy> | null = null;
   /** By target: what this task has found there, so that it hashes no file twice. */
   readonly seen = new Map<string, InspectRequest['seen']>();
+  /** The files of the sources that `keep` gives to the service. They are not in `copied`. */
+  kept: readonly Copy[] = [];
+  /** By target: why this task leaves the site's content in place of a copy. */
+  readonly staying = new Map<string, 'edited' | 'too-large'>();
+  /** By directory: see `placedLinkAbove`. */
+  readonly placedLinks = new Map<string, string | null>();
+  notices: readonly FileNotice[] = [];
+  /** An undo could not read the journal, and no change has followed. */
+  lacksJournal = false;
   readonly remarks: string[] = [];
   /** The files that this task has written or deleted. */
   readonly changedFiles: string[] = [];
@@ -137,6 +148,7 @@ export class TaskRun {
   readonly #begins: Begins;
   readonly #readObject: AppTask['readObject'];
   #copies: AppCopies | undefined;
+  #keeps: readonly { readonly target: string; readonly matches: (path: string) => boolean }[] | undefined;
   /** By name: the last run of each check. */
   readonly #checks = new Map<string, CheckResult>();
   #output = '';
@@ -167,6 +179,24 @@ export class TaskRun {
     this.#copies ??= this.parts.copiesOf?.(this.app);
     assert(this.#copies !== undefined, 'only a port with a store has copies');
     return this.#copies;
+  }
+
+  /** Whether the app can have copies, now or from an earlier definition. */
+  get mayCarry(): boolean {
+    return this.definition.signed !== undefined && this.parts.copiesOf !== undefined;
+  }
+
+  /** Whether `keep` gives the path to the service. The path of a directory ends with `/`. */
+  isKept(path: string): boolean {
+    this.#keeps ??= this.definition.render.map(({ target, keep }) => ({
+      target,
+      matches: pathMatcher(keep),
+    }));
+    return this.#keeps.some(
+      ({ target, matches }) =>
+        (isDirectoryTarget(target) ? path.startsWith(target) : path === target) &&
+        matches(path.slice(target.lastIndexOf('/') + 1)),
+    );
   }
 
   /** The targets of the definition, and the files below those that are directories. */
@@ -244,6 +274,7 @@ export class TaskRun {
       ...this.#probed,
       ...(this.#checks.size === 0 ? {} : { checks: [...this.#checks.values()] }),
       ...(this.hasNewFiles ? { hasNewFiles: true } : {}),
+      ...(this.notices.length === 0 ? {} : { notices: this.notices }),
       ...(this.leftFiles === null ? {} : { leftFiles: this.leftFiles }),
     };
   }

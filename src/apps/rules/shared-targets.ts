@@ -60,3 +60,23 @@ export function nestedTargets(definitions: readonly AppDefinition[], placeOf: (t
 export function fileNameOf(target: string): string {
   return target.slice(target.lastIndexOf('/') + 1);
 }
+
+/** Without a last `/`, so it is empty for a file in the root directory. */
+export function directoryOf(target: string): string {
+  return target.slice(0, Math.max(0, target.lastIndexOf('/')));
+}
+
+/** The nearest first, and without the root directory. For a directory target, the first is that directory. */
+export function directoriesAbove(target: string): string[] {
+  const directories: string[] = [];
+  for (let path = directoryOf(target); path !== ''; path = directoryOf(path)) directories.push(path);
+  return directories;
+}
+
+export function directoriesAboveAll(targets: readonly string[]): ReadonlySet<string> {
+  const directories = new Set<string>();
+  for (const target of targets)
+    for (let path = directoryOf(target); path !== '' && !directories.has(path); path = directoryOf(path))
+      directories.add(path);
+  return directories;
+}

@@ -55,7 +55,7 @@ export function adviceOnLeader(trouble: AppTrouble, member: Advised, machine: Ma
   if (code === 'mapping-incompatible' && reportedApp?.hasOwnReason)
     return say`publish a value that fits${more}`;
   if (code === 'file-differs' && listsApps)
-    return say`publish another value for that file, which writes it again; without \`on_drift: report\` in its definition, ${app} repairs its files by itself`;
+    return say`publish another value for that file, which writes it again; change a carried file, or list it in \`keep\`; without \`on_drift: report\` in its definition, ${app} repairs its files by itself`;
   if (code === 'not-installed' && runsSignedApps)
     return say`sign and publish the definition of ${app} with \`prepare\` in place of \`install\`, and no other change`;
   if (code === 'value-missing' && runsSignedApps)

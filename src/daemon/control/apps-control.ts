@@ -94,7 +94,8 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
         const files = await kept.list(app);
         const value = files.map(({ mark, ...file }) => ({
           ...file,
-          target: definition.render.find(({ target }) => markOf(target) === mark)?.target ?? null,
+          target:
+            file.target ?? definition.render.find(({ target }) => markOf(target) === mark)?.target ?? null,
         }));
         return { ok: true, value };
       }),
@@ -102,7 +103,10 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       ofApp(app, async (row) => {
         const bytes = await kept.read(app, name);
         if (bytes !== null) return { ok: true, value: system.survey.withoutSecrets(row, bytes.toString()) };
-        const message = `nothing of that name is kept for ${app}: see \`apps overwritten ${app}\``;
+        const large = (await kept.list(app)).find((file) => file.name === name);
+        const message = large
+          ? `that copy has more than 8 MiB and may hold secrets: read ${large.path} on the machine`
+          : `nothing of that name is kept for ${app}: see \`apps overwritten ${app}\``;
         return { ok: false, reason: { code: 'not_found', message, details: { app, name } } };
       }),
     list: () => {

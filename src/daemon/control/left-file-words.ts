@@ -1,6 +1,6 @@
-/** The leader's words for files that members still have although a signed definition has dropped them. */
+/** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
 import type { RolloutSentence } from '../../operator/index.ts';
-import { detailsOf, type JudgedMember } from '../../protocol/index.ts';
+import { detailsOf, type JudgedMember, noticeText } from '../../protocol/index.ts';
 
 const sentencesMax = 5;
 const labelsMax = 3;
@@ -37,11 +37,32 @@ export function leftFileSentences(members: readonly JudgedMember[]): RolloutSent
   }));
 }
 
-/** The reason of an app on a member, with the files that the app has left there. */
+// g[impl report.file-notices]
+export function lostJournalSentences(members: readonly JudgedMember[]): RolloutSentence[] {
+  return members
+    .flatMap((member) =>
+      noticesOf(member)
+        .filter(({ kind }) => kind === 'no-journal')
+        .map((notice) => `${notice.app} on ${member.label}: ${noticeText(notice)}.`),
+    )
+    .slice(0, sentencesMax)
+    .map((text) => ({ text, next: null, mood: 'bad', fingerprint: null }));
+}
+
+/** The reason of an app on a member, with its notices and the files that the app has left there. */
 export function withLeftFiles(reason: string | null, app: string, member: JudgedMember): string | null {
   const paths = leftFilesOf(member)?.named.flatMap((file) => (file.app === app ? [file.path] : [])) ?? [];
-  if (paths.length === 0) return reason;
-  return `${reason === null ? '' : `${reason}; `}dropped, and still there: ${paths.join(', ')}`;
+  const notices = noticesOf(member).flatMap((notice) => (notice.app === app ? noticeText(notice) : []));
+  const parts = [
+    ...(reason === null ? [] : [reason]),
+    ...notices.filter((text) => !reason?.includes(text)),
+    ...(paths.length === 0 ? [] : [`dropped, and still there: ${paths.join(', ')}`]),
+  ];
+  return parts.length === 0 ? null : parts.join('; ');
+}
+
+function noticesOf({ evidence: { heard } }: JudgedMember) {
+  return (heard && detailsOf(heard.report).notices) ?? [];
 }
 
 function leftFilesOf({ evidence: { heard } }: JudgedMember) {

@@ -35,7 +35,7 @@ import type { ReportedApp } from './app-advice.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
-import { leftFileSentences } from './left-file-words.ts';
+import { leftFileSentences, lostJournalSentences } from './left-file-words.ts';
 import { causeField, describeMember, type LostAfter } from './member-words.ts';
 import {
   doubtSentence,
@@ -182,6 +182,7 @@ export function rolloutOf(
     sentences: leads
       ? [
           ...leaderSentences(current, members, trialSentences(parts), failedParams),
+          ...lostJournalSentences(verdicts.members),
           ...leftFileSentences(verdicts.members),
         ]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],

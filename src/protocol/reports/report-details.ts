@@ -11,6 +11,7 @@ import type { Json, ReportFacts } from '../types.ts';
 import { isLocalTimestamp, type OwnApps, stateFieldsOf } from './report-apps.ts';
 import type { ReportFields } from './report-attachments.ts';
 import { type AssignedParams, expandedList, paramsOfReport } from './report-derived.ts';
+import { type FileNotice, readNotices } from './report-file-notices.ts';
 import { type FetchProgress, readFetchProgress } from './report-files.ts';
 import type { Healing } from './report-healing.ts';
 import { type LeftFile, type LeftFiles, readLeftFiles } from './report-left-files.ts';
@@ -115,6 +116,7 @@ export interface OwnDetails {
   readonly listed?: OwnApps;
   readonly assigned?: readonly AssignedParams[];
   readonly leftFiles?: readonly LeftFile[];
+  readonly notices?: readonly FileNotice[];
   /** See `holdsField`. */
   readonly holds?: string | undefined;
   readonly healed?: Healing;
@@ -153,6 +155,7 @@ export interface ReportDetails {
   readonly takesSeconds: number;
   readonly trial: TriedApps | null;
   readonly leftFiles?: LeftFiles;
+  readonly notices?: readonly FileNotice[];
 }
 
 export type DetailFields = ReportFields;
@@ -205,6 +208,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     takesSeconds: isCount(takes) ? Math.min(takesSecondsMax, takes) : 0,
     trial: trial === undefined ? null : readTriedApps(trial),
     ...(leftFiles && { leftFiles }),
+    ...(fields.notices !== undefined && { notices: readNotices(fields.notices) }),
   };
 }
 

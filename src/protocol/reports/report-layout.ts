@@ -19,6 +19,7 @@ import {
   takesSecondsMax,
   troublesMax,
 } from './report-details.ts';
+import { noticesField } from './report-file-notices.ts';
 import { dismissedNamedMax, healedField } from './report-healing.ts';
 import { leftFields } from './report-left-files.ts';
 import { digestCharacters, type FollowedParams, nameDigests, paramsAttachment } from './report-params.ts';
@@ -116,11 +117,12 @@ function nodeSteps({ healed, trial, signers, conflicts, dismissed = [] }: OwnDet
 }
 
 /** These fields are only shown. */
-function siteSteps({ listed, holds, leftFiles = [] }: OwnDetails): readonly Step[] {
+function siteSteps({ listed, holds, leftFiles = [], notices = [] }: OwnDetails): readonly Step[] {
   if (listed === undefined) return [];
   const { host, addr } = hostFields(listed);
   return [
     (room) => room.put({ holds }),
+    (room) => room.put({ notices: noticesField(notices, room.bytesLeft) }),
     (room) => room.put(leftFields(leftFiles, room.bytesLeft)),
     (room) => room.put({ host }),
     (room) => room.put({ addr }),

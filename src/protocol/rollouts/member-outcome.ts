@@ -142,7 +142,7 @@ function hasConfirmed(
   if (report === undefined || report.seq < seq || isDoubted || evidence.lacksKey) return false;
   const { features, waitingFollows } = detailsOf(report);
   if (features === null || report.problems.some((code) => blindingProblems.includes(code))) return false;
-  const fails = report.apps.failing > 0 || report.problems.includes('file-differs');
+  const fails = report.apps.failing > 0 || hasWrongFiles(report);
   if (fails && !failsApartFrom(report, names) && !failsInOtherSignedApps(fp, report, names, now))
     return false;
   if (
@@ -166,13 +166,23 @@ function failsInOtherSignedApps(
   if (followedBy === undefined || report.hash !== hash || detailsOf(report).failingFollows !== null)
     return false;
   const failing = listedAppsOf(report)?.apps.filter(isInTrouble) ?? [];
-  if (failing.length < report.apps.failing || report.problems.includes('file-differs')) return false;
+  if (failing.length < report.apps.failing || hasWrongFiles(report)) return false;
   return failing.every(({ app, state, digest }) => {
     const definition = assignedApps(payload, fingerprint).get(paramOfApp(app));
     // An app that runs another definition than the assigned one may follow other params.
     if (definition === undefined || state === 'refused' || digest !== undefined) return false;
     return ![paramOfApp(app), ...followedBy(definition)].some((name) => names.includes(name));
   });
+}
+
+// g[impl copies.edited]
+/** Edited copies that `on_drift: report` leaves alone are no failure of a change. */
+function hasWrongFiles(report: Omit<ReportFacts, 'lost'>): boolean {
+  if (!report.problems.includes('file-differs')) return false;
+  const { troubles, notices = [] } = detailsOf(report);
+  const has = (app: string, kind: string) => notices.some((one) => one.app === app && one.kind === kind);
+  const differing = troubles.filter(({ code }) => code === 'file-differs');
+  return differing.length === 0 || differing.some(({ app }) => !has(app, 'edited') || has(app, 'too-large'));
 }
 
 /** With these problems a member cannot say how its apps stand. */

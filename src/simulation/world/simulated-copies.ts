@@ -69,7 +69,16 @@ export function simulatedCopies(app: string, { files, isDead, soon, putFile }: C
       if (bytes === null) soon(() => done(failed(`the copy of ${request.target} is damaged`)));
       else putFile({ ...request, content: { bytes, mode: content.mode } }, done);
     },
-    makeDirectory: (_target, done) => soon(() => done(succeeded)),
+    canSetAside: () => true,
+    tidySetAside: () => [],
+    // A simulated machine has neither directories nor links.
+    entryAt: (path) => files.file(path) && { is: 'file' },
+    withoutLinks: (path) => path,
+    canOwnDirectories: () => true,
+    commandPaths: () => [],
+    makeDirectory: (_path, _rights, done) => soon(() => done(succeeded)),
+    removeDirectory: (_path, done) => soon(() => done(succeeded)),
+    flushDirectories: (done) => done(succeeded),
     stage: (_files, done) => soon(() => done({ ok: true, result: `/candidates/${app}` })),
   };
 }

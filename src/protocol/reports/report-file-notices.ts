@@ -1,0 +1,54 @@
+/** What a member has done with the site's own content, or could not do. The paths are those of signed sources, and so are no secret. */
+import { utf8Length } from '../encoding/bytes.ts';
+import { isCount } from '../encoding/strict-json.ts';
+import { isName } from '../payload/names.ts';
+import type { Json } from '../types.ts';
+
+/** The most important first. */
+const noticeWords = {
+  'no-journal': () => 'the undo could not read its journal, so files of the undone change may remain',
+  'too-large': (files: string) =>
+    `not replaced, because the site's content is too large to set aside: ${files}`,
+  edited: (files: string) => `edited on the site, and left alone: ${files}`,
+  'set-aside': (files: string) => `the site's content was overwritten, and is set aside: ${files}`,
+};
+const kinds = Object.keys(noticeWords) as readonly FileNotice['kind'][];
+
+export interface FileNotice {
+  readonly app: string;
+  readonly kind: keyof typeof noticeWords;
+  /** One of `count` files; empty without any. */
+  readonly path: string;
+  readonly count: number;
+}
+
+const noticesBytesMax = 400;
+const pathCharactersMax = 100;
+
+export function noticeText({ kind, path, count }: FileNotice): string {
+  return noticeWords[kind](count > 1 ? `${path} and ${count - 1} more` : path);
+}
+
+// g[impl report.file-notices]
+/** As many notices as fit. */
+export function noticesField(notices: readonly FileNotice[], bytesMax: number): Json | undefined {
+  const rows: Json[] = [];
+  const rank = ({ kind }: FileNotice) => kinds.indexOf(kind);
+  for (const { app, kind, path, count } of notices.toSorted((one, other) => rank(one) - rank(other))) {
+    const end = [...path].slice(-pathCharactersMax).join('');
+    const row = [app, kind, end === path ? path : `…${end}`, count];
+    if (utf8Length(JSON.stringify({ notices: [...rows, row] })) <= Math.min(bytesMax, noticesBytesMax))
+      rows.push(row);
+  }
+  return rows.length === 0 ? undefined : rows;
+}
+
+/** Leaves out rows of another form. */
+export function readNotices(field: Json | undefined): readonly FileNotice[] {
+  return (Array.isArray(field) ? field : []).flatMap((row) => {
+    const [app, word, path, count] = Array.isArray(row) ? row : [];
+    const kind = kinds.find((known) => known === word);
+    const isValid = typeof app === 'string' && isName(app) && typeof path === 'string' && isCount(count);
+    return isValid && kind !== undefined ? [{ app, kind, path: path.replace(/\p{C}/gu, '?'), count }] : [];
+  });
+}
