@@ -143,7 +143,7 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
   it.each([
     ['wiki/', {}, nobody],
     ['wiki/', { group: 'daemon' }, 0],
-    ['private/wiki/', {}, 0],
+    ['state/wiki/', {}, 0],
   ])('is placed in a new %s with %j, which belongs to %i', async (target, more, uid) => {
     const { at, sources } = machine();
     const render = [{ source: 'site/', target: at(target), owner: 'nobody', ...more }];
