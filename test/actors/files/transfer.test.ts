@@ -264,6 +264,17 @@ it('a full store drops the blocks of earlier versions, but not while an upgrade 
   expect([leader.has(first), leader.has(second)]).toEqual([false, true]);
 });
 
+it('a full store keeps the previous release, although one of its blocks was stored first', async () => {
+  const [leader] = await published('mesh', 1, () => ({ files: { storeBytesMax: first.totalBytes + 4_000 } }));
+  const previous = madeSource({ till: files.till });
+  for (const source of [previous, madeSource({ till: noise('new till', 5_000) })]) {
+    const lacking = source.objects.filter((bytes) => !leader.blocks.has(refOf(bytes)));
+    leader.upload({ ...source, objects: lacking });
+    await leader.name(source);
+  }
+  expect([leader.has(first), leader.has(previous)]).toEqual([false, true]);
+});
+
 it('a disk that refuses blocks costs no traffic until it takes them again', async () => {
   const [leader, kiosk] = await published('mesh', 2);
   const put = vi.spyOn(kiosk.blocks, 'put').mockReturnValue({ kind: 'not-written', detail: 'read-only' });
