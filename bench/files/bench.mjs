@@ -16,6 +16,9 @@ const row = (name, value, target) => [
 const rows = (figures, name, target) =>
   Object.entries(figures).map(([key, value]) => row(name(key), value, target));
 const timeRows = (seconds) => rows(seconds, (subject) => `${subject} (s)`);
+const total = (costs, field) => Object.values(costs).reduce((sum, cost) => sum + cost[field], 0);
+const processorSeconds = (costs) => total(costs, 'processorMs') / 1_000;
+const writtenMegabytes = (costs) => total(costs, 'writtenBytes') / 1e6;
 
 const rowsOf = {
   clean: (seconds) => [
@@ -39,6 +42,28 @@ const rowsOf = {
   version: (roundTrips) =>
     rows(roundTrips, (carrier) => `median over ${carrier}, in round trips`, { atMost: 10 }),
   'no-files': (ratios) => rows(ratios, (name) => `${name} ÷ ${released}`, { atMost: 1.05 }),
+  'many-changed': ({ grove, [released]: earlier }) => [
+    ...rows(earlier.flushes, (node) => `flushes of the ${node}, ${released}`),
+    ...rows(grove.flushes, (node) => `flushes of the ${node}`, { atMost: 50 }),
+    row('processor time (s)', processorSeconds(grove.file)),
+    row(`processor time ÷ ${released}`, processorSeconds(grove.file) / processorSeconds(earlier.file), {
+      atMost: 0.5,
+    }),
+    row('written (MB)', writtenMegabytes(grove.file)),
+    row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
+      atMost: 0.5,
+    }),
+    row(`written for a changed value, ${released} (MB)`, writtenMegabytes(earlier.value)),
+    row('written for a changed value (MB)', writtenMegabytes(grove.value), { atMost: 2 }),
+  ],
+  'many-files': ({ few, many, refusalSeconds }, { files }) => [
+    row(`processor time for ${files} files (s)`, processorSeconds(many)),
+    row(`that ÷ the time for ${files / 10}`, processorSeconds(many) / processorSeconds(few), { atMost: 12 }),
+    ...Object.entries(many).map(([name, { peakMiB }]) =>
+      row(`memory, ${name} (MiB)`, peakMiB, { atMost: 300 }),
+    ),
+    row('refusal of one file above the limit (s)', refusalSeconds),
+  ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),

@@ -1,6 +1,7 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
 import { openInternet } from '../field/internet.mjs';
 import { measureLoopback } from './loopback.mjs';
+import { measureManyChanged, measureManyFiles } from './many.mjs';
 import {
   measureDrops,
   measureHub,
@@ -18,6 +19,8 @@ const parts = {
   'one-changed': measureOneChanged,
   version: measureVersion,
   'no-files': measureNoFiles,
+  'many-changed': measureManyChanged,
+  'many-files': measureManyFiles,
   loopback: measureLoopback,
 };
 const settings = JSON.parse(process.argv[3]);
