@@ -17,26 +17,27 @@ it('an older node is named as a member, a hub, a standby and the leader, and not
   await formGrove(place, office, old);
   const [file, key] = [join(place.path, 'shop.json'), makeSigningKey(place.path, 'signer')];
   const source = place.directory('site');
-  const sign = (fields = {}) => {
+  const sign = async (fields = {}) => {
     const render = [{ source: 'site/', target: `${place.path}/www/`, ...fields }];
     writeFileSync(file, JSON.stringify({ app: 'shop', user: 'root', confirm: false, render }));
-    return ctl(['apps', 'sign', file, '--key', key.file]);
+    expect(await ctl(['apps', 'sign', file, '--key', key.file])).toMatchObject({ exitCode: 0, stderr: '' });
   };
   const run = (node: typeof old, ...words: string[]) => ctl(['--data-dir', node.dataDir, ...words]);
   const set = (on: string) => ['set', 'app-shop', '--file', file, '--on', on];
   const refusalOf = async (on: string, node = office) => {
     const { exitCode, stderr } = await run(node, ...set(on), '--dry-run');
-    return exitCode === 0 ? null : stderr;
+    return exitCode === 0 ? '' : stderr;
   };
 
-  await sign();
-  expect(await refusalOf('member 0')).toBeNull();
+  await office.ask('rollout', '--wait');
   await sign({ keep: ['data/'] });
   expect(await refusalOf('member 0')).toMatch(/has the field keep.*older-apps/);
+  await sign();
+  expect(await refusalOf('member 0')).toBe('');
   symlinkSync('a', join(source, 'first'));
   await sign();
   expect(await refusalOf('member 0')).toMatch(/member 0 is older.*a source with links.*older-apps/);
-  expect(await refusalOf('leader')).toBeNull();
+  expect(await refusalOf('leader')).toBe('');
 
   await office.ask('invite', 'ab'.repeat(32), 'far');
   await office.ask('peers', 'add', 'member 0', old.listening[0]);
