@@ -1,13 +1,14 @@
 /**
- * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In both, the app
+ * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In the first two, the app
  * `vault` fails unless it gets the grove's secret.
  *
  * - Format 24, of 0.4.0: `shop` has undone a value, and `sign` is held.
  * - Format 27, of 0.5.0, with a backup: the capacity is raised, and versions are stored compressed. The apps are signed. `vault` was restarted,
  *   `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of a trial that has passed.
+ * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support.ts';
@@ -94,4 +95,30 @@ it('a backup of 0.5.0 is restored, and its signed app runs with the secret', asy
     state: 'idle',
     operations: Array(3).fill({ state: 'succeeded' }),
   });
+});
+
+// g[verify store.migrations]
+it('a leader of 0.6.0 runs nothing for the upgrade, and repairs and undoes its carried files', async () => {
+  const place = placeWith(30);
+  // The signed definition names this path.
+  const site = '/var/tmp/grove-format-30';
+  const remove = () => rmSync(site, { recursive: true, force: true });
+  remove();
+  onTestFinished(remove);
+  cpSync(place.directory('www'), `${site}/www`, { recursive: true });
+  const pages = () =>
+    execFileSync('grep', ['-r', ''], { cwd: `${site}/www`, encoding: 'utf8' })
+      .trim()
+      .split('\n')
+      .sort();
+  const leader = await startOutsideWindow(place, 'office');
+  await leader.ask('rollout', '--wait');
+  for (const [command, answer] of Object.entries(answersOf(30)))
+    await answerOf(leader, command).toMatchObject(answer);
+
+  rmSync(`${site}/www/style.css`);
+  await leader.ask('apps', 'run', 'menu');
+  await expect.poll(pages).toEqual(['cake.html:cake', 'index.html:2', 'style.css:plain']);
+  await leader.ask('undo', '--wait');
+  expect(pages()).toEqual(['index.html:1', 'old/soup.html:soup', 'style.css:plain']);
 });

@@ -59,6 +59,7 @@ describe('the modules of the releases', () => {
     ['0.3.0', '57524ec9'],
     ['0.4.0', 'aa2637cd'],
     ['0.5.0', '5100b3b7'],
+    ['0.6.0', '694e7caf'],
   ])('export what %s promises', (_version, commit) => {
     const { modules, types = {} } = recorded(commit);
     expect([

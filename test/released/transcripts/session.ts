@@ -51,6 +51,11 @@ follow: {title: kiosk-title}
 on_change: [/bin/true]
 diagnose: [/bin/echo, running]
 confirm: {command: [/bin/true], within: 60s}`,
+  'menu.yaml': `app: menu
+user: {user}
+render: [{source: menu.html, target: ~/www/menu.html, make_directory: true}]
+confirm: {command: [/bin/true], within: 60s}`,
+  'menu.html': 'soup of the day',
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
@@ -324,6 +329,24 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: set kiosk-title Tried --try-on clinic-7 --bake 1s --promote --wait
       office: trial
       office: trial abort
+    `),
+  ],
+  [
+    '694e7caf',
+    steps(`
+      office: check ~/menu.yaml
+      office: apps sign ~/menu.yaml --key ~/daily
+      office: apps sign ~/menu.yaml --key ~/daily
+      office: set app-menu --kind app --file ~/menu.yaml --on clinic-7 --dry-run
+      office: apps upload ~/menu.yaml
+      office: set app-menu --kind app --file ~/menu.yaml --on clinic-7 --wait
+      office: apps upload ~/menu.yaml
+      office: apps fleet menu
+      clinic-7: apps show menu
+      clinic-7: apps diff menu
+      clinic-7: apps overwritten menu
+      office: set quiet-hours 9pm-5am --on north --dry-run
+      office: unset app-menu --on clinic-7 --wait
     `),
   ],
 ];
