@@ -78,7 +78,7 @@ it('no message and no page but that on upgrading names --force, and each --accep
     .concat('README.md');
   expect(
     files.filter(
-      (path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)) && path !== 'docs/upgrading.md',
+      (path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)) && path !== 'docs/older-releases.md',
     ),
   ).toEqual([]);
   const named = files.flatMap((path) =>
