@@ -40,7 +40,7 @@ import { tryWindows } from './package-tests/windows.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
-  --released FILE  upgrade from this package of 0.5.0 (default: one that is made from test/released)
+  --released FILE  upgrade from this package of 0.6.0 (default: one that is made from test/released)
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
   install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.5.0
@@ -55,7 +55,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases and an undo, and every command of docs/deploying.md
-  upgrade          upgrades of Grove from a carried package, and one that goes back
+  upgrade          upgrades from 0.6.0 and from this build with a carried package, and one that goes back
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -218,7 +218,7 @@ async function test(out) {
       });
       say('lintian has no errors');
     },
-    install: () => tryInstallPage(site, { deb, archive, releasedDeb: options.released }),
+    install: () => tryInstallPage(site, { deb, archive }),
     readme: () => tryReadme(site, image),
     'two-machines': () => tryTwoMachines(site, image),
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
@@ -230,7 +230,7 @@ async function test(out) {
     declared: () => tryDeclared(site, image),
     files: () => tryFiles(site, image),
     real: () => tryReal(site, image, realRepository),
-    upgrade: () => tryCarriedUpgrade(site, image, deb),
+    upgrade: () => tryCarriedUpgrade(site, deb, options.released),
     windows: () => tryWindows(site, image, rolesRepository),
     wireguard: () => tryWireGuard(site, image),
     address: () => tryStaticAddress(site, image),

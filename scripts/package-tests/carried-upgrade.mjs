@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Router, tryEach, until } from './machines.mjs';
-import { foundGrove, readRecipe } from './recipes.mjs';
+import { foundGrove, makeImage, readRecipe } from './recipes.mjs';
 import { packageOf, repack } from './signed-apps.mjs';
+import { packReleased } from './upgrades.mjs';
 
 const upgradeMsMax = 480_000;
 const stores = '/var/lib/seedling/files /var/lib/seedling-helper/users/root/copies';
@@ -17,10 +18,11 @@ fi`;
 
 /**
  * @param {import('./machines.mjs').Site} site
- * @param {string} image
  * @param {string} deb
+ * @param {string} released the package of 0.6.0, with which both machines begin
  */
-export async function tryCarriedUpgrade(site, image, deb) {
+export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, site.place, '0.6.0')) {
+  const image = makeImage(site, released, 'released-image');
   const [office, clinic] = await Promise.all([
     site.boot('office', 90, image),
     site.boot('clinic', 92, image, new Router(91)),
@@ -47,6 +49,7 @@ export async function tryCarriedUpgrade(site, image, deb) {
   const publish = 'seedling-ctl set app-upgrade-grove --kind app --file upgrade-grove.yaml';
   const tries = () => clinic.run("grep -c ' upgrade grove-node.*[.]1$' /var/log/dpkg.log");
   const before = packageOf(clinic);
+  assert.equal(await clinic.run('seedlingd --version'), '0.6.0');
   const newer = await sign(1);
 
   await tryEach(site, {

@@ -8,7 +8,7 @@ import { tryUpgrades } from './upgrades.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
-/** @typedef {{ readonly deb: string, readonly archive: string, readonly releasedDeb: string | undefined }} Packages */
+/** @typedef {{ readonly deb: string, readonly archive: string }} Packages */
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const state = 'systemctl show --value --property=ActiveState';

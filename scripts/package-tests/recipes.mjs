@@ -16,8 +16,8 @@ const recipes = new URL('../../docs/recipes/', import.meta.url);
  * @param {Site} site
  * @param {string} deb
  */
-export function makeImage(site, deb) {
-  const root = site.makeRoot('image');
+export function makeImage(site, deb, name = 'image') {
+  const root = site.makeRoot(name);
   cpSync(deb, join(root, 'new.deb'));
   execFileSync('chroot', [root, 'dpkg', '--install', '/new.deb'], {
     env: environment,

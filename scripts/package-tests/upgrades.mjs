@@ -1,7 +1,7 @@
 /** Machines that run an earlier release install this build's package. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { say } from './machines.mjs';
@@ -11,8 +11,9 @@ import { packageOf, servePackage } from './signed-apps.mjs';
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {import('./install-page.mjs').Packages} Packages */
 
-const commits = { '0.1.0': 'ea6f906', '0.5.0': '5100b3b7' };
-const lastRelease = '0.5.0';
+const commits = { '0.1.0': 'ea6f906', '0.5.0': '5100b3b7', '0.6.0': '694e7caf' };
+/** The last release whose sites download their upgrade. */
+const downloadingRelease = '0.5.0';
 const units = 'usr/lib/systemd/system';
 
 /**
@@ -22,7 +23,7 @@ const units = 'usr/lib/systemd/system';
  */
 export async function tryUpgrades(site, packages, upgrade) {
   await tryFromFirstRelease(site, packages.deb, upgrade);
-  await tryFromLastRelease(site, packages, upgrade);
+  await tryByAddress(site, packages, upgrade);
 }
 
 /**
@@ -66,15 +67,13 @@ confirm: false
  * @param {Packages} packages
  * @param {string} upgrade
  */
-async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
-  const released = join(site.place, 'released.deb');
-  if (releasedDeb === undefined) packReleased(deb, site.place, lastRelease, useOwnPackaging);
-  else copyFileSync(releasedDeb, released);
+async function tryByAddress(site, { deb }, upgrade) {
+  const released = packReleased(deb, site.place, downloadingRelease);
   const [leader, member] = await Promise.all([site.boot('old-office', 12), site.boot('old-site', 13)]);
   for (const machine of [leader, member]) {
     machine.receive(released);
     await machine.run('apt-get install ./released.deb');
-    assert.equal(await machine.run('seedlingd --version'), lastRelease);
+    assert.equal(await machine.run('seedlingd --version'), downloadingRelease);
   }
   leader.write('sign.yaml', signedApp);
   await leader.run(`seedling-ctl init --label office
@@ -93,7 +92,7 @@ async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
   for (const machine of [member, leader]) {
     const before = await machine.run(state);
     await (machine === member ? upgradeByRecipe(leader, member, deb) : machine.run(upgrade));
-    assert.ok(!(await machine.run('seedling-ctl version')).includes(lastRelease));
+    assert.ok(!(await machine.run('seedling-ctl version')).includes(downloadingRelease));
     // A barrier: each machine reports this version only after any runs that its restart caused.
     await leader.run(`seedling-ctl set upgraded ${machine.name}; seedling-ctl rollout --wait --all`);
     assert.equal(await machine.run(state), before);
@@ -101,7 +100,7 @@ async function tryFromLastRelease(site, { deb, releasedDeb }, upgrade) {
     for (const each of [leader, member]) assert.equal(each.read('/etc/sign'), `${machine.name} hidden-word`);
   }
   say(
-    `a grove of version ${lastRelease} is upgraded, its site by the recipe and its leader by hand: no other app runs, and later changes arrive`,
+    `a grove of version ${downloadingRelease} is upgraded, its site by the recipe and its leader by hand: no other app runs, and later changes arrive`,
   );
 }
 
@@ -129,7 +128,7 @@ async function upgradeByRecipe(leader, member, deb) {
  * @param {keyof typeof commits} version
  * @param {(tree: string) => void} adapt changes the other files of the unpacked package
  */
-function packReleased(deb, place, version, adapt) {
+export function packReleased(deb, place, version, adapt = useOwnPackaging) {
   const tree = join(place, 'released');
   const grove = join(tree, 'usr/lib/grove');
   execFileSync('dpkg-deb', ['--raw-extract', deb, tree]);
