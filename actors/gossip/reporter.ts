@@ -171,6 +171,11 @@ export class Reporter {
     return held === null ? null : ownTrialIn(held.payload, ports.signer.fingerprint);
   }
 
+  /** Whether this machine trusts any signer of apps. */
+  hasSigners(): boolean {
+    return this.#sources.ports.verifier.hasSigners();
+  }
+
   /** The maintenance windows of this node's apps. */
   windows(): ReturnType<AppWindows['all']> {
     return this.#sources.windows?.all() ?? new Map();

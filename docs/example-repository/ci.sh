@@ -26,5 +26,6 @@ fi
 controls=$(printf '[\001-\011\013-\037\177]|\302[\200-\237]|\342\200[\250\251]')
 message=$(git log -1 --no-show-signature --format='%h %an: %s' 2>/dev/null | LC_ALL=C sed -E "s/$controls/ /g" | cut -b -500)
 # Exit code 6 is no failure: members wait for their maintenance windows, and the leader goes on by itself.
-apply --try-on 2 --bake "${BAKE:-10m}" --promote --wait \
+# A site that is off or only invited cannot confirm its own values, and gets them when it connects.
+apply --accept absent-members --try-on 2 --bake "${BAKE:-10m}" --promote --wait \
 	--message "$message" || { code=$?; [ $code = 6 ] || exit $code; }

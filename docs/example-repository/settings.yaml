@@ -2,8 +2,10 @@ set:
   greeting: kia ora
   app-motd: { kind: app, file: apps/motd.yaml }
 groups:
-  # Machines join this group with their token, so the file lists no members.
+  # The column `groups` of sites.csv lists the members.
   web:
     set:
       web-port: "8080"
       app-nginx: { kind: app, file: apps/nginx.yaml }
+# Give the columns of this table no value above: a new site would start with that value, and not with its own.
+members: sites.csv

@@ -3,7 +3,15 @@ import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types
 import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
 import { valueChange } from './value-change.ts';
 
-type Change = ChangeAnswer & { readonly old_label?: string };
+type Change = ChangeAnswer & { readonly old_label?: string; readonly isForeseen?: true };
+
+/** Marks the changes of a dry run, whose lines say what would happen. */
+export function inTense<Given extends ChangeAnswer>(
+  changes: readonly Given[],
+  { dryRun }: { readonly dryRun?: true },
+): readonly Given[] {
+  return dryRun ? changes.map((change) => ({ ...change, isForeseen: true })) : changes;
+}
 
 // i[impl ctl.change-lines]
 export function showChanges(
@@ -108,6 +116,16 @@ const trialSteps: { readonly [change: string]: string } = {
   joined: 'became part of the new trial, after it waited on',
 };
 
+/** The steps that a change of values can bring about. */
+const foreseenSteps: typeof trialSteps = {
+  'trial-started': 'would begin on',
+  'trial-resumed': 'would be resumed on',
+  'trial-promoted': 'would be promoted, after it ran on',
+  'trial-aborted': 'would be aborted on',
+  displaced: 'would be overtaken, and go on afterwards on',
+  joined: 'would become part of the new trial, after it waited on',
+};
+
 function describe(change: Change, linesOf: typeof valueChange): readonly string[] {
   const { change: what, label = '', fingerprint = '', group = '', trial, members = [] } = change;
   if (change.old_label !== undefined)
@@ -117,7 +135,7 @@ function describe(change: Change, linesOf: typeof valueChange): readonly string[
   if (what === 'group-added') return [`+ group ${safe(group)}`];
   if (what === 'group-removed') return [`- group ${safe(group)}`];
   if (what === 'param-set' || what === 'param-unset') return describeValue(change, linesOf);
-  const step = trialSteps[change.made_way ?? what];
+  const step = (change.isForeseen ? foreseenSteps : trialSteps)[change.made_way ?? what];
   // A newer node may know other changes.
   if (step === undefined) return [`~ ${safe(what)}`];
   return [`trial ${trial} ${step} ${labelList(members.map((member) => member.label))}`];
@@ -131,7 +149,8 @@ function describeValue(change: Change, linesOf: typeof valueChange): readonly st
   ];
   const remark = remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
   const named = `${safe(name)}${remark}`;
-  if (change.change === 'param-set' && new_value === null) return [`~ ${named}: a secret was set`];
+  if (change.change === 'param-set' && new_value === null)
+    return [`~ ${named}: a secret ${change.isForeseen ? 'would be' : 'was'} set`];
   if (old_value === null && new_value === null) return [`- ${named}, a secret`];
   return linesOf(name, old_value, new_value, remark);
 }

@@ -1,6 +1,6 @@
 /** The end of a command that prints its changes as the history does. */
 import type { PublishedAnswer } from './answer-types.ts';
-import { showChanges, showConcerned } from './change-lines.ts';
+import { inTense, showChanges, showConcerned } from './change-lines.ts';
 import { answerWarnings, finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
 import { showBakeTime } from './durations.ts';
@@ -13,7 +13,7 @@ export async function finishChange(
 ): Promise<void> {
   const { output } = context;
   const { seq, changes = [], notes = [] } = answer;
-  showChanges(output, changes);
+  showChanges(output, inTense(changes, options));
   if (changes.length === 0) output.line('nothing differs: nothing published');
   showWarnings(output, answerWarnings(answer));
   if (options.dryRun === true) {

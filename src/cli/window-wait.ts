@@ -1,18 +1,27 @@
 /** The end of a `--wait` for which only members with a closed maintenance window are left. */
-import { neverOpens, openingText } from '../protocol/index.ts';
+import { hurryCommands, neverOpens, openingText, type WaitingApp } from '../protocol/index.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { labelList, safe } from './output.ts';
 
-export type WindowWait = { readonly label: string; readonly opens_at: string };
+export type WindowWait = {
+  readonly label: string;
+  readonly opens_at: string;
+  readonly apps: readonly WaitingApp[];
+};
 
 const timesMax = 20;
 
 /** Undefined unless there are members, and each only waits for its window. */
 export function windowWaits(
-  members: readonly { readonly label: string; readonly window_opens_at?: string | undefined }[],
+  members: readonly {
+    readonly label: string;
+    readonly fingerprint: string;
+    readonly window_opens_at?: string | undefined;
+    readonly waiting_apps?: readonly string[] | undefined;
+  }[],
 ): readonly WindowWait[] | undefined {
-  const waits = members.flatMap(({ label, window_opens_at: opens_at }) =>
-    opens_at ? [{ label, opens_at }] : [],
+  const waits = members.flatMap(({ label, fingerprint, window_opens_at: opens_at, waiting_apps = [] }) =>
+    opens_at ? [{ label, opens_at, apps: waiting_apps.map((app) => ({ app, fingerprint, label })) }] : [],
   );
   return waits.length > 0 && waits.length === members.length ? waits : undefined;
 }
@@ -34,8 +43,19 @@ export function windowError(
         `${labelList(labelsOf(windows.filter(({ opens_at }) => opens_at === time)))} until ${time === neverOpens ? 'their hours are no longer "never"' : safe(openingText(time))}`,
     );
   const more = times.length > timesMax ? '; `seedling-ctl rollout` lists the others' : '';
-  const message = `${lead}, and these members wait for their windows: ${named.join('; ')}${more}`;
+  const apps = windows.flatMap(({ apps }) => apps);
+  const rest =
+    details?.trial === undefined
+      ? ''
+      : '; `seedling-ctl trial --wait` then names any other members that wait';
+  const hurry =
+    apps.length === 0 ? '' : `. To skip the wait, as for a revert, run ${hurryCommands(apps)}${rest}`;
+  const message = `${lead}, and these members wait for their windows: ${named.join('; ')}${more}${hurry}`;
   return new CtlError(exitCodes.awaitsWindow, 'awaits_window', message, {
-    details: { ...details, members: labelsOf(windows), windows },
+    details: {
+      ...details,
+      members: labelsOf(windows),
+      windows: windows.map(({ label, opens_at }) => ({ label, opens_at })),
+    },
   });
 }

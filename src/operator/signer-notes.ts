@@ -1,31 +1,19 @@
 /** Warns when an operator hands out or publishes a list of signers that is not the newest. */
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../apps/index.ts';
-import {
-  readSignedApp,
-  reportedSigners,
-  type SignerList,
-  shownSigners,
-  signersText,
-} from '../protocol/index.ts';
+import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../protocol/index.ts';
 import type { Change } from '../protocol/types.ts';
+import type { CompleteControl } from './control.ts';
 import type { SignersControl } from './signers-control.ts';
+
+export function hasSignedApps(control: CompleteControl): boolean {
+  const held = control.version();
+  return held.ok && usesApps(held.value);
+}
 
 // i[impl signers.older-list]
 export function olderListNotes(control: Required<SignersControl>, list: SignerList): readonly string[] {
   const known = control.signers();
-  const newest = known.ok ? known.value.newest : null;
-  const given = reportedSigners(list);
-  if (newest === null || given.serial > newest.serial) return [];
-  const words = `The newest is ${signersText(newest)}, ${newest.source}.`;
-  if (given.digest !== newest.digest)
-    return [
-      `These signers differ from the newest list, and an older list may have a retired key (${signersText(shownSigners(given))}). ${words}`,
-    ];
-  return given.serial === newest.serial
-    ? []
-    : [
-        `These signers lack the serial number ${newest.serial}, so a machine with them would take an older list. ${words}`,
-      ];
+  return comparedListNotes(known.ok ? known.value.newest : null, list);
 }
 
 // i[impl signers.older-list]

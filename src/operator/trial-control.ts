@@ -1,6 +1,6 @@
 /** The part of the operator interface that reads a node's trial. Its steps are changes of the grove like any other. */
 
-import type { FailedValue, FirstWave, NextSteps, PlannedTrial } from '../protocol/index.ts';
+import type { FailedValue, FirstWave, NextSteps, PlannedTrial, WantedPlace } from '../protocol/index.ts';
 import type { TrialMember } from '../protocol/trials/judge-trial.ts';
 import type {
   HistoryChange,
@@ -85,6 +85,8 @@ export interface TrialControl {
     wanted: readonly string[] | number,
     earlier?: readonly string[],
   ): FirstWave;
+  /** Those of the places that are the first own values of new members, and so skip a trial. */
+  firstOwnValues?(held: Payload, wanted: readonly WantedPlace[]): readonly Place[];
   /** False: its trials have one wave. */
   readonly canWiden?: boolean;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */

@@ -31,6 +31,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     diagnose: async () => refusalOf('no-reports'),
     troubles: () => ({ members: [], apps: [] }),
     signers: () => refusalOf('no-reports'),
+    lacksSigners: () => false,
     prepare: async () => {},
     withdrawable: (_requestId, handle) => handle(),
     objections: () => [],
@@ -45,6 +46,7 @@ export function completeControl(control: NodeControl): CompleteControl {
         untested: members.length > 0 ? [] : changedPlaces(before, after).all,
       };
     },
+    firstOwnValues: () => [],
     canWiden: control.nextWave !== undefined,
     nextWave: () => null,
     displacedTrial: () => null,

@@ -120,6 +120,80 @@ describe.each([
   });
 });
 
+// i[verify window.hurry]
+it('the printed commands hurry a commit through its trial and to the rest, and no other app', async () => {
+  const hurry = async ({ said }: { said: string }) => {
+    for (const [, words = ''] of said.matchAll(/`seedling-ctl (retry .*?)`/g)) await run(words);
+  };
+  await commit({ kernel: '2' }, '');
+  await hurry(await commit({ release: '2' }, job.replace('2', '1')));
+  await hurry(await run('trial --wait'));
+  for (const member of [annex, westport])
+    expect([ran('RELEASE', member), ran('KERNEL', member)]).toEqual([['1', '2'], ['1']]);
+});
+
+// i[verify ctl.change-lines]
+it('a dry run says that a trial would be aborted', async () => {
+  await commit({ release: '2' });
+  for (const { said } of [await commit({ release: '1' }, '--dry-run'), await run('undo --dry-run')])
+    expect(said).toMatch(/trial \d+ would be aborted/);
+  expect((await json('trial')).trial.state).toBe('confirming');
+});
+
+// i[verify ctl.absent-members]
+describe('the own value of an absent member', () => {
+  const own = (label: string, motto: string) => ({ members: { [label]: { set: { motto } } } });
+  const accepting = `${job} --accept absent-members`;
+
+  it('passes only with --accept, and is named', async () => {
+    await run(`invite ${'ab'.repeat(32)} picton`);
+    expect((await commit({}, `${job} --timeout 0.5 --force`, own('picton', 'a'))).exitCode).toBe(4);
+    await westport.stop();
+    settle();
+    for (const label of ['picton', 'westport'])
+      expect(await commit({}, accepting, own(label, 'b'))).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringContaining(`have not joined: ${label}.`),
+      });
+  });
+
+  it('ends with 6 beside a waiting trial, also without --accept', async () => {
+    await run(`invite ${'ab'.repeat(32)} picton`);
+    await commit({ release: '2' });
+    expect((await commit({}, job, own('picton', 'a'))).exitCode).toBe(6);
+  });
+
+  it('fails if its member is lost during the trial', async () => {
+    const path = join(node.directory, 'own.json');
+    writeFileSync(
+      path,
+      JSON.stringify({ members: { annex: { set: { motto: 'a' } }, westport: { set: { motto: 'b' } } } }),
+    );
+    const { seq } = node.own;
+    const ended = ctl([
+      '--data-dir',
+      node.directory,
+      'apply',
+      path,
+      ...`${accepting.replace('2', '1')} --timeout 5`.split(' '),
+    ]);
+    await expect.poll(() => node.own.seq, { timeout: 20_000 }).toBeGreaterThan(seq);
+    await westport.stop();
+    settle();
+    expect(await ended).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringContaining('not up to date: westport'),
+    });
+  });
+
+  it('does not excuse the value of its group', async () => {
+    await westport.stop();
+    settle();
+    const groups = { far: { members: ['westport'], set: { port: '2' } } };
+    expect((await commit({}, '--timeout 0.5 --accept absent-members', { groups })).exitCode).toBe(4);
+  });
+});
+
 // g[verify trial.message]
 it('a promotion has the message of its trial', async () => {
   await commit({ motto: '2' }, `${job} --message Tuesday`);

@@ -194,9 +194,19 @@ it('undo names the members that ran the change and will wait, and how to hurry t
   const { said } = await run(`undo ${seq}`);
   expect(said).toContain('westport will wait for a window that opens Sun 2026-05-10 00:00');
   expect(said).not.toContain('annex');
+  expect(said).toContain('`seedling-ctl retry shop --on westport`');
   const [, hurry = ''] = /To hurry a member, run `seedling-ctl (.*?) MEMBER`/.exec(said) ?? [];
   await run(`${hurry} westport`);
   expect(westport.hooks.runs.map(({ environment }) => environment.PARAM_VALUE)).toEqual(['1', '2', '1']);
+});
+
+// i[verify window.stored-unclear]
+it('status names stored hours with two meanings, until they are set again', async () => {
+  await run('set motto 19:00-06:00,Sat-Sun');
+  await run('set quiet-hours 19:00-06:00,Sat-Sun --on annex --accept unclear-hours');
+  expect((await run('status')).said).toMatch(/quiet-hours on annex is "19:00-06:00,Sat-Sun".*two meanings/);
+  await run('unset quiet-hours --on annex');
+  expect((await run('status')).said).not.toContain('two meanings');
 });
 
 // i[verify window.checked]

@@ -205,7 +205,24 @@ describe('on the leader', () => {
   it('the example repository can be signed and applied', async () => {
     cpSync(new URL('../../docs/example-repository', import.meta.url), laptop.path, { recursive: true });
     await sign();
-    expect((await apply()).stdout).toMatch(/app-motd.*app-nginx.*published/s);
+    expect((await run(`apply ${at('settings.yaml')} --accept not-joined`)).stdout).toMatch(
+      /app-motd.*app-nginx.*published/s,
+    );
+  });
+
+  // i[verify signing.invite]
+  it('an invite trusts the named keys, and warns without them in a grove with signed apps', async () => {
+    const invite = `invite ${'ab'.repeat(32)} shop-04`;
+    expect((await run(invite)).stderr).not.toContain('--signer');
+    await sign();
+    await run(`set app-shop --kind app --file ${at('apps/shop.yaml.signed')}`);
+    expect((await run(invite)).stderr).toContain('--signer');
+    expect(await run(`${invite} --signer ${key.file}.pub`)).toMatchObject({
+      stdout: expect.stringContaining(
+        `apps trust "${key.publicKey.replace(/ key$/, '')}" && sudo seedling-ctl join grove1:`,
+      ),
+      stderr: expect.not.stringContaining('--signer'),
+    });
   });
 
   // i[verify signing.line]

@@ -3,7 +3,9 @@ user: root
 tell_leader: true
 params:
   - { name: port, required: true, pattern: "[0-9]{2,5}" }
-follow: { port: web-port }
+  # Required, and without a default: the app waits for the site's row in sites.csv.
+  - { name: town, required: true, pattern: '[^"$\\]+' }
+follow: { port: web-port, town: town }
 packages: [nginx]
 render:
   - target: /etc/nginx/conf.d/site.conf

@@ -33,7 +33,9 @@ async function awaitTurn(
   refusal: CtlError,
   seenWaiting: Set<number>,
 ): Promise<void> {
-  const { current_seq, lost_seq, trial: id, has_tried_values } = refusal.details ?? {};
+  const { current_seq, lost_seq, trial: id, has_tried_values, first_values_seq } = refusal.details ?? {};
+  if (typeof first_values_seq === 'number')
+    context.output.line(`published the first own values of new members as version ${first_values_seq}`);
   if (current_seq !== undefined && lost_seq === undefined) return;
   if (refusal.code !== 'operation_in_progress' || typeof id !== 'number' || options().wait !== true)
     throw refusal;

@@ -9,27 +9,23 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { labelList } from '../output.ts';
 import type { PublishOptions } from '../publish-options.ts';
+import { askAbsent } from './absent-members.ts';
 
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
 
 // i[impl ctl.unconfirmed-once]
 /** The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other changes. The values of absent members never count. */
 export async function awaitedValues(
-  { request }: CommandContext,
+  context: CommandContext,
   values: PlannedRequest['set'],
   { changes, left_out = [] }: Answer,
   { tryOn, wait, all }: PublishOptions,
 ): Promise<PlannedRequest['set']> {
   if (changes.length > 0 || tryOn === undefined || wait !== true || all === true) return values;
   if (left_out.length > 0) return [];
-  const { members } = await request('/grove/rollout');
-  const away = new Set(
-    members.flatMap(({ fingerprint, state }) => (awayStates.includes(state) ? [fingerprint] : [])),
-  );
+  const away = await askAbsent(context);
   return values.filter(({ on = '' }) => !away.has(on));
 }
-
-const awayStates: readonly string[] = ['off', 'silent', 'invited'];
 
 // i[impl ctl.unconfirmed-once]
 export function failIfLeftOut({ left_out = [] }: Answer): void {

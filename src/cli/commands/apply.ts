@@ -21,6 +21,7 @@ import {
 } from '../../settings/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
+import { absentCode, absentNotes, askAbsent } from '../apply/absent-members.ts';
 import { advisingOnClosedSites, type OnPlan } from '../apply/closed-sites.ts';
 import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource, tableReader } from '../apply/read-source.ts';
@@ -35,7 +36,7 @@ import {
   withSkipped,
 } from '../apply/uncompared-secrets.ts';
 import { awaitedValues, failIfFrozen, failIfLeftOut } from '../apply/unconfirmed.ts';
-import { showConcerned } from '../change-lines.ts';
+import { inTense, showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
@@ -90,6 +91,8 @@ The file is YAML or JSON, as \`export\` writes it:
 \`members: sites.csv\` reads the members from a table: a column label, an optional column groups, and a column for each plain param.
 
 A .env file, or a flat map such as those of Ansible and Hiera, sets values for the grove, or for the member or group of --on. DB_HOST and db::host become db-host, and TZ becomes env-tz. A list becomes a value with one item on each line, and a map in it a JSON object. New values that look like passwords become secrets. --prune unsets only the other values that are set there.
+
+With --accept absent-members, --wait passes without the members that were off or had not joined when the command began, although their own values change.
 `;
 
 export function addApplyCommand(grove: Command, run: Run): void {
@@ -143,7 +146,14 @@ async function applyFile(
     await parseFile(context, path, options),
     (param, file) => readSignedFile(context, param, file, definitions),
   );
-  const publishing = await publishParams(context, options);
+  const accept = options.accept?.filter((code) => code !== absentCode) ?? [];
+  const acceptsAbsent = options.accept?.includes(absentCode) === true;
+  const mayExcuse = options.wait === true && (acceptsAbsent || options.tryOn !== undefined);
+  const absent = mayExcuse ? await askAbsent(context) : new Map<string, never>();
+  const publishing = {
+    ...(await publishParams(context, options)),
+    accept: accept.length > 0 ? accept : undefined,
+  };
   const uploads = await uploadBeforePublish(context, sourcesIn(definitions), options);
   const optionsNow = countingDown(options);
   const { payload, plan, followed, sent, regrouped } = await sendFile(
@@ -153,12 +163,15 @@ async function applyFile(
     optionsNow,
   );
   const answer = withSkipped(withSourceDoubts(sent, definitions), payload, plan);
+  // A site that the file has dropped is to be revoked, so it still fails the job.
+  for (const { fp } of plan.dropped) absent.delete(fp);
 
-  const { seq } = answer;
+  const { seq, first_values_seq } = answer;
   const closing = options.dryRun === true ? closingAdvice(plan) : null;
   const notes = [
     ...(answer.notes ?? []),
     ...notJoinedNotes(plan),
+    ...(acceptsAbsent ? absentNotes(absent, [...(regrouped?.changes ?? []), ...answer.changes]) : []),
     ...(closing === null ? [] : [closing.text]),
     ...(options.exitCode === true ? unnamedSecretNotes(payload, parsed, plan) : []),
   ];
@@ -175,7 +188,7 @@ async function applyFile(
     output.line(`${name} becomes a secret; --plain ${name} would publish it as text`);
   const isStart = ({ change }: ChangeAnswer) => change === 'trial-started';
   const settingsChanges = shown.filter((change) => !isStart(change));
-  showApplied(output, settingsChanges, allValues(payload));
+  showApplied(output, inTense(settingsChanges, options), allValues(payload));
   // The end of the wait names the members of the trial.
   const isNamedLater =
     output.style.terminal !== undefined && options.wait === true && options.dryRun !== true;
@@ -188,7 +201,7 @@ async function applyFile(
   const result = {
     ...answer,
     changes: shown,
-    ...(regrouped !== null && { groups_seq: regrouped }),
+    ...(regrouped !== null && { groups_seq: regrouped.seq }),
     ...(notes.length > 0 ? { notes } : {}),
     ...(plan.notJoined.length > 0 ? { not_joined: plan.notJoined } : {}),
     ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
@@ -205,9 +218,22 @@ async function applyFile(
     if (payload.trial !== undefined && answer.trial === payload.trial.id)
       await promoteWhenPassed(context, answer.trial, optionsNow);
     const values = await awaitedValues(context, plan.request.set, answer, options);
+    // Only a promotion needs the members outside the trial, so a first value that skips the trial needs them no sooner.
+    const isExcused = acceptsAbsent || (first_values_seq !== undefined && options.promote !== true);
+    const waiting = () => ({ ...optionsNow(), absent: isExcused ? absent : undefined });
     const awaitRest = async () => {
-      await finishPublish(context, result as Json, seq, { ...optionsNow(), values, showOutcome }, warnings);
-      if (regrouped !== null && options.wait === true) await awaitGroups(context, regrouped, optionsNow());
+      try {
+        await finishPublish(context, result as Json, seq, { ...waiting(), values, showOutcome }, warnings);
+      } catch (error) {
+        if (error instanceof CtlError && error.exitCode === exitCodes.awaitsWindow)
+          await awaitVersion(context, first_values_seq, { ...optionsNow(), absent });
+        throw error;
+      }
+      for (const earlier of [regrouped?.seq, first_values_seq])
+        await awaitVersion(context, earlier, waiting());
+      // Without a trial, nothing else shows that some member has confirmed each value of the grove or a group.
+      const shared = acceptsAbsent && options.tryOn === undefined ? sharedPlaces(changes) : [];
+      if (shared.length > 0) await awaitVersion(context, seq, { ...optionsNow(), values: shared });
     };
     const unawaited = trialsOfFile(payload, plan.request).filter((id) => id !== answer.trial);
     await failIfFrozen(answer, () => failIfStalled(context, unawaited, options, awaitRest));
@@ -239,7 +265,7 @@ async function applyFile(
   }
 }
 
-/** `regrouped`: the version of the change of groups, if that went out before the answer's version. */
+/** `regrouped`: the answer to the change of groups, if that went out as an earlier version. */
 async function sendFile(
   context: CommandContext,
   file: { readonly path: string; readonly parsed: ParsedSettings; readonly onPlan: OnPlan },
@@ -247,7 +273,7 @@ async function sendFile(
   options: () => ApplyOptions,
 ) {
   const { request, output } = context;
-  let regrouped: number | null = null;
+  let regrouped: Applied | null = null;
   return inTurn(context, options, async () => {
     const payload = await readVersion(request);
     const plan = await planFile(context, { ...file, payload }, options());
@@ -262,7 +288,7 @@ async function sendFile(
     if (first === null) return done(await send(context, { plan, payload }, fields));
     if (first.isAll) return done(first.answer);
     const { seq, changes, notes = [] } = first.answer;
-    regrouped = seq;
+    regrouped = first.answer;
     showApplied(output, withoutSecretLooks(changes, plan.secrets), allValues(payload));
     output.line(`published the change of groups as version ${seq}`);
     showNotes(output, notes);
@@ -270,9 +296,17 @@ async function sendFile(
   });
 }
 
-/** Judged last, because a group's apps may need the tried values. Where those replaced a value, the trial has judged its members. */
-async function awaitGroups(context: CommandContext, seq: number, options: ApplyOptions): Promise<void> {
-  const ended = await awaitRollout(context, seq, options, null, { seq });
+/**
+ * A version before the trial is judged last, because its apps may need the tried values. Where those replaced a value, the trial has
+ * judged its members.
+ */
+async function awaitVersion(
+  context: CommandContext,
+  seq: number | undefined,
+  options: ApplyOptions,
+): Promise<void> {
+  if (seq === undefined || options.wait !== true) return;
+  const ended = await awaitRollout(context, seq, options, null, { seq, values: options.values });
   context.output.progress?.('');
   if ((ended.overtaken ?? []).length === 0) failUnlessThrough(ended);
 }
@@ -360,6 +394,12 @@ async function send(
     if (preview.changes.length === 0) return preview;
   }
   return ask(options);
+}
+
+function sharedPlaces(changes: readonly ChangeAnswer[]) {
+  return changes.flatMap(({ change, name = '', group: on, member }) =>
+    change === 'param-set' && member === undefined ? [{ name, on }] : [],
+  );
 }
 
 function isOfGrove(change: ChangeAnswer): boolean {

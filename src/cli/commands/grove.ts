@@ -4,22 +4,38 @@ import { hostname } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { AnswerOf, RequestOf } from '../../operator/index.ts';
 import {
+  comparedListNotes,
   decodeEnrolmentToken,
   decodeInvite,
   encodeEnrolmentToken,
   encodeInvite,
   hasEnrolmentToken,
+  joinLine,
+  noSignerNote,
   parseNamedAddress,
   peerAddressProblem,
+  type SignerList,
 } from '../../protocol/index.ts';
 import { naturalOrder, plainLabel } from '../../text/index.ts';
 import { type AcceptOptions, acceptParams, addAcceptOptions } from '../accept-options.ts';
 import { requestId } from '../changes-under-way.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, fields, named, safe, short, showCommand, showNotes, table } from '../output.ts';
+import {
+  count,
+  fields,
+  named,
+  safe,
+  short,
+  showCommand,
+  showNotes,
+  showWarnings,
+  table,
+  withWarnings,
+} from '../output.ts';
 import { readInput } from '../read-input.ts';
+import { readSignerList } from '../signed-files.ts';
 import { showMember } from './fleet.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 
@@ -61,6 +77,14 @@ export function groupOption(description: string): Option {
   return new Option('--group <group>', `${description}; may be repeated`).argParser(
     (text, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map((name) => name.trim())],
   );
+}
+
+/** `--signer` of `invite` and `token create`. */
+export function signerOption(): Option {
+  return new Option(
+    '--signer <key|file>',
+    'a public SSH key, or the list of signers, whose apps the machines run; may be repeated',
+  ).argParser((key, earlier: readonly string[] = []) => [...earlier, key]);
 }
 
 export function wholeNumber(text: string): number {
@@ -129,13 +153,14 @@ function addMembershipCommands(grove: Command, run: Run): void {
     .argument('[label]', 'the label of the new member')
     .option('--at <address>', 'dial the new node there, every 10 s for an hour: for a leader behind NAT')
     .addOption(groupOption('put the new member into this group'))
+    .addOption(signerOption())
     .option('--replace', 'revoke the member that has this label now, in the same version')
     .option('--keep-token', 'with --replace: do not withdraw the token that the revoked member joined with')
     .addHelpText(
       'after',
       example(
         'seedling-ctl invite 3fa2…e9 clinic-7',
-        'seedling-ctl invite 3fa2…e9 clinic-7 --group north',
+        'seedling-ctl invite 3fa2…e9 clinic-7 --group north --signer app-signers',
         'seedling-ctl invite 3fa2…e9 clinic-7 --replace',
         'seedling-ctl invite 3fa2…e9 hub --at 203.0.113.7:7891',
         'seedling-ctl invite clinic-7',
@@ -289,10 +314,14 @@ async function inviteMember(
   context: CommandContext,
   member: string,
   label: string | undefined,
-  options: LabelOptions & { readonly at?: string; readonly group?: string[] },
+  options: LabelOptions & {
+    readonly at?: string;
+    readonly group?: string[];
+    readonly signer?: readonly string[];
+  },
 ): Promise<void> {
   const { request, output } = context;
-  const { replace, at } = options;
+  const { replace, at, signer } = options;
   const problem = at === undefined ? null : peerAddressProblem(at);
   if (problem !== null) throw usageError(`--at: ${at} ${problem}`);
   const wanted = {
@@ -304,24 +333,39 @@ async function inviteMember(
     groups: options.group,
     ...changeParams(options),
   };
+  const list = signer && (await readSignerList(context.io, signer));
+  const doubts = list && (await listWarnings(context, list));
   const answer = await request('/grove/invite', wanted);
-  output.result(answer);
+  const { seq, members_count, invite, already_member, needs_signers } = answer;
+  // i[impl signing.invite]
+  // The line is made here, so that a stolen leader cannot add a key to it.
+  const line = list && invite !== null ? joinLine(invite, list) : null;
+  const warnings = doubts ?? (needs_signers ? [noSignerNote] : []);
+  output.result(withWarnings({ ...answer, ...(line !== null && { line }) }, warnings));
   if (output.json) return;
-  const { seq, members_count, invite, already_member } = answer;
   output.line(
     already_member
       ? `${named(member)} is a member already: nothing published`
       : `invited ${label === undefined ? `${named(member)} again` : `${safe(label)} (${short(member)})`}: ${count(members_count, 'member')}, version ${seq}`,
   );
   showNotes(output, answer.notes ?? []);
+  showWarnings(output, warnings);
   if (invite === null)
     return output.note('the node could not make an invite: join with ADDR INVITER_FP LEADER_FP');
   const invitedAgain = 'it comes back by itself; if it left the grove meanwhile, run on it:';
   const newNode = label === undefined ? invitedAgain : 'on the new node run:';
   output.line(already_member ? 'if it has not joined yet, run on it:' : newNode);
-  showCommand(output, `seedling-ctl grove join ${safe(invite, 16_384)}`);
+  showCommand(output, line ?? `seedling-ctl grove join ${safe(invite, 16_384)}`);
   if (at !== undefined) output.line(`this node dials ${safe(at, 300)} every 10 s for an hour`);
   await warnIfUnreachable(context);
+}
+
+/** Any member prints an invite again, but only the leader knows the newest list. */
+async function listWarnings({ request }: CommandContext, list: SignerList): Promise<readonly string[]> {
+  const status = await request('/grove/status');
+  const known =
+    status.is_member && status.role === 'leader' ? await ifKnown(request('/grove/signers')) : null;
+  return comparedListNotes(known?.newest ?? null, list);
 }
 
 async function renameMember(
@@ -359,7 +403,12 @@ async function join(
     instead,
     request_id: requestId(),
   });
-  output.result(answer);
+  const warnings = answer.needs_signers
+    ? [
+        'the grove has signed apps, and this machine trusts no signer, so it refuses them: run `sudo seedling-ctl apps trust FILE` here, with your list of signers',
+      ]
+    : [];
+  output.result(withWarnings(answer, warnings));
   if (output.json) return;
   const { grove_id, seq, leader_fp, already_member, members_back = [] } = answer;
   output.line(
@@ -367,6 +416,7 @@ async function join(
       ? `this node is in grove ${safe(grove_id)} already: it dials its members at these addresses now`
       : `joined grove ${safe(grove_id)} at version ${seq}, led by ${short(leader_fp)}`,
   );
+  showWarnings(output, warnings);
   for (const { label } of members_back)
     output.note(
       `warning: this grove lists ${safe(label)}, which was revoked in the grove that this node left. Unless that is meant, run on the leader before you set a secret: seedling-ctl revoke MEMBER`,

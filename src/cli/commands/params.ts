@@ -16,7 +16,7 @@ import {
 import type { Json, ParamKind, Payload } from '../../protocol/types.ts';
 import { didYouMean, fitColumns, plainLabel, secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, SourceAnswer, ValueAnswer } from '../answer-types.ts';
-import { isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
+import { inTense, isOfGrove, showChanges, showConcerned, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { showBakeTime } from '../durations.ts';
@@ -437,7 +437,7 @@ function showPreview(context: CommandContext, answer: PublishedAnswer, warnings:
   const { output } = context;
   const { changes = [], notes = [] } = answer;
   output.result(withWarnings(answer, warnings));
-  showChanges(output, changes);
+  showChanges(output, inTense(changes, { dryRun: true }));
   if (changes.length === 0) output.line('nothing differs');
   showConcerned(output, answer);
   showBakeTime(context);

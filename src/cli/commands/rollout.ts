@@ -2,10 +2,18 @@
 
 import { type Command, Option } from 'commander';
 import type { RequestOf } from '../../operator/contract/methods.ts';
-import { blamesAny, type ChangeProgress, holdsUpWait, prospectOf, refusalOf } from '../../protocol/index.ts';
+import {
+  appsAwaitingWindow,
+  blamesAny,
+  type ChangeProgress,
+  holdsUpWait,
+  prospectOf,
+  refusalOf,
+} from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
+import { type AbsentMembers, isStillAbsent } from '../apply/absent-members.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
@@ -41,6 +49,8 @@ export interface WaitOptions {
   readonly values?: AwaitedChange['values'];
   /** The command asks for the promotion of its trial, so a pass alone is no success. */
   readonly promote?: true;
+  /** Members that need not confirm the change while they stay away. */
+  readonly absent?: AbsentMembers | undefined;
 }
 
 const timeoutDaysMax = 1;
@@ -189,7 +199,7 @@ export interface EndedRollout {
 export async function awaitRollout(
   context: CommandContext,
   seq: number,
-  { timeout, all }: WaitOptions,
+  { timeout, all, absent }: WaitOptions,
   promoted: number | null = null,
   change: AwaitedChange | null = promoted === null ? null : { seq },
 ): Promise<EndedRollout> {
@@ -218,7 +228,12 @@ export async function awaitRollout(
     }
     if (!answer.is_member || !answer.is_complete) throw notHere(answer);
     if (wanted === 0) wanted = answer.seq ?? 0;
-    const { awaited, ...judged } = judgeWait(answer, progress, { seq: wanted, all: all === true, excused });
+    const { awaited, ...judged } = judgeWait(answer, progress, {
+      seq: wanted,
+      all: all === true,
+      excused,
+      absent,
+    });
     const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
     const prospect =
       progress !== null && all !== true
@@ -229,7 +244,12 @@ export async function awaitRollout(
           };
     const times = new Map(prospect.awaited.map((fp, index) => [fp, prospect.windows_open_at?.[index]]));
     const windows = windowWaits(
-      awaited.map(({ label, fingerprint }) => ({ label, window_opens_at: times.get(fingerprint) })),
+      awaited.map(({ label, fingerprint, troubles = [] }) => ({
+        label,
+        fingerprint,
+        window_opens_at: times.get(fingerprint),
+        waiting_apps: progress?.waiting_apps?.[fingerprint] ?? appsAwaitingWindow(troubles),
+      })),
     );
     ended = { ...judged, answer, windows, missing: labelsOf(awaited), lost: labelsOf(lost) };
     const isOver = patience.isOver(awaited, prospect, performance.now() - began);
@@ -284,7 +304,16 @@ function showFailures(output: Output, failing: readonly RolloutMember[], shown: 
 function judgeWait(
   answer: RolloutAnswer,
   progress: ChangeProgress | null,
-  { seq, all, excused }: { readonly seq: number; readonly all: boolean; readonly excused: readonly string[] },
+  {
+    seq,
+    all,
+    excused,
+    absent,
+  }: Pick<WaitOptions, 'absent'> & {
+    readonly seq: number;
+    readonly all: boolean;
+    readonly excused: readonly string[];
+  },
 ): Omit<EndedRollout, 'answer' | 'missing' | 'lost'> & { readonly awaited: readonly RolloutMember[] } {
   const rollout = excused.length === 0 ? answer : excusing(answer, new Set(excused));
   const ofGrove = awaitedMembers(rollout, { seq, all });
@@ -296,11 +325,13 @@ function judgeWait(
     const listed = new Set(fingerprints);
     return answer.members.filter(({ fingerprint }) => listed.has(fingerprint));
   };
+  const unawaited = named(progress.awaited).filter((member) => isStillAbsent(absent, member, seq));
+  const awaited = named(progress.awaited).filter((member) => !isStillAbsent(absent, member, seq));
   return {
-    awaited: named(progress.awaited),
-    isThrough: state === 'confirmed',
+    awaited,
+    isThrough: state === 'confirmed' || (state === 'waiting' && awaited.length === 0 && unawaited.length > 0),
     excused: labelsOf(named(progress.failing_otherwise)),
-    away: labelsOf(named(progress.away)),
+    away: labelsOf([...named(progress.away), ...unawaited]),
     overtaken,
     seq,
   };
@@ -391,9 +422,13 @@ function showEnd(
     output.line(output.style.good(`Version ${seq} is confirmed by the reachable members that it concerns.`));
 }
 
-/** The version has changes, and is no step of a trial. */
-function isBesideTrial({ changes = [] }: PublishedAnswer): boolean {
-  return changes.length > 0 && !changes.some(({ change }) => change.startsWith('trial-'));
+/** The version has changes, and is no step of a trial. `apply` awaits first own values by itself. */
+function isBesideTrial({ seq, changes = [], first_values_seq }: PublishedAnswer): boolean {
+  return (
+    seq !== first_values_seq &&
+    changes.length > 0 &&
+    !changes.some(({ change }) => change.startsWith('trial-'))
+  );
 }
 
 function changeOf(answer: PublishedAnswer, { values }: WaitOptions): AwaitedChange | null {

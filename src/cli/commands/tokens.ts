@@ -8,7 +8,7 @@ import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showNotes, table } from '../output.ts';
 import { readSignerList } from '../signed-files.ts';
-import { groupOption, warnIfUnreachable, wholeNumber } from './grove.ts';
+import { groupOption, signerOption, warnIfUnreachable, wholeNumber } from './grove.ts';
 
 export function addTokenCommands(grove: Command, run: Run): void {
   const token = grove.command('token').description('let new machines join by themselves (leader only)');
@@ -27,11 +27,7 @@ export function addTokenCommands(grove: Command, run: Run): void {
     )
     .option('--label-prefix <text>', 'label the machines TEXT1, TEXT2, … (default: the name of each machine)')
     .addOption(groupOption('put the machines into this group'))
-    .option(
-      '--signer <key|file>',
-      'a public SSH key, or the list of signers, whose apps the machines run; may be repeated',
-      (key: string, earlier: readonly string[] = []) => [...earlier, key],
-    )
+    .addOption(signerOption())
     .addHelpText(
       'after',
       example(

@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
-import { levelText, showConcerned } from '../change-lines.ts';
+import { inTense, levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { finishChange } from '../finish-change.ts';
@@ -105,7 +105,7 @@ async function revertParams(
   const { seq, set, unset, changes } = answer;
   // A released node answers without `changes`.
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
-  else showApplied(output, changes, current);
+  else showApplied(output, inTense(changes, options), current);
   showSecretsLeft(output, answer, version);
   showWarnings(output, answerWarnings(answer));
   if (options.dryRun === true) {

@@ -85,6 +85,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     uploads: system.uploads,
     wayBack: () => downgradeWindowProblem(parts),
     signers: () => groveSigners(parts),
+    lacksSigners: () => !parts.system.reporter.hasSigners(),
     recoveryKey: recoveryKeyControl(parts),
     leadingKeys: () => leadingKeys(parts),
     markDestroyed: (fingerprint) => store.markDestroyed(fingerprint),

@@ -7,6 +7,7 @@ import {
   changedPlaces,
   changesOnlyHours,
   differenceOf,
+  firstOwnValues,
   firstWave,
   isUnbegun,
   judgeTesters,
@@ -35,6 +36,7 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
       const [changed, failed] = [changeOf(before, after), system.failedValues(before, after)];
       return firstWave({ members: members(), payload: before, changed, earlier, failed }, wanted);
     },
+    firstOwnValues: (held, wanted) => firstOwnValues(held, wanted, members(), followedBy),
     canWiden: true,
     nextWave: (wave) => {
       const payload = currentPayload(parts);

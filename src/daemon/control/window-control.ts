@@ -1,11 +1,20 @@
-/** What the leader says about maintenance windows when it publishes, from the members' last reports. */
-import { findingOf, splitSecretProblems, windowProblems } from '../../apps/index.ts';
-import type { Finding } from '../../apps/rules/index.ts';
+/** What the leader says about maintenance windows, from the members' last reports. */
+import {
+  findingOf,
+  readKnownHours,
+  splitSecretProblems,
+  windowOfApp,
+  windowProblems,
+} from '../../apps/index.ts';
+import { type Finding, hoursText } from '../../apps/rules/index.ts';
+import type { Advice } from '../../operator/index.ts';
 import {
   allValues,
   appsWithClosedWindow,
   appValues,
   changedNames,
+  describePlaces,
+  hurryCommands,
   isSealed,
   type ListedApp,
   listedAppsOf,
@@ -13,7 +22,9 @@ import {
   narrowedTo,
   openingText,
   paramOfApp,
+  problemOf,
   readableValues,
+  type WaitingApp,
   windowParamsOf,
   windowsOf,
 } from '../../protocol/index.ts';
@@ -33,6 +44,7 @@ export function windowNotes(
 ): readonly string[] {
   const labels = new Map<string, Set<string>>();
   const params = new Set<string>();
+  const waiting: WaitingApp[] = [];
   for (const { member, report } of membersWithWindows(parts, after)) {
     const names = changedNames(before, after, member.fp);
     const hasRunIt = (listed: ListedApp) => {
@@ -41,10 +53,11 @@ export function windowNotes(
       const running = payloadAt(listed.seq ?? 0) ?? before;
       return changedNames(running, after, member.fp).some((name) => names.includes(name));
     };
-    for (const { window } of appsWithClosedWindow(report, names).filter(hasRunIt)) {
+    for (const { app, window } of appsWithClosedWindow(report, names).filter(hasRunIt)) {
       if (window?.opensAt === undefined || names.includes(window.param)) continue;
       labels.set(window.opensAt, (labels.get(window.opensAt) ?? new Set<string>()).add(member.label));
       params.add(window.param);
+      waiting.push({ app, fingerprint: member.fp, label: member.label });
     }
   }
   if (params.size === 0) return [];
@@ -57,7 +70,8 @@ export function windowNotes(
     .join(' and ');
   return [
     ...waits.slice(0, notesMax),
-    `To hurry a member, run ${commands}, and undo that afterwards. For one app, run \`seedling-ctl retry APP --on MEMBER\`. \`seedling-ctl rollout\` lists all who wait.`,
+    `To skip the wait, run ${hurryCommands(waiting)}.`,
+    `To hurry a member, run ${commands}, and undo that afterwards: that opens the window for all its apps. \`seedling-ctl rollout\` lists all who wait.`,
   ];
 }
 
@@ -102,6 +116,28 @@ export function localWindowFindings(
     }
   }
   return [...found.values()].map(findingOf);
+}
+
+// i[impl window.stored-unclear]
+/** The guard `unclear-hours` sees only new hours, and not those that an earlier release has stored. */
+export function unclearHoursAdvice(parts: ControlSources, payload: Payload): readonly Advice[] {
+  const windows = new Set([
+    ...reportedWindows(parts),
+    ...appValues(payload).map(({ value }) => windowOfApp(value)),
+  ]);
+  if (windows.size === 0) return [];
+  const values = allValues(payload).filter(({ name }) => windows.has(name));
+  return [...new Map(values.map((one) => [one.value, one]))]
+    .flatMap(([text, one]) => {
+      const hours = readKnownHours(one);
+      if (!hours.ok || hours.doubt === undefined) return [];
+      const places = describePlaces(
+        payload,
+        values.filter(({ value }) => value === text),
+      );
+      return problemOf('hours-unclear', { places, text, doubt: hours.doubt, read: hoursText(hours.value) });
+    })
+    .slice(0, notesMax);
 }
 
 /** By the table of reports, which is immutable. Each publish asks several times. */

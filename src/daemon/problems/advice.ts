@@ -13,6 +13,7 @@ import {
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import { type CompleteSources, type ControlSources, completeSources } from '../control/control-sources.ts';
+import { unclearHoursAdvice } from '../control/window-control.ts';
 import { emptyValuesAdvice } from './empty-values.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
@@ -49,6 +50,7 @@ export function findAdvice(given: ControlSources): readonly Advice[] {
     advice.push(
       ...exposedSecrets(payload, store, system.openSecret),
       ...unreadableSecretsAdvice(payload, system),
+      ...unclearHoursAdvice(parts, payload),
       ...roomAdvice(payload),
       ...refusedAdvice(parts),
       ...singleCopyAdvice(parts),

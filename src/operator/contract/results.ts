@@ -124,6 +124,8 @@ export interface Invited extends Renamed {
   /** The text for `/grove/join`; null when the node has no address that others can dial. */
   readonly invite: string | null;
   readonly already_member?: boolean;
+  /** The grove has signed apps, so the machine needs a list of signers. */
+  readonly needs_signers?: true;
 }
 
 /** What a key has made, and what still works of it. It includes what the listed keys have made in turn. */
@@ -169,6 +171,8 @@ export interface Revoked extends MembersChanged, AfterRemoval {
 export interface Joined extends Membership {
   /** Members of the new grove that were removed from the one that the node left. */
   readonly members_back?: readonly NamedMember[];
+  /** The grove has signed apps, and this machine trusts no signer. */
+  readonly needs_signers?: true;
 }
 
 /** A member's state in the lists of members and of peers. */

@@ -20,6 +20,7 @@ import { findMember, findRevoked } from '../find-member.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { readMembers } from '../settings/read.ts';
+import { hasSignedApps } from '../signer-notes.ts';
 import { whoAsked } from '../who-asked.ts';
 
 const joinMethod = implement('/grove/join', async (call, params) => {
@@ -29,7 +30,9 @@ const joinMethod = implement('/grove/join', async (call, params) => {
   const instead = params.instead === true ? { instead: true } : {};
   const named = params.request_id === undefined ? {} : { requestId: params.request_id };
   const options = { ...rollback, ...instead, ...named };
-  return execute(call, { type: 'join', ...way.value, ...options }, joined);
+  const outcome = await execute(call, { type: 'join', ...way.value, ...options }, joined);
+  if (!outcome.ok || !hasSignedApps(call.control) || !call.control.lacksSigners()) return outcome;
+  return { ok: true, value: { ...outcome.value, needs_signers: true } };
 });
 
 // i[impl grove.join]

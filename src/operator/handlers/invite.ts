@@ -11,6 +11,7 @@ import { buildInvite } from '../invite-builder.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
 import { Names } from '../settings/names.ts';
 import { publishChange } from '../settings/publish.ts';
+import { hasSignedApps } from '../signer-notes.ts';
 import { refuseStranding } from '../stranded-members.ts';
 
 // i[impl settings.invite]
@@ -22,6 +23,7 @@ const inviteMethod = implement(
   ) => {
     const held = call.control.version();
     const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
+    const signers = hasSignedApps(call.control) && { needs_signers: true as const };
     const member = findMember(call.control, name);
     // i[impl grove.invite-again]
     if (member.ok && replace !== true && (label ?? member.value.label) === member.value.label) {
@@ -41,7 +43,7 @@ const inviteMethod = implement(
       const invite = await inviteText(call, fingerprint, at);
       return {
         ok: true,
-        value: { seq, ...joined?.value, members_count, invite, already_member: true },
+        value: { seq, ...joined?.value, members_count, invite, already_member: true, ...signers },
       };
     }
     const known = member.ok || isUnclear(member) ? member : findRevoked(call.control, name);
@@ -76,6 +78,7 @@ const inviteMethod = implement(
       value: {
         ...afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
         invite,
+        ...signers,
       },
     };
   },

@@ -9,11 +9,11 @@ import {
   membersMax,
   moreRoom,
   newcomerProblem,
+  noSignerNote,
   parseAppSigners,
   refuseField,
   roomOf,
   unacceptedGuards,
-  usesApps,
   usesLevels,
 } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
@@ -24,7 +24,7 @@ import { tokenNotes } from '../secret-readers.ts';
 import { misspeltGroupNotes } from '../settings/groups.ts';
 import { Names } from '../settings/names.ts';
 import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
-import { olderListNotes } from '../signer-notes.ts';
+import { hasSignedApps, olderListNotes } from '../signer-notes.ts';
 
 export const tokenMethods = [
   // i[impl token.create]
@@ -140,12 +140,6 @@ function roomNotes({ control, enrolment }: MethodCall, uses: number): readonly s
   ];
 }
 
-/** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */
 function signerNotes({ control }: MethodCall): readonly string[] {
-  const held = control.version();
-  return held.ok && usesApps(held.value)
-    ? [
-        'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.',
-      ]
-    : [];
+  return hasSignedApps(control) ? [noSignerNote] : [];
 }

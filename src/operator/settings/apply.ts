@@ -21,6 +21,7 @@ import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/para
 import { refuse } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { publishBesideTrial } from './beside-trial.ts';
+import { publishWithFirstValues } from './first-values.ts';
 import { editGroups } from './groups.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
 import { Names } from './names.ts';
@@ -65,7 +66,7 @@ export async function applySettings(
     const compared = await publishBesideTrial(call, held.value, planned.value, { ...options, dry_run: true });
     if (compared.ok && compared.value.changes.length === 0) return compared;
   }
-  const published = await publishBesideTrial(call, held.value, planned.value, options);
+  const published = await publishWithFirstValues(call, held.value, planned.value, options);
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   const notes = [

@@ -67,6 +67,8 @@ export interface Published {
   readonly changes: readonly HistoryChange[];
   /** The id of the trial that the change began, or that runs already with values of the applied file. */
   readonly trial?: number;
+  /** The version with the first own values of new members, which skip the trial. `changes` has those too. */
+  readonly first_values_seq?: number;
   /** The members that this change makes readers of existing secrets. */
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
   /** New params that no app is known to follow. Absent without any. */

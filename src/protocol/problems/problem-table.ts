@@ -795,6 +795,12 @@ export const problemTable = {
     words: () =>
       say`if this machine is lost, nobody can publish: ${run(ctlStep('grove recovery-key create', 'FILE'))}, and keep the file off the machines`,
   },
+  'hours-unclear': {
+    gravity: 'advice',
+    title: 'The hours of a window have two meanings',
+    words: ({ places, text, doubt, read }: Record<'places' | 'text' | 'doubt' | 'read', string>) =>
+      say`the window ${places} is "${text}", which ${doubt}. This release reads it as "${read}", and releases before 0.6.0 may read it otherwise. Set it again in the form that you mean`,
+  },
   'machines-refused': {
     gravity: 'advice',
     title: 'Machines asked to join, and were refused',

@@ -18,10 +18,11 @@ import { isFingerprint } from '../payload/names.ts';
 import { detailsOf, type ReportDetails } from '../reports/report-details.ts';
 import { listsName } from '../reports/report-params.ts';
 import type { Payload, Place, Value } from '../types.ts';
-import { type Outcome, onlyWaits, troublesOf } from './app-troubles.ts';
+import { type Outcome, onlyWaits, troublesOf, troublesWith } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { awayStates, type GroveNow, outcomeOf } from './member-outcome.ts';
 import { holdsUpWait } from './member-standing.ts';
+import { appsAwaitingWindow } from './window-waits.ts';
 
 export interface AwaitedChange {
   readonly before: Payload;
@@ -49,6 +50,8 @@ export interface ChangeProgress {
   readonly failed_params?: readonly string[];
   /** Present when all of `awaited` only wait for their maintenance windows: when each opens, in the same order. */
   readonly windows_open_at?: readonly string[];
+  /** With `windows_open_at`: by fingerprint, the apps in which the change waits. */
+  readonly waiting_apps?: { readonly [fingerprint: string]: readonly string[] };
   /** With `waiting`: some of `awaited` need an operator, and the others wait for their windows. */
   readonly is_stuck?: true;
   /** With `waiting`: files for the change are arriving on some of `awaited`. */
@@ -136,6 +139,14 @@ export function judgeChange(change: AwaitedChange, now: GroveNow): ChangeProgres
     overtaken: [...overtaken],
     ...(failed.size > 0 && { failed_params: [...failed].slice(0, failedParamsMax) }),
     ...prospect,
+    ...(prospect.windows_open_at && {
+      waiting_apps: Object.fromEntries(
+        holding.map(({ member: { fp, evidence }, names }) => [
+          fp,
+          appsAwaitingWindow(evidence.heard ? troublesWith(evidence.heard.report, names) : []),
+        ]),
+      ),
+    }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** What a member's report says about its maintenance windows. */
 import { paramOfApp } from '../payload/signed-app.ts';
+import { ctlStep } from '../problems/wording.ts';
 import { hasAllParams, type ListedApp, listedAppsOf, windowsOf } from '../reports/report-apps.ts';
 import { listsName } from '../reports/report-params.ts';
 import type { ReportFacts } from '../types.ts';
@@ -41,4 +42,22 @@ export function openingText(opensAt: string): string {
   if (opensAt === neverOpens) return 'never';
   const date = opensAt.slice(0, 10);
   return `${new Date(date).toUTCString().slice(0, 3)} ${date} ${opensAt.slice(11, 16)} ${opensAt.slice(19)}`;
+}
+
+export function appsAwaitingWindow(
+  troubles: readonly { readonly app: string; readonly code: string }[],
+): readonly string[] {
+  return troubles.flatMap(({ app, code }) => (code === 'window-closed' ? [app] : []));
+}
+
+export type WaitingApp = { readonly app: string; readonly fingerprint: string; readonly label: string };
+
+const commandsMax = 10;
+
+// i[impl window.hurry]
+/** The narrowest commands that skip these waits. Other hours would also let every other app with that window change. */
+export function hurryCommands(waiting: readonly WaitingApp[]): string {
+  const commands = waiting.map(({ app, ...member }) => ctlStep('retry', app, '--on', member).text).sort();
+  const more = commands.length > commandsMax ? ` and ${commands.length - commandsMax} more like these` : '';
+  return commands.slice(0, commandsMax).join(', ') + more;
 }

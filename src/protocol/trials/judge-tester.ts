@@ -22,6 +22,8 @@ export interface TrialMember {
   readonly text: string;
   /** The member only waits for its maintenance window, which opens then. */
   readonly window_opens_at?: string;
+  /** With `window_opens_at`: the apps in which the tried change waits. */
+  readonly waiting_apps?: readonly string[];
   /** The member's tried change waits for its files. */
   readonly fetch?: FetchProgress;
 }

@@ -22,9 +22,10 @@ import { listedApp, type SealedReason } from '../reports/report-apps.ts';
 import { detailsOf, troubleParamsMax } from '../reports/report-details.ts';
 import { listsName } from '../reports/report-params.ts';
 import { isBeforeChange } from '../reports/trouble-table.ts';
+import { troublesWith } from '../rollouts/app-troubles.ts';
 import type { GroveVerdicts } from '../rollouts/grove-verdicts.ts';
 import { withOwnReason } from '../rollouts/trouble-words.ts';
-import { neverOpens } from '../rollouts/window-waits.ts';
+import { appsAwaitingWindow, neverOpens } from '../rollouts/window-waits.ts';
 import type { Payload, Place, Trial, Widening } from '../types.ts';
 import {
   advanceBake,
@@ -338,17 +339,21 @@ function because(verdict: Outcome['verdict'], [first, ...others]: readonly Teste
 }
 
 function asJudgement(trial: Trial, testers: readonly Tester[], outcome: Outcome): TrialJudgement {
+  const names = [...new Set([...trial.set, ...trial.unset].map(({ name }) => name))];
   return {
     id: trial.id,
     question: questionOf(trial),
     ...outcome,
     reason: outcome.reason?.slice(0, reasonCharactersMax) ?? null,
-    members: testers.map(({ fp: fingerprint, label, state, text, window_opens_at, apps }) => ({
+    members: testers.map(({ fp: fingerprint, label, state, text, window_opens_at, apps, report }) => ({
       fingerprint,
       label,
       state,
       text,
-      ...(window_opens_at !== undefined && { window_opens_at }),
+      ...(window_opens_at !== undefined && {
+        window_opens_at,
+        waiting_apps: appsAwaitingWindow(report ? troublesWith(report, names) : []),
+      }),
       ...(apps?.trouble?.fetch && { fetch: apps.trouble.fetch }),
     })),
   };

@@ -8,6 +8,8 @@ import {
   grove,
   install,
   job,
+  leader,
+  needsForce,
   one,
   other,
   ranWith,
@@ -69,5 +71,58 @@ describe('the own values of one param', () => {
     expect((await status()).state).toBe('aborted');
     await apply({ set: [bad, release('1.6', 'node-2')], ...job });
     expect(await testers()).toEqual(['node-4']);
+  });
+});
+
+// g[verify trial.first-values]
+describe('the first own values of a member', () => {
+  const bad = release('fails confirm');
+  const triedNames = async () => (await status()).changes.flatMap((one) => ('name' in one ? [one.name] : []));
+
+  beforeEach(async () => {
+    await apply({ set: [town('node-2')] });
+    await install({ ...menu(), params: [paramOf('release'), { ...paramOf('town'), required: true }] }, [
+      one,
+      other,
+    ]);
+  });
+
+  it('skip the trial if their apps have never run, and outlast its abort', async () => {
+    const request = { set: [bad, town('node-4'), { name: 'unfollowed', value: 'x', on: 'node-4' }], ...job };
+    const { seq } = leader;
+    expect(await apply({ ...request, dry_run: true })).toMatchObject(
+      noting(/would skip the trial: town on node-4\./),
+    );
+    expect(await apply(request)).toMatchObject({ value: { first_values_seq: seq + 1, trial: seq + 2 } });
+    expect(await triedNames()).toEqual(['release', 'unfollowed']);
+    grove.advance(bakeMs);
+    expect((await status()).state).toBe('aborted');
+    expect([ranWith(other), other.param('town')]).toEqual([['1.5'], 'town of node-4']);
+  });
+
+  it('are published while the rest of the file waits for another trial, also as a secret', async () => {
+    const params = [{ ...paramOf('pin'), kind: 'password' as const, secret: true, required: true }];
+    await install(shop({ params, follow: { pin: 'pin' } }), [two]);
+    await apply({ set: [release('1.6')], ...job });
+    const set = [
+      { name: 'pin', value: 'of node-3', secret: true, on: 'node-3' },
+      { ...town('node-2'), value: 'moved' },
+    ];
+    expect(await apply({ set, ...job })).toMatchObject({
+      reason: { code: 'operation_in_progress', message: expect.stringContaining('pin on node-3') },
+    });
+    grove.advance(10_000);
+    expect([ranWith(two, 'PARAM_PIN'), one.param('town')]).toEqual([['of node-3'], 'town of node-2']);
+  });
+
+  it('meet the guards, and nothing is published then', async () => {
+    await apply({ set: [bad], ...job });
+    grove.advance(bakeMs);
+    await leader.change({ kind: 'invite', member: { fp: 'ab'.repeat(32), label: 'new' } });
+    const { seq } = leader;
+    expect(await apply({ set: [town('new'), { ...bad, on: 'new' }], ...job })).toMatchObject(
+      needsForce('failed in trial'),
+    );
+    expect(leader.seq).toBe(seq);
   });
 });

@@ -141,10 +141,10 @@ describe("the example repository's job, while a site is off", { timeout: 4 * dea
     expect(running('site-1', 'site-2')).toEqual(['1.1 plain first', '1.1 plain first']);
   });
 
-  it("is red once for that site's own value, and still brings the rest of the commit", async () => {
+  it("is green for that site's own value, and brings the rest of the commit", async () => {
     file.members['island-1'] = { set: { printer: 'laser' } };
     file.set.release = '1.2';
-    expect(await job(4)).toContain('these members are not up to date: island-1');
+    expect(await job(0)).toMatch(/Not waited for.*island-1/);
     expect(running('site-1', 'site-2')).toEqual(['1.2 plain first', '1.2 plain first']);
     await job(0);
   });

@@ -47,4 +47,10 @@ it('the job publishes without a signing key, and refuses a template that is not 
   await shell('seedling-ctl apps sign apps/ --key ~/.ssh/grove-apps');
   await job();
   expect((await leader.ctl('get', 'app-nginx', '--on', 'web')).stdout).toContain('# changed');
+
+  const shop = await place.start('shop', { env: { SEEDLING_APP_SIGNERS: place.directory('none') } });
+  const { invite } = (await leader.ask('invite', shop.fingerprint, 'shop-01')) as { invite: string };
+  expect((await job()).stderr).toMatch(/Not waited for.*shop-01/);
+  expect((await shop.ctl('join', invite)).stderr).toContain('this machine trusts no signer');
+  expect((await shop.ctl('get', 'town')).stdout).toContain('Nelson');
 });

@@ -1,0 +1,25 @@
+/** Warnings about the signers in the line that an operator pastes on a new machine. */
+import { reportedSigners, type ShownSigners, shownSigners, signersText } from './reported-signers.ts';
+import type { SignerList } from './signer-list.ts';
+
+/** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */
+export const noSignerNote =
+  'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.';
+
+export function comparedListNotes(
+  newest: (ShownSigners & { readonly digest: string; readonly source: string }) | null,
+  list: SignerList,
+): readonly string[] {
+  const given = reportedSigners(list);
+  if (newest === null || given.serial > newest.serial) return [];
+  const words = `The newest is ${signersText(newest)}, ${newest.source}.`;
+  if (given.digest !== newest.digest)
+    return [
+      `These signers differ from the newest list, and an older list may have a retired key (${signersText(shownSigners(given))}). ${words}`,
+    ];
+  return given.serial === newest.serial
+    ? []
+    : [
+        `These signers lack the serial number ${newest.serial}, so a machine with them would take an older list. ${words}`,
+      ];
+}
