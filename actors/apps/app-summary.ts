@@ -9,7 +9,6 @@ import {
   prepareTakesMs,
   restMs,
   type StatusTrouble,
-  waitCodes,
 } from '../../src/apps/rules/index.ts';
 import type { Assignment, CompleteAppStore, CompleteStore } from '../../src/ports/index.ts';
 import {
@@ -20,6 +19,7 @@ import {
   type OwnDetails,
   paramOfApp,
   reportProblemsMax,
+  troubleCodes,
   troublesMax,
 } from '../../src/protocol/index.ts';
 import type { ReportFacts } from '../../src/protocol/types.ts';
@@ -83,7 +83,7 @@ export function reportedApps(
     .flatMap(([app, status]) => namedWait(status).map((wait) => ({ app, ...wait })))
     .sort(
       (left, right) =>
-        waitCodes.indexOf(left.code) - waitCodes.indexOf(right.code) || (left.app < right.app ? -1 : 1),
+        troubleCodes.indexOf(left.code) - troubleCodes.indexOf(right.code) || (left.app < right.app ? -1 : 1),
     );
   const troubles = [...named.map(({ app, trouble }) => ({ app, ...trouble })), ...waits];
   const troubled = [...new Set(named.flatMap(({ app, problem }) => (problem === undefined ? [] : [app])))];

@@ -35,7 +35,11 @@ type Fields = { readonly [field: string]: Json };
 
 // i[impl app.definition-file]
 /** Reads a definition and returns every mistake in it. Never throws. */
-export function parseDefinitionFile(source: string, form: DefinitionForm = 'local'): DefinitionFile {
+export function parseDefinitionFile(
+  source: string,
+  form: DefinitionForm = 'local',
+  { quotesValues = true } = {},
+): DefinitionFile {
   const file = new YamlFile(source, definitionFileBytesMax);
   if (file.problems.length > 0) return { ok: false, problems: file.problems };
   const values = new YamlValues(file);
@@ -45,7 +49,7 @@ export function parseDefinitionFile(source: string, form: DefinitionForm = 'loca
   const given = strict.success ? values.value : withNames(values.asTyped());
   const checked = strict.success ? strict : definitionSchemas[form].safeParse(given);
   if (!checked.success) {
-    report(values, checked.error.issues);
+    report(values, checked.error.issues, quotesValues);
     return { ok: false, problems: file.problems };
   }
   const definition = checked.data;
@@ -146,7 +150,7 @@ function fieldNeeding(feature: ProgramFeature, given: Json): string | undefined 
  * A misspelt field is one mistake, so the field that was meant is not reported as missing too. If that field is `params`, neither is
  * each use of a param.
  */
-function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
+function report(values: YamlValues, issues: readonly z.core.$ZodIssue[], quotesValues: boolean): void {
   const absentAt = (path: readonly PropertyKey[]) => {
     const map = path.reduce<unknown>((value, key) => Reflect.get(Object(value), key), values.value);
     return fieldsAt(appDefinitionSchema, path).filter((field) => !Object.hasOwn(Object(map), field));
@@ -168,7 +172,7 @@ function report(values: YamlValues, issues: readonly z.core.$ZodIssue[]): void {
         const hint = didYouMean(key, absentAt(path));
         values.report([...path, key], hint === null ? message : `no such field: ${hint}`);
       }
-    else if (!isConsequence(path)) values.report(path, message, showsValue(issue));
+    else if (!isConsequence(path)) values.report(path, message, quotesValues && showsValue(issue));
   }
 }
 

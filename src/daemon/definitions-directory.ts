@@ -172,9 +172,11 @@ export class DefinitionsDirectory {
     } catch (error) {
       return this.#refuse(path, errorText(error));
     }
-    const parsed = parseDefinitionFile(anchorTemplates(text, dirname(path)));
+    const anchored = anchorTemplates(text, dirname(path));
+    const parsed = parseDefinitionFile(anchored);
     if (!parsed.ok) {
-      const unquoted = describeProblems(parsed.problems.map(withoutQuote), null, '; ');
+      const discreet = parseDefinitionFile(anchored, 'local', { quotesValues: false });
+      const unquoted = describeProblems(discreet.ok ? [] : discreet.problems.map(withoutQuote), null, '; ');
       return this.#refuse(path, describeProblems(parsed.problems, null, '; '), unquoted);
     }
     const { definition, warnings } = parsed;

@@ -135,16 +135,6 @@ const conditions: readonly Condition[] = [
   { when: (s) => s.health === 'healthy',                                                                                         listed: 'running', fleet: 'healthy' },
 ];
 
-/** In the order in which a report names them. */
-export const waitCodes: readonly AppTrouble['code'][] = [
-  'on-probation',
-  'window-closed',
-  'changing',
-  'fetching',
-  'health-failing',
-  'health-awaited',
-];
-
 type Wait = Omit<AppTrouble, 'app'>;
 
 function waitsOf(signs: AppSigns, fails: boolean): readonly Wait[] {

@@ -1,7 +1,7 @@
 /**
  * What each trouble of an app means: for the commands that wait, for a trial, and for the leader's advice.
  *
- * What must always hold: no other file has a list of these codes. A member can report only a code that has a row here.
+ * What must always hold: a rule about several codes is a column here, and no list in another file. A member can report only a code that has a row here.
  */
 
 /** The `--wait` of a command that changes values, and that of the three commands with these names. */
@@ -16,6 +16,8 @@ export interface TroubleMeaning {
   readonly isRoutine?: true;
   /** The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself, with another code. */
   readonly isBeforeChange?: true;
+  /** The app runs nothing yet, so a trial learns nothing from it. */
+  readonly isIdle?: true;
   /** The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even before an explicit `--timeout`. */
   readonly ends?: readonly WaitKind[];
   /** `skipped`: the member does not restart the app. `unaffected`: the trouble holds back only the grove's changes. */
@@ -27,11 +29,14 @@ export interface TroubleMeaning {
 // g[impl report.troubles]
 // biome-ignore format: a table, with one code a line
 export const troubleTable = {
-  'changing':             { outcome: 'busy',  isRoutine: true },
+  // A report names its waits in this order.
   'on-probation':         { outcome: 'busy',  isRoutine: true },
-  'key-awaited':          { outcome: 'busy' },
-  'health-awaited':       { outcome: 'busy',  isRoutine: true },
+  'window-closed':        { outcome: 'waiting',                restart: 'unaffected', isBeforeChange: true },
+  'changing':             { outcome: 'busy',  isRoutine: true },
+  'fetching':             { outcome: 'busy',                   restart: 'unaffected', isBeforeChange: true },
   'health-failing':       { outcome: 'busy' },
+  'health-awaited':       { outcome: 'busy',  isRoutine: true },
+  'key-awaited':          { outcome: 'busy' },
   'file-differs':         { outcome: 'busy',  isFailure: true },
   'app-unhealthy':        { outcome: 'busy',  isFailure: true,                     remedy: 'restart' },
   'app-failing':          { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
@@ -43,20 +48,20 @@ export const troubleTable = {
   'app-untrusted-key':    { outcome: 'busy',  isFailure: true },
   'app-not-for-machine':  { outcome: 'busy',  isFailure: true },
   'app-is-local':         { outcome: 'busy',  isFailure: true },
-  'window-closed':        { outcome: 'waiting',                restart: 'unaffected', isBeforeChange: true },
-  'fetching':             { outcome: 'busy',                   restart: 'unaffected', isBeforeChange: true },
   'fetch-no-room':        { outcome: 'stuck',                  restart: 'unaffected' },
   'fetch-stalled':        { outcome: 'stuck',                  restart: 'unaffected' },
   'window-overdue':       { outcome: 'stuck',                  restart: 'unaffected' },
   'window-unreadable':    { outcome: 'stuck',                  restart: 'unaffected',               ends: ['change'] },
-  'value-missing':        { outcome: 'stuck' },
-  'not-installed':        { outcome: 'stuck',                  restart: 'skipped' },
+  'value-missing':        { outcome: 'stuck', isIdle: true },
+  'not-installed':        { outcome: 'stuck', isIdle: true,    restart: 'skipped' },
   'on-hold':              { outcome: 'stuck',                  restart: 'skipped',                  ends: ['restart', 'retry'] },
   'param-missing':        { outcome: 'stuck', isFailure: true,                                      ends: ['restart', 'retry'] },
   'mapping-incompatible': { outcome: 'stuck', isFailure: true,                                      ends: ['restart', 'retry', 'change'] },
   'app-held':             { outcome: 'stuck', isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
   'app-rolled-back':      { outcome: 'stuck', isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart', 'retry', 'change', 'rollout'] },
 } as const satisfies { readonly [code: string]: TroubleMeaning };
+
+export const troubleCodes: readonly string[] = Object.keys(troubleTable);
 
 export type TroubleCode = keyof typeof troubleTable;
 /** A code as it was read from a report, which a newer program may have written. */

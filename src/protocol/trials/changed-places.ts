@@ -24,6 +24,7 @@ import { appOfParam } from '../payload/signed-app.ts';
 import { hasAllParams, listedAppsOf } from '../reports/report-apps.ts';
 import { detailsOf } from '../reports/report-details.ts';
 import { listsName } from '../reports/report-params.ts';
+import { meaningOf } from '../reports/trouble-table.ts';
 import { appObstacle } from '../rollouts/app-readiness.ts';
 import type { JudgedMember } from '../rollouts/grove-verdicts.ts';
 import { isFrozen } from '../rollouts/window-waits.ts';
@@ -189,16 +190,13 @@ export function isAway({ verdict }: JudgedMember): boolean {
   return ['off', 'silent', 'behind'].includes(verdict.state);
 }
 
-/** Such an app runs no value until an operator of its machine acts. */
-const idleCodes: readonly string[] = ['not-installed', 'value-missing'];
-
 /** The member's apps that follow the param of this place, by its last report. An app that has not named all its params counts. */
 export function appsFollowing({ evidence: { heard } }: JudgedMember, { name }: Place): readonly string[] {
   if (heard === null) return [];
   const { troubles } = detailsOf(heard.report);
   return (listedAppsOf(heard.report)?.apps ?? []).flatMap((listed) => {
     const { app, follows, alsoFollows = '' } = listed;
-    const isIdle = troubles.some((trouble) => trouble.app === app && idleCodes.includes(trouble.code));
+    const isIdle = troubles.some((trouble) => trouble.app === app && meaningOf(trouble).isIdle);
     return (!hasAllParams(listed) || listsName(follows + alsoFollows, name)) && !isIdle ? [app] : [];
   });
 }

@@ -25,8 +25,7 @@ export function describeProblems(
     .join(separator);
 }
 
-/** The mistake without the piece of the file that it quotes, which may be a password. */
+/** A syntax error without the piece of the file that it quotes, which may be a password. */
 export function withoutQuote(found: FileProblem): FileProblem {
-  const isOfSyntax = found.column !== undefined;
-  return { ...found, problem: isOfSyntax ? 'is no YAML here' : found.problem.replace(/ \(it is `.*$/s, '') };
+  return found.column === undefined ? found : { ...found, problem: 'is no YAML here' };
 }
