@@ -119,7 +119,9 @@ function earlierSeq(row: ListingRow | undefined, trouble: AppTrouble | undefined
 function otherDigest(apps: CompleteAppStore, assignment: Assignment | undefined): string | undefined {
   const row = assignment && apps.app(assignment.app);
   if (!assignment || !row) return undefined;
-  const { signed } = runningDefinition(row);
+  // A taken definition may still wait for its `prepare`, or for the next window.
+  const isDue = row.owed === 'definition' && row.phase.is === 'settled';
+  const { signed } = isDue ? (row.lastGood ?? row).definition : runningDefinition(row);
   return assignment.is !== 'withdrawn' && signed?.value === assignment.value ? undefined : signed?.digest;
 }
 

@@ -121,7 +121,7 @@ export function refusalOf({ app, refusal }: Extract<Assignment, { is: 'refused' 
 // g[impl report.health]
 function* healthSigns(
   apps: CompleteAppStore,
-  { checks, takenBetween }: LiveApps,
+  { checks, takenBetween, tried }: LiveApps,
   others: SeenApps['signs'],
 ): Generator<[string, AppSigns]> {
   for (const [app, { isWatched, verdict: health, passedSeq, sinceMs }] of checks.all()) {
@@ -132,7 +132,11 @@ function* healthSigns(
     if (health !== 'unhealthy') continue;
     // g[impl report.likely-cause]
     const isExplained = passedSeq === 0 || others.get(app)?.failure !== undefined;
-    const used = [...apps.followedParams(), ...apps.assignments.all().map((one) => paramOfApp(one.app))];
+    // A trial answers for all apps of its members. Any other version answers only for the apps that it changes.
+    const used =
+      tried === undefined
+        ? [paramOfApp(app), ...apps.mappingsOf(app).map(({ groveParam }) => groveParam)]
+        : [...apps.followedParams(), ...apps.assignments.all().map((one) => paramOfApp(one.app))];
     const params = isExplained ? [] : takenBetween(passedSeq, sinceMs).filter((name) => used.includes(name));
     yield [
       app,

@@ -129,17 +129,16 @@ const turnBytesMax = 2 * 1_048_576;
 /** More than a store keeps. */
 const versionsMax = 512;
 const leftOutMax = 1_024;
-const reasonsMax = 3;
+const reasonsMax = 10;
 
 // i[impl fleet.output]
 function reasonsIn({ id, members }: Trial, reportOf: ReportOf): readonly TesterReason[] {
   const reasons = members.flatMap((fingerprint) => {
     const report = reportOf(fingerprint)?.report;
-    const app = report && detailsOf(report).trial?.trouble?.app;
-    if (report === undefined || app === undefined) return [];
-    const listed = listedApp(report, app);
-    const hasOutput = listed?.sealedReason !== undefined && (listed.tellsLeader || !listed.hasOwnReason);
-    return hasOutput ? [{ ...listed, trial: id, fingerprint }] : [];
+    const { trouble, failing = 0 } = (report && detailsOf(report).trial) ?? {};
+    const listed = listedApp(report, trouble?.app);
+    if (!trouble || !listed || (failing === 0 && listed.sealedReason === undefined)) return [];
+    return [{ ...listed, trial: id, fingerprint, ...(failing > 0 && { trouble }) }];
   });
   return reasons.slice(0, reasonsMax);
 }

@@ -1,4 +1,5 @@
 /** Shows how a trial stands, and follows it until its verdict for `--wait`. */
+
 import type { AnswerOf } from '../operator/index.ts';
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
@@ -6,6 +7,7 @@ import { naturalOrder } from '../text/index.ts';
 import type { Shown, TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
+import { furtherOutputs, showFailure } from './failure-lines.ts';
 import { stillFetching } from './fetch-wait.ts';
 import {
   duration,
@@ -201,11 +203,13 @@ export function showTrial(
     members,
     waves = [],
     outputs = [],
+    failures = [],
+    note,
   }: Shown<
     Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
     'state' | 'text' | 'next' | 'members' | 'label'
   > &
-    Pick<TrialAnswer, 'outputs'>,
+    Pick<TrialAnswer, 'outputs' | 'failures' | 'note'>,
 ): void {
   const { good, bad, strong } = output.style;
   const paint = ['aborted', 'paused'].includes(state)
@@ -213,9 +217,19 @@ export function showTrial(
     : ['passed', 'promoted'].includes(state)
       ? good
       : strong;
-  output.line(paint(safe(text, sentenceCharactersMax)));
+  const told = output.style.terminal ? failures : [];
+  output.line(
+    paint(
+      safe(
+        told.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`,
+        sentenceCharactersMax,
+      ),
+    ),
+  );
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
-  for (const { label, app, output: printed } of outputs) {
+  for (const failure of told) showFailure(output, failure);
+  const toldOf = told.flatMap((failure) => failure.members.map(({ label }) => label));
+  for (const { label, app, output: printed } of told.length === 0 ? outputs : furtherOutputs(outputs, told)) {
     output.line(`  ${safe(app)} on ${safe(label)}:`);
     for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);
   }
@@ -230,7 +244,13 @@ export function showTrial(
     .map((member) => [
       member.label,
       member.state,
-      output.style.terminal && text.includes(member.text) ? 'see above' : member.text,
+      (
+        told.length === 0
+          ? output.style.terminal && text.includes(member.text)
+          : member.state === 'failed' && !member.has_tried_values && toldOf.includes(member.label)
+      )
+        ? 'see above'
+        : member.text,
     ]);
   if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

@@ -18,7 +18,7 @@
  * Host or Origin gets 403, a body over the bound of a request 413. HTTP errors below /api have the shape of an operator's error.
  */
 import type { ResultOf } from '../operator/contract/methods.ts';
-import type { MemberStanding, PeerStatus, RolloutSentence } from '../operator/control.ts';
+import type { MemberStanding, PeerStatus, RolloutSentence, SharedFailure } from '../operator/control.ts';
 import type { Role } from '../operator/roles.ts';
 import type { TrialStatus } from '../operator/trial-control.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
@@ -37,6 +37,7 @@ export type {
   ProblemCode,
   Rollout,
   RolloutSentence,
+  SharedFailure,
 } from '../operator/control.ts';
 export type { TrialStatus } from '../operator/trial-control.ts';
 export type { HistoryChange, Json, RequestActor };
@@ -418,6 +419,10 @@ export interface GroveStanding {
   /** False on a node that does not lead: it does not hear every member. */
   readonly is_complete: boolean;
   readonly sentences: readonly RolloutSentence[];
+  readonly brief?: {
+    readonly sentences: readonly RolloutSentence[];
+    readonly failures: readonly SharedFailure[];
+  };
   readonly counts: StandCounts;
   /** This node, the leader, and the members that the sentences are about. */
   readonly named: readonly MemberRow[];

@@ -218,6 +218,8 @@ export interface MemberStanding extends NextSteps {
   readonly fetch?: FetchProgress;
   /** On the leader, unless the member is done: what `rollout --wait` can expect of it. */
   readonly outcome?: Outcome;
+  /** The rollout's `brief` tells of this member in `failures`, and has no sentence about it. */
+  readonly is_in_failures?: true;
   /** The member's last healing of a damaged database. `lost` names the first local apps and values of the site that are gone. */
   readonly healed?: {
     readonly at: string;
@@ -238,11 +240,34 @@ export interface RolloutSentence extends NextSteps {
   readonly fingerprint: string | null;
 }
 
+/** One app's failure on all members where it has the same cause. `next` is for the first of them. */
+export interface SharedFailure extends NextSteps {
+  readonly app: string;
+  readonly code: string;
+  /** Such as `menu failed on shop-04 and 2 more, and was undone`. */
+  readonly text: string;
+  readonly cause: string;
+  /** The version to undo. */
+  readonly cause_seq?: number;
+  /** The trial that this failure has aborted. */
+  readonly trial?: number;
+  /** The answering node is one of the members. */
+  readonly is_own?: true;
+  readonly members_count: number;
+  /** The first 50, by label. */
+  readonly members: readonly NamedMember[];
+}
+
 /** The progress of the newest version: which members and apps have it, which are behind, since when and why. */
 export interface Rollout {
   readonly is_member: boolean;
   /** A summary of the grove's state: at most a dozen sentences, the most important first. */
   readonly sentences: readonly RolloutSentence[];
+  /** For people, in place of `sentences` while apps fail: up to ten failures, and the sentences about everything else. */
+  readonly brief?: {
+    readonly sentences: readonly RolloutSentence[];
+    readonly failures: readonly SharedFailure[];
+  };
   /** The newest version this node knows of; null outside a grove. */
   readonly seq: number | null;
   readonly published_at: string | null;

@@ -26,7 +26,11 @@ export interface SignedDefinition {
   readonly digest: string;
   /** The fingerprint of the signing key, as `ssh-keygen -l` prints it. */
   readonly signer: string;
+  /** Of the version that first published it, if this node published that version and still has it. */
+  readonly message?: string;
 }
+
+export type CountedDefinition = SignedDefinition & { readonly members_count: number };
 
 /** One app on one member, by the member's last report. */
 export interface MemberApp extends Partial<NextSteps> {
@@ -50,6 +54,8 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly needs_tell_leader?: true;
   /** The signed definition that the grove assigns to the member. */
   readonly definition?: SignedDefinition;
+  /** Present if the assigned definition does not run: the one that does, or null for none. */
+  readonly running_definition?: SignedDefinition | null;
   /** While the app waits for its files. */
   readonly fetch?: FetchProgress;
 }
@@ -61,7 +67,11 @@ export interface FleetApp {
   readonly states: { readonly [State in FleetState]?: number };
   /** The ten most common texts of `runs`. Values that differ from site to site are left out, or read `(per site)`. */
   readonly running: readonly { readonly runs: string; readonly members_count: number }[];
-  readonly definitions: readonly (SignedDefinition & { readonly members_count: number })[];
+  /** The signed definitions that run. One that the history no longer has comes with 12 digits and the signer `an unknown key`. */
+  readonly definitions: readonly CountedDefinition[];
+  /** Assigned definitions that do not run: members wait for them, or have refused them or failed with them. Absent when empty. */
+  readonly waiting_definitions?: readonly CountedDefinition[];
+  readonly failed_definitions?: readonly CountedDefinition[];
   /** Worst first, from `members_offset` on and at most `members_limit`. */
   readonly members: readonly (Named & MemberApp)[];
 }

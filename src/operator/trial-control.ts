@@ -12,6 +12,7 @@ import type {
   Wave,
   Widening,
 } from '../protocol/types.ts';
+import type { SharedFailure } from './control.ts';
 
 /** These words are stable. */
 export type TrialState =
@@ -64,6 +65,8 @@ export interface TrialStatus extends NextSteps {
   readonly failing_otherwise?: readonly string[];
   /** After an abort: names the members that have no earlier value to go back to. `text` ends with it too. */
   readonly note?: string;
+  /** The failures of apps that aborted the trial. */
+  readonly failures?: readonly SharedFailure[];
   /** After a failure: the end of the failed commands' output, with `tell_leader`. Never for a key with the role `read`. */
   readonly outputs?: readonly {
     readonly fingerprint: string;

@@ -26,3 +26,11 @@ export function fleetStateWord(state: string): string {
 export function isRetriable(state: string): boolean {
   return ['refused', 'failing', 'unhealthy', 'undone'].includes(state);
 }
+
+/** The node's problems without those that these failures of its own apps have told. */
+export function untoldProblems<Problem extends { readonly code: string }>(
+  problems: readonly Problem[],
+  failures: readonly { readonly code: string; readonly is_own?: true }[] = [],
+): readonly Problem[] {
+  return problems.filter(({ code }) => !failures.some((one) => one.is_own && one.code === code));
+}

@@ -5,7 +5,7 @@
  * `afterFailing`. Those two functions hold all that differs between a change, an undo and a repair.
  */
 
-import { printable } from '../../protocol/index.ts';
+import { printable, undoFailedJoint } from '../../protocol/index.ts';
 import {
   type AppFacts,
   type AppFailure,
@@ -159,10 +159,7 @@ export function afterFailing(app: AppFacts, failure: AppFailure, isCancelled = f
     isCancelled ? thenStopped(next, 'run.cancelled', cancelledDetail) : withinEndings(app, next, app.endings);
   if (isRollingBack(phase)) {
     const cause = causeIn(phase);
-    const message = printable(
-      `${cause?.message}, and the undo failed: ${failure.message}`,
-      failureCharactersMax,
-    );
+    const message = printable(`${cause?.message}${undoFailedJoint}${failure.message}`, failureCharactersMax);
     // Failed steps and a failed `prepare` take turns, because each may need the other.
     const steps = failure.step !== 'prepare' ? 'failed' : phase.steps === 'failed' ? undefined : phase.steps;
     const again = { ...phase, failures: phase.failures + 1, steps } as const;

@@ -1,9 +1,11 @@
 /** `apps fleet` and `members NAME`: what the members run, and why it fails. */
+
 import type { Command } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
+import type { AnswerOf, SharedFailure } from '../../operator/index.ts';
 import { ctlStep, membersMax, shortDigest, signersText } from '../../protocol/index.ts';
 import { fleetStateWord, isRetriable, momentText } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
+import { furtherOutputs, showFailure } from '../failure-lines.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
   count,
@@ -44,13 +46,25 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
   if (output.json) return output.result(await withAllMembers(context, fleet));
   if (fleet.apps.length === 0) output.line(absenceText(fleet, app));
   else output.line(table(output.style, ['APP', 'MEMBERS', 'STATE', 'RUNS'], fleet.apps.map(summaryRow)));
-  for (const one of fleet.apps) showApp(output, one, app !== undefined);
+  const rollout = output.style.terminal && (await request('/grove/rollout'));
+  const failures = rollout?.brief?.failures.filter(({ trial }) => trial === undefined) ?? [];
+  for (const one of fleet.apps)
+    showApp(
+      output,
+      one,
+      app !== undefined,
+      failures.filter((failure) => failure.app === one.app),
+    );
   if (fleet.gaps.length > 0) output.line();
   for (const { text, members, members_count } of fleet.gaps) {
     const more = members_count > members.length ? ` and ${members_count - members.length} more` : '';
     output.line(`${members.map(({ label }) => safe(label)).join(', ')}${more}: ${safe(text)}`);
   }
-  for (const one of fleet.apps) advise(output, one);
+  for (const one of fleet.apps)
+    advise(
+      output,
+      one.members.filter((member) => !isTold(member, failures)),
+    );
   adviseTellLeader(
     output,
     fleet.apps.flatMap(({ members }) => members),
@@ -58,13 +72,22 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
 }
 
 /** Where no request helps, and on a leader of an earlier release, the member's own page has the advice. */
-function advise(output: Output, { members }: FleetApp): void {
+function advise(output: Output, members: FleetApp['members']): void {
   const failing = members.filter(({ state }) => isRetriable(state));
   for (const member of failing.slice(0, advisedMax))
     output.note(
       `next: ${safe(member.next ?? `see ${ctlStep('grove members', member).text}`, sentenceCharactersMax)}`,
     );
   if (failing.length > advisedMax) output.note('for the others, see `seedling-ctl members MEMBER`');
+}
+
+function isTold(
+  { app, fingerprint }: FleetApp['members'][number],
+  failures: readonly SharedFailure[],
+): boolean {
+  return failures.some(
+    (one) => one.app === app && one.members.some((member) => member.fingerprint === fingerprint),
+  );
 }
 
 function absenceText({ gaps }: Fleet, app: string | undefined): string {
@@ -112,8 +135,17 @@ function summaryRow({ app, members_count, states, running }: FleetApp): readonly
 
 function showApp(
   output: Output,
-  { app, members, members_count, states, definitions }: FleetApp,
+  {
+    app,
+    members,
+    members_count,
+    states,
+    definitions,
+    waiting_definitions = [],
+    failed_definitions = [],
+  }: FleetApp,
   listsAll: boolean,
+  failures: readonly SharedFailure[],
 ): void {
   if (listsAll) {
     output.line();
@@ -131,8 +163,22 @@ function showApp(
   output.line(output.style.strong(safe(app)));
   for (const definition of definitions)
     output.line(`  ${count(definition.members_count, 'member')}: ${definitionText(definition)}`);
-  for (const member of troubled) showReason(output, member.label, member);
-  const more = members_count - (states.healthy ?? 0) - (states.unwatched ?? 0) - troubled.length;
+  for (const one of waiting_definitions)
+    output.line(`  ${count(one.members_count, 'member')} waiting for ${definitionText(one)}`);
+  for (const one of failed_definitions)
+    output.line(`  not running on ${count(one.members_count, 'member')}: ${definitionText(one)}`);
+  const untold = troubled.filter((member) => !isTold(member, failures));
+  for (const member of untold) showReason(output, member.label, member);
+  for (const failure of failures) {
+    showFailure(output, failure);
+    for (const one of furtherOutputs(
+      members.filter((member) => isTold(member, [failure])),
+      [failure],
+    ))
+      showOutput(output, one.output);
+  }
+  const shown = failures.reduce((sum, one) => sum + one.members_count, untold.length);
+  const more = members_count - (states.healthy ?? 0) - (states.unwatched ?? 0) - shown;
   if (more > 0) output.line(`  and ${more} more: see \`seedling-ctl apps fleet ${safe(app)}\``);
 }
 
@@ -172,6 +218,7 @@ export async function showMember({ request, output }: CommandContext, name: stri
   for (const one of apps) {
     showReason(output, one.app, one);
     if (one.definition !== undefined) output.line(`  ${safe(one.app)}: ${definitionText(one.definition)}`);
+    if (one.running_definition) output.line(`    still runs ${definitionText(one.running_definition)}`);
   }
 }
 
@@ -206,10 +253,13 @@ function showReason(
   const blamed = cause_seq === undefined ? '' : `; the likely cause is version ${cause_seq}`;
   if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}${dated}${blamed}`);
   // Of a command that printed nothing, the output is Grove's own reason again.
-  if (output !== undefined && reason?.includes(output) !== true)
-    for (const text of terminalText(output.trim()).split('\n')) line(`    | ${text}`);
+  if (output !== undefined && reason?.includes(output) !== true) showOutput({ line }, output);
 }
 
-function definitionText({ digest, signer }: NonNullable<MemberApp['definition']>): string {
-  return `definition ${safe(shortDigest(digest))}, signed by ${safe(signer)}`;
+function showOutput({ line }: Pick<Output, 'line'>, printed = ''): void {
+  for (const text of terminalText(printed.trim()).split('\n')) line(`    | ${text}`);
+}
+
+function definitionText({ digest, signer, message }: NonNullable<MemberApp['definition']>): string {
+  return `definition ${safe(shortDigest(digest))}, signed by ${safe(signer)}${message === undefined ? '' : ` ("${safe(message)}")`}`;
 }

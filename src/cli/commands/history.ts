@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
+import { type Folded, foldTrials } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { ChangeAnswer, Shown } from '../answer-types.ts';
 import { showChanges } from '../change-lines.ts';
@@ -17,6 +18,7 @@ export function addHistoryCommand(parent: Command, run: Run): void {
     .command('history')
     .description('the published versions, newest first, and what each changed')
     .argument('[param]', 'show only the changes of this param, with the changed lines of a long value')
+    .option('--steps', 'on a terminal, list each version of a trial')
     .addOption(new Option('--limit <n>', 'at most this many versions').argParser(wholeNumber))
     .addOption(new Option('--before <version>', 'only versions before this one').argParser(wholeNumber));
   withExamples(command, '--limit 5', 'ntp-server').action(run(history));
@@ -40,12 +42,24 @@ export function addHistoryCommands(grove: Command, run: Run): void {
 async function history(
   { request, output }: CommandContext,
   name: string | undefined,
-  { limit, before }: { readonly limit?: number; readonly before?: number },
+  { limit, before, steps }: { readonly steps?: true; readonly limit?: number; readonly before?: number },
 ): Promise<void> {
   const answer = await request('/grove/history', { name, limit, before_seq: before });
   output.result(answer);
-  const linesOf = output.style.terminal !== undefined && name === undefined ? briefChange : valueChange;
-  if (!output.json) for (const version of answer) showVersion(output, version, linesOf);
+  if (output.json) return;
+  const isBrief = output.style.terminal !== undefined && name === undefined;
+  if (isBrief && !steps) for (const folded of foldTrials(answer)) showFolded(output, folded);
+  else for (const version of answer) showVersion(output, version, isBrief ? briefChange : valueChange);
+}
+
+/** The entry has the number of its last version, which `undo` takes. */
+function showFolded(
+  output: Output,
+  { newest: { seq, created_at, message }, oldest, changes }: Folded<Entry>,
+): void {
+  showVersion(output, { ...oldest, seq, created_at, changes }, briefChange);
+  if (message !== undefined && message !== oldest.message)
+    output.line(output.style.dim(`    ${safe(message, sentenceCharactersMax)}`));
 }
 
 type Entry = AnswerOf<'/grove/history'>[number];

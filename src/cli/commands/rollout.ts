@@ -18,6 +18,7 @@ import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes, refusedError } from '../exit.ts';
+import { showFailure } from '../failure-lines.ts';
 import { stillFetching } from '../fetch-wait.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
@@ -109,12 +110,24 @@ async function showRollout(context: CommandContext, options: WaitOptions): Promi
 /** Sentences about the grove, each with the next command or step for the operator. Shared by `status`. */
 export function showSentences(
   output: Output,
-  { sentences, members = [] }: Pick<ShownRollout, 'sentences'> & Partial<Pick<ShownRollout, 'members'>>,
+  {
+    sentences,
+    members = [],
+    brief,
+  }: Pick<ShownRollout, 'sentences'> & Pick<RolloutAnswer, 'brief'> & Partial<Pick<ShownRollout, 'members'>>,
   headline: 'first' | 'last' = 'first',
 ): void {
-  const shown = output.style.terminal === undefined ? sentences : groupedSentences(sentences, members);
-  const ordered = headline === 'first' ? shown : [...shown.slice(1), ...shown.slice(0, 1)];
-  for (const { text, next = null, mood } of ordered) {
+  const others = members.filter(({ is_in_failures }) => !is_in_failures);
+  const { terminal } = output.style;
+  const shown = terminal ? groupedSentences(brief?.sentences ?? sentences, others) : sentences;
+  const rest = [...((terminal && brief?.failures) ?? []), ...shown.slice(1)];
+  const ordered = headline === 'first' ? [...shown.slice(0, 1), ...rest] : [...rest, ...shown.slice(0, 1)];
+  for (const entry of ordered) {
+    if ('cause' in entry) {
+      showFailure(output, entry);
+      continue;
+    }
+    const { text, next = null, mood } = entry;
     const paint =
       mood === 'bad' ? output.style.bad : mood === 'good' ? output.style.good : output.style.strong;
     output.line(paint(safe(text, 2_000)));
@@ -135,7 +148,13 @@ function showAnswer(output: Output, answer: RolloutAnswer): void {
   showSentences(output, answer);
   if (!answer.is_member) return;
   output.line();
-  const said = new Set(output.style.terminal && answer.sentences.map(({ fingerprint }) => fingerprint));
+  const said = new Set(
+    output.style.terminal &&
+      [
+        ...(answer.brief ?? answer).sentences,
+        ...answer.members.filter(({ is_in_failures }) => is_in_failures),
+      ].map(({ fingerprint }) => fingerprint),
+  );
   const rows = inTable(answer.members).map(({ fingerprint, state, label, seq, apps, text }) => [
     label,
     seq === null ? '-' : String(seq),
@@ -270,7 +289,15 @@ export async function awaitRollout(
     const [first] = failing;
     // A terminal erases the line, because the end of the wait prints the failures that have lasted.
     if (output.progress === undefined) showFailures(output, failing, shownFailures);
-    else output.progress(safe(first === undefined ? headline : `${first.label}: ${first.text}`, 2_000));
+    else
+      output.progress(
+        safe(
+          first === undefined
+            ? headline
+            : (answer.brief?.failures[0]?.text ?? `${first.label}: ${first.text}`),
+          2_000,
+        ),
+      );
     await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
   }
 }

@@ -1,6 +1,8 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
+
 import { type Command, Option } from 'commander';
 import { readNodeFingerprint } from '../../operator/index.ts';
+import { untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
@@ -70,7 +72,10 @@ async function status(context: CommandContext): Promise<void> {
       ),
     ]),
   );
-  showProblems(output, node.grove);
+  showProblems(output, {
+    ...node.grove,
+    problems: untoldProblems(node.grove.problems, isPiped ? [] : rollout?.brief?.failures),
+  });
   if (rollout !== null && !isPiped) {
     output.line();
     showSentences(output, rollout, 'last');

@@ -87,7 +87,7 @@ export function requestAdvice(
 }
 
 /** `count` is set only if the undone change will be retried. Older releases treat exit code 75 as an ordinary failure. */
-function triesAgain(trouble: AppTrouble): boolean {
+export function triesAgain(trouble: AppTrouble): boolean {
   const { code, count, exit = null } = trouble;
   return code === 'app-rolled-back' && count !== undefined && isTemporary({ ...trouble, exitCode: exit });
 }

@@ -2,6 +2,7 @@
 import { diagnosesPerMinuteMax, verdictsOf } from '../../../actors/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import {
+  assignedApps,
   type Diagnosis,
   diagnosisRouteMax,
   formatTimestamp,
@@ -11,7 +12,6 @@ import {
   nodeItself,
   openingText,
   paramOfApp,
-  readableValues,
   refusalOf,
   refuse,
   upstreamOf,
@@ -86,8 +86,8 @@ function noCommandAdvice(parts: ControlSources, { fp, label, evidence }: JudgedM
     : ` yet: the definition that has one waits for its window (opens ${openingText(opensAt)}). \`seedling-ctl retry ${app} --on ${label}\` skips the window, and runs the whole change now`;
 }
 
-function assignsDiagnose(payload: Payload, fingerprint: string, app: string): boolean {
-  const value = readableValues(payload, fingerprint).get(paramOfApp(app))?.value;
+export function assignsDiagnose(payload: Payload, fingerprint: string, app: string): boolean {
+  const value = assignedApps(payload, fingerprint).get(paramOfApp(app));
   const assigned = value ? assignedDefinition(value) : null;
   return assigned?.ok === true && assigned.definition.diagnose !== undefined;
 }

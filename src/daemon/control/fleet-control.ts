@@ -1,4 +1,5 @@
 /** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
+
 import { verdictsOf } from '../../../actors/index.ts';
 import { fleetStateOf } from '../../apps/rules/index.ts';
 import type {
@@ -8,6 +9,7 @@ import type {
   FleetTroubles,
   FleetWanted,
   MemberApp,
+  SignedDefinition,
 } from '../../operator/fleet-control.ts';
 import {
   detailsOf,
@@ -29,6 +31,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
 import { causeField } from './member-words.ts';
+import { type AppDefinitions, readDefinitions } from './running-definitions.ts';
 import { type RunningApp, readValues } from './running-values.ts';
 import { type Running, RunningWords } from './running-words.ts';
 import { type Turns, turnsOn } from './turns.ts';
@@ -50,7 +53,12 @@ export function fleetControl(parts: ControlSources): FleetControl {
       const { apps, gap, hostname, addresses } = appsOf(member, payload);
       const everywhere = await instancesOf(apps, verdicts.members, turns);
       const valuesOf = await readValues(parts, payload, [...everywhere.values()].flat(), turns);
-      const show = appShower(parts, verdicts.wanted, showsOutput);
+      const show = appShower(
+        parts,
+        verdicts.wanted,
+        showsOutput,
+        await readDefinitions(parts, payload, apps, turns),
+      );
       const shown: MemberApp[] = [];
       for (const app of worstFirst(apps)) {
         if (turns.isOver()) await turns.pause();
@@ -150,13 +158,16 @@ async function readFleet(
   }
 
   const valuesOf = await readValues(parts, payload, [...byName.values()].flat(), turns);
-  const show = appShower(parts, verdicts.wanted, showsOutput);
+  const definitionsOf = await readDefinitions(parts, payload, [...byName.values()].flat(), turns);
+  const show = appShower(parts, verdicts.wanted, showsOutput, definitionsOf);
   const apps: FleetApp[] = [];
   for (const [app, unsorted] of byName) {
     const all = worstFirst(unsorted);
     const words = new RunningWords(all.map(valuesOf));
     const texts: string[] = [];
+    const definitions: AppDefinitions[] = [];
     for (const one of all) {
+      definitions.push(definitionsOf(one));
       texts.push(words.counted(valuesOf(one), one));
       if (turns.isOver()) await turns.pause();
     }
@@ -166,7 +177,7 @@ async function readFleet(
       members.push({ fingerprint, label, ...show(one, words.ofMember(valuesOf(one), one)) });
       if (turns.isOver()) await turns.pause();
     }
-    apps.push({ app, ...countsOf(all, texts), members });
+    apps.push({ app, ...countsOf(all, texts, definitions), members });
     if (turns.isOver()) await turns.pause();
   }
   const gaps = [...byGap].map(([cause, members]) => ({
@@ -179,16 +190,24 @@ async function readFleet(
 }
 
 /** Returns a function that describes a member's app. Only the leader finds causes of failures; they are cached per member. */
-function appShower(parts: ControlSources, wanted: Wanted, showsOutput: boolean) {
+function appShower(
+  parts: ControlSources,
+  wanted: Wanted,
+  showsOutput: boolean,
+  definitionsOf: (app: CountedApp) => AppDefinitions,
+) {
   const effectOf = parts.system.standing?.role === 'leader' ? effectReader(parts.store) : () => null;
   const known = new Map<JudgedMember, ReturnType<typeof failureCauses>>();
   return (app: CountedApp, running: Running): MemberApp => {
     const causes = known.get(app.member) ?? failureCauses(app.member, wanted, effectOf);
     known.set(app.member, causes);
     const { heard } = app.member.evidence;
+    const { assigned, running: inForce } = definitionsOf(app);
     return {
       ...shownApp(parts, app, running, showsOutput),
       ...(heard && fetchField(troublesOf(heard.report, app.app))),
+      ...(assigned && { definition: assigned }),
+      ...(inForce !== assigned && { running_definition: inForce ?? null }),
       ...causeField(causes, app.app),
     };
   };
@@ -196,7 +215,7 @@ function appShower(parts: ControlSources, wanted: Wanted, showsOutput: boolean) 
 
 function shownApp(
   { system: { reporter } }: ControlSources,
-  { fingerprint, listed, app, state, sinceMs, seq, reason, keepsOutput, definition, advice }: CountedApp,
+  { fingerprint, listed, app, state, sinceMs, seq, reason, keepsOutput, advice }: CountedApp,
   running: Running,
   showsOutput: boolean,
 ): MemberApp {
@@ -212,11 +231,23 @@ function shownApp(
     ...(next && nextSteps(next)),
     ...(showsOutput && output !== null && { output }),
     ...(keepsOutput() && { needs_tell_leader: true }),
-    ...(definition && { definition }),
   };
 }
 
-function countsOf(all: readonly CountedApp[], texts: readonly string[]): Omit<FleetApp, 'app' | 'members'> {
+function countsOf(
+  all: readonly CountedApp[],
+  texts: readonly string[],
+  definitions: readonly AppDefinitions[],
+): Omit<FleetApp, 'app' | 'members'> {
+  const counted = (pick: (one: AppDefinitions) => SignedDefinition | undefined | false) =>
+    countEach(definitions.flatMap((one) => pick(one) || [])).map(([definition, members_count]) => ({
+      ...definition,
+      members_count,
+    }));
+  const waiting = counted(
+    ({ assigned, running, hasFailed }) => assigned !== running && !hasFailed && assigned,
+  );
+  const failed = counted(({ assigned, running, hasFailed }) => assigned !== running && hasFailed && assigned);
   return {
     members_count: all.length,
     states: Object.fromEntries(countEach(all.map(({ state }) => state))),
@@ -224,9 +255,9 @@ function countsOf(all: readonly CountedApp[], texts: readonly string[]): Omit<Fl
       .sort(([, left], [, right]) => right - left)
       .slice(0, runningMax)
       .map(([runs, members_count]) => ({ runs, members_count })),
-    definitions: countEach(all.flatMap(({ definition }) => definition ?? [])).map(
-      ([definition, members_count]) => ({ ...definition, members_count }),
-    ),
+    definitions: counted(({ running }) => running),
+    ...(waiting.length > 0 && { waiting_definitions: waiting }),
+    ...(failed.length > 0 && { failed_definitions: failed }),
   };
 }
 

@@ -150,11 +150,11 @@ function reasonOf(
   ].join('; ');
 }
 
-/** By payload and signed text. Members with the same definition share one object, by which they are counted. */
+/** By payload and signed text. */
 const readDefinitions = new WeakMap<Payload, Map<string, SignedDefinition | null>>();
 
 /** By the names of their apps. */
-function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, SignedDefinition> {
+export function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, SignedDefinition> {
   const known = readDefinitions.get(payload) ?? new Map<string, SignedDefinition | null>();
   readDefinitions.set(payload, known);
   const definitions = new Map<string, SignedDefinition>();

@@ -44,6 +44,8 @@ export interface Described extends Advised {
   readonly isLinked?: boolean;
   /** The member should have answered long ago, or be known to be off. */
   readonly isOverdue?: boolean;
+  /** For how long the member has been in its state. */
+  readonly lastedMs?: number | null;
   /** The likely cause of the first trouble, and that of each app. */
   readonly likely?: LikelyCause | null;
   readonly causes?: ReadonlyMap<string, LikelyCause>;
@@ -93,10 +95,14 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
     return {
       text: `not heard${since}`,
       reason: 'it was heard through a member that is off or has restarted, and has not reported since',
-      next: say`see that its hub runs; if the hub does, see that the member runs and reaches the network`,
+      next: afterWaiting(
+        member,
+        say`see that its hub runs; if the hub does, see that the member runs and reaches the network`,
+      ),
     };
   }
-  if (lost !== null) return describeLost(lost, state === 'off' ? `off${since}` : `nothing heard${since}`);
+  if (lost !== null)
+    return describeLost(member, lost, state === 'off' ? `off${since}` : `nothing heard${since}`);
   switch (state) {
     case 'up-to-date':
       return { text: 'up to date', reason: null, next: null };
@@ -118,7 +124,7 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
       return {
         text: `off${since}`,
         reason: 'its links ended and none came back',
-        next: say`see that it runs and reaches the network; ${ifGoneForGood(member)}`,
+        next: afterWaiting(member, say`see that it runs and reaches the network; ${ifGoneForGood(member)}`),
       };
     case 'invited':
       if (cause === 'no-capacity')
@@ -145,6 +151,14 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
   }
 }
 
+const rebootMsMax = 5 * 60_000;
+
+// g[impl report.wait-first]
+function afterWaiting({ lastedMs }: Described, advice: Wording, lead = ''): Wording {
+  if ((lastedMs ?? rebootMsMax) >= rebootMsMax) return advice;
+  return say`wait five minutes, because it may only be restarting; after that, ${lead}${advice}`;
+}
+
 function ifGoneForGood(member: Described) {
   return say`if it is gone for good, ${run(ctlStep('grove revoke', member))}, which drops its own values. To keep them for a new machine, ${run(ctlStep('grove invite', 'FINGERPRINT', labelWord(member.label ?? ''), '--replace'))} instead`;
 }
@@ -169,13 +183,15 @@ function otherPayload(machine: Machine): MemberReason {
 }
 
 function describeLost(
+  member: Described,
   { seq, changed, isNewest, isSoon, isTrial, isReplaced }: LostAfter,
   gone: string,
 ): MemberWords {
   const change = versionText({ seq, changed });
   const head = `lost after ${isNewest ? 'this version' : `version ${seq}`}, ${gone}`;
   const reason = `it was heard when ${change} was published, and vanished before it confirmed that version`;
-  if (!isSoon) return { text: head, reason, next: say`see that it runs and reaches the network` };
+  if (!isSoon)
+    return { text: head, reason, next: afterWaiting(member, say`see that it runs and reaches the network`) };
   const back = isNewest
     ? ctlStep('grove revert', String(Math.max(1, seq - 1)))
     : ctlStep('undo', String(seq));
@@ -187,7 +203,11 @@ function describeLost(
   return {
     text: `${head}; the likely cause is ${change}`,
     reason,
-    next: say`${first}; if the member stays away, somebody has to look at it on site`,
+    next: afterWaiting(
+      member,
+      say`${first}; if the member stays away, somebody has to look at it on site`,
+      `the likely cause is ${change}: `,
+    ),
   };
 }
 
@@ -200,7 +220,8 @@ function versionText({ seq, changed }: Pick<PublishedVersion, 'seq' | 'changed'>
     : `version ${seq} (${changed.slice(0, changedMax).join(', ')})`;
 }
 
-function silenceWords({ cause, isLinked, isOverdue }: Described, machine: Machine): MemberReason {
+function silenceWords(member: Described, machine: Machine): MemberReason {
+  const { cause, isLinked, isOverdue } = member;
   if (cause === 'awaited') {
     return {
       reason: 'this node has just started or taken over, and has not heard it yet',
@@ -215,7 +236,7 @@ function silenceWords({ cause, isLinked, isOverdue }: Described, machine: Machin
         reason,
         next: say`it is linked and does not take the version: on a slow line, wait; else ${runOn(machine, 'doctor')}`,
       }
-    : { reason, next: say`see that it runs and reaches the network` };
+    : { reason, next: afterWaiting(member, say`see that it runs and reaches the network`) };
 }
 
 const noKey = 'it has not got the key of the secrets';
@@ -246,6 +267,10 @@ const causesOfTroubles = [
   'version-lost',
   'helper-silent',
 ];
+
+export function explainsTroubles(problems: readonly string[]): boolean {
+  return problems.some((code) => causesOfTroubles.includes(code));
+}
 
 const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upgrade-grove (up to 0.5.0: upgrade-grove-by-address), which upgrades the Debian package`;
 
@@ -307,7 +332,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
 function describeFailingApps(member: Described, machine: Machine): MemberWords {
   const { problems, troubles = [], failing = 0, reportedApp = null, likely = null } = member;
   const [first] = troubles;
-  const isOfNode = problems.some((code) => causesOfTroubles.includes(code));
+  const isOfNode = explainsTroubles(problems);
   if (first === undefined || isOfNode) {
     const otherwise = {
       reason: 'an app does not run with it',

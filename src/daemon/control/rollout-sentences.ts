@@ -123,14 +123,14 @@ export interface MemberScene {
 export function removalSentence({ parts, standing, say: moment }: MemberScene): RolloutSentence | null {
   const state = stateOf(parts);
   if (state === 'suspected-revoked') {
-    return bad(
+    return badSentence(
       'Perhaps revoked: other members say so, and the proof has not reached this node.',
       'ask the operator of the leader',
     );
   }
   if (state !== 'revoked') return null;
   const agoMs = parts.clock.now() - (parseTimestamp(standing.createdAt) ?? 0);
-  return bad(
+  return badSentence(
     `Revoked since ${moment(parts.clock.monotonicMs() - agoMs)}.`,
     'when that was a mistake, have it invited again on the leader: it then comes back by itself',
   );
@@ -142,7 +142,7 @@ export function doubtSentence({ parts, standing, say: moment }: MemberScene): Ro
   const { leaderFingerprint: leader, version } = standing;
   const waiting = futurePayload(parts);
   if (waiting !== null && waiting.seq > version.seq) {
-    return bad(
+    return badSentence(
       `Behind: version ${waiting.seq} is dated more than five minutes ahead of this node's clock, and waits for its time.`,
       'set the clocks of this node and of the leader',
     );
@@ -151,15 +151,15 @@ export function doubtSentence({ parts, standing, say: moment }: MemberScene): Ro
   const said = known.get(leader)?.report ?? { seq: 0, hash: '' };
   const look = say`wait a moment; if it stays so, see ${ctlStep('grove status')}`;
   if (version.seq < said.seq)
-    return bad(
+    return badSentence(
       `Behind: the leader has published version ${said.seq}, and this node has ${version.seq}.`,
       look,
     );
   if (version.seq === said.seq && version.hash !== said.hash)
-    return bad(`Behind: the leader has another version ${said.seq} than this node.`, look);
+    return badSentence(`Behind: the leader has another version ${said.seq} than this node.`, look);
   if (connectedPeers(parts).size === 0) {
     const since = lost.at(-1)?.sinceMs ?? parts.system.reporter.startedMs;
-    return bad(
+    return badSentence(
       `Has version ${version.seq}, which may be old: no link with any member since ${moment(since)}.`,
       'see that the leader runs, and that this node reaches the network',
     );
@@ -167,14 +167,17 @@ export function doubtSentence({ parts, standing, say: moment }: MemberScene): Ro
   const { links } = knownLinks(parts);
   const later = links.find(({ theirs }) => isLater(theirs, version))?.theirs;
   if (later !== undefined)
-    return bad(`Behind: a linked member has version ${later.seq}, and this node has ${version.seq}.`, look);
+    return badSentence(
+      `Behind: a linked member has version ${later.seq}, and this node has ${version.seq}.`,
+      look,
+    );
   const heardMs = leaderHeardMs(parts, leader);
   if (heardMs === null) {
     const text = `Has version ${version.seq}; the leader has not been heard yet.`;
     return { text, next: null, mood: 'working', fingerprint: null };
   }
   if (parts.clock.monotonicMs() - heardMs < leaderSilentMs) return null;
-  return bad(
+  return badSentence(
     `Nothing from the leader since ${moment(heardMs)}.`,
     'see that the leader runs, and that this node reaches the network',
   );
@@ -202,6 +205,6 @@ function leaderHeardMs(parts: ControlSources, leader: string): number | null {
   return knownReports(parts).known.get(leader)?.heardMs ?? null;
 }
 
-function bad(text: string, next: Wording | string): RolloutSentence {
-  return { text, ...nextSteps(say`${next}`), mood: 'bad', fingerprint: null };
+export function badSentence(text: string, next: Wording | string | null): RolloutSentence {
+  return { text, ...nextSteps(next === null ? null : say`${next}`), mood: 'bad', fingerprint: null };
 }

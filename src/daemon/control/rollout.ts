@@ -2,11 +2,13 @@
  * Puts the verdicts on the members into the answer for `status`, `grove rollout`, `grove members`, `--wait`, the page
  * and the metrics. It adds words and dates, and judges nobody.
  */
+
 import { verdictsOf } from '../../../actors/index.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../operator/index.ts';
 import {
   type AppTrouble,
   appObstacle,
+  blamesAny,
   cannotRetry,
   ctlStep,
   detailsOf,
@@ -30,21 +32,24 @@ import {
   suspectsMax,
   troubleWords,
 } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
 import { momentText } from '../../text/index.ts';
 import type { ReportedApp } from './app-advice.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 import { labelAt, receivedMsOf } from './history-cache.ts';
 import { leftFileSentences, lostJournalSentences } from './left-file-words.ts';
-import { causeField, describeMember, type LostAfter } from './member-words.ts';
+import { causeField, type Described, describeMember, type LostAfter } from './member-words.ts';
 import {
+  badSentence,
   doubtSentence,
   leaderSentences,
   type MemberScene,
   ownSentence,
   removalSentence,
 } from './rollout-sentences.ts';
-import { runningTrialSummary, trialSentences } from './trial-view.ts';
+import { type Failure, failuresOfMember, shareFailures } from './shared-failures.ts';
+import { failuresOfAbort, runningTrialSummary, trialSentences } from './trial-view.ts';
 import { effectReader } from './version-effects.ts';
 
 /** Removed members are listed this long. */
@@ -52,6 +57,7 @@ const revokedShownMs = 24 * 60 * 60_000;
 const revokedShownMax = 8;
 /** Sealed reasons that one answer opens. When thousands of members fail at once, later answers have the others. */
 const opensMax = 100;
+const failuresMax = 10;
 
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
@@ -66,6 +72,9 @@ interface Scene extends MemberScene {
   /** Failures with these params come first. */
   readonly failedParams: readonly string[];
   opensLeft: number;
+  readonly payload: Payload | null;
+  /** Of the members that have been put into words. */
+  readonly failures: Failure[];
 }
 
 /** Null outside a grove. */
@@ -94,6 +103,8 @@ function sceneOf(
     effectOf: effectReader(parts.store),
     failedParams,
     opensLeft: opensMax,
+    payload,
+    failures: [],
   };
 }
 
@@ -186,6 +197,7 @@ export function rolloutOf(
           ...leftFileSentences(verdicts.members),
         ]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
+    ...briefOf(scene, current, members),
     seq: leads ? standing.version.seq : Math.max(standing.version.seq, leaderSaid),
     published_at: standing.createdAt,
     is_through: verdicts.isThrough && doubt === null,
@@ -194,6 +206,44 @@ export function rolloutOf(
     members,
     ...trialOf(scene),
   };
+}
+
+// g[impl report.shared-failures]
+function briefOf(
+  { parts, standing, payload, verdicts, failures: present, failedParams }: Scene,
+  current: readonly MemberStanding[],
+  members: readonly MemberStanding[],
+): Pick<Rollout, 'brief'> {
+  const aborting = payload === null ? [] : failuresOfAbort(parts, payload);
+  const past = aborting.filter(
+    ({ member, trouble }) =>
+      !present.some(
+        (one) => one.member.fingerprint === member.fingerprint && one.trouble.app === trouble.app,
+      ),
+  );
+  const rankOf = ({ trouble, causeSeq = 0 }: Failure) =>
+    blamesAny(trouble, failedParams) ? Number.MAX_SAFE_INTEGER : causeSeq;
+  const all = shareFailures(
+    [...past, ...present.toSorted((left, right) => rankOf(right) - rankOf(left))],
+    parts.ownFingerprint,
+  );
+  if (all.length === 0) return {};
+  const ofTrial = trialSentences(parts, { omitsReason: aborting.length > 0 });
+  const others = members.filter(({ is_in_failures }) => !is_in_failures);
+  const leads = standing.role === 'leader';
+  const sentences = leads
+    ? [...leaderSentences(current, others, ofTrial), ...leftFileSentences(verdicts.members)]
+    : [badSentence('This node is not up to date.', null), ...ofTrial];
+  if (all.length > failuresMax)
+    sentences.splice(
+      1,
+      0,
+      badSentence(
+        `And ${all.length - failuresMax} more with other causes.`,
+        run(ctlStep(leads ? 'apps fleet' : 'apps list'), 'see'),
+      ),
+    );
+  return { brief: { sentences, failures: all.slice(0, failuresMax) } };
 }
 
 const outside: Rollout = {
@@ -236,7 +286,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   const groups = scene.groups.get(fingerprint);
   const healing = heard === null ? null : healingOf(heard.report);
   const outcome = outcomeOf(member, { wait: 'rollout', hash: newest.hash });
-  const words = describeMember({
+  const described: Described = {
     healing,
     state,
     fingerprint,
@@ -247,6 +297,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     failedParams: scene.failedParams,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: sinceMs === null || state === 'up-to-date' ? null : scene.say(sinceMs),
+    lastedMs: sinceMs === null ? null : scene.nowMs - sinceMs,
     lost: lostOf(scene, member, likely),
     likely,
     causes,
@@ -258,7 +309,17 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     runsSignedApps: leads && appObstacle(heard?.report) === null,
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
-  });
+  };
+  const words = describeMember(described);
+  const failures =
+    scene.payload && (leads || isHere)
+      ? failuresOfMember(described, scene.payload, (trouble) =>
+          (leads ? reportedAppOf : ownAppOf)(scene, member, trouble),
+        )
+      : [];
+  // A member cannot open its own sealed reasons, and has stored only those of failed steps.
+  const isInFailures = failures.length > 0 && (leads || failures.every(({ trouble }) => trouble.step));
+  if (isInFailures) scene.failures.push(...failures);
   return {
     fingerprint,
     label,
@@ -288,6 +349,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ...(heard?.report.hash === newest.hash && problems.includes('app-rolled-back') && { has_undone: true }),
     ...(outcome.is === 'waiting' && { window_opens_at: outcome.until }),
     ...fetchField(current),
+    ...(isInFailures && { is_in_failures: true }),
     ...(leads && outcome.is !== 'done' && { outcome }),
     ...(healing !== null && {
       healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
@@ -329,6 +391,11 @@ function reportedAppOf(
   const own =
     listed.hasOwnReason && (!isSealed || scene.opensLeft >= 0) ? reporter.reasonOf(fp, listed)?.own : '';
   return { ...listed, own: own ?? '' };
+}
+
+function ownAppOf({ parts }: Scene, { evidence }: JudgedMember, { app }: AppTrouble): ReportedApp | null {
+  const listed = listedApp(evidence.heard?.report, app);
+  return listed ? { ...listed, own: parts.store.apps.app(app)?.lastError ?? '' } : null;
 }
 
 function lostOf(scene: Scene, member: JudgedMember, cause: LikelyCause | null): LostAfter | null {

@@ -1,4 +1,5 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
+
 import { type GroveSystem, judgementOf, trialMachineOf, verdictsOf } from '../../../actors/index.ts';
 import { abortedByChange, abortedWithoutReason } from '../../../machines/index.ts';
 import type { TrialContext } from '../../../machines/trial/trial-steps.ts';
@@ -27,6 +28,7 @@ import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { receivedMsOf } from './history-cache.ts';
 import { readHistory } from './read-history.ts';
+import { type Failure, failuresOfTrial, shareFailures } from './shared-failures.ts';
 import {
   describeTrial,
   listText,
@@ -96,13 +98,16 @@ export function runningTrialSummary({
 
 // g[impl trial.words]
 /** What "up to date" leaves unsaid: only some members have the change, or the newest version has dropped it. */
-export function trialSentences(parts: TrialSources): readonly RolloutSentence[] {
+export function trialSentences(
+  parts: TrialSources,
+  { omitsReason = false } = {},
+): readonly RolloutSentence[] {
   const payload = currentPayload(parts);
   if (payload === null) return [];
   const { trial } = payload;
   const about = { next: null, fingerprint: null };
   const context = trialMachineOf(parts.system.supervisor.system)?.context;
-  const aborted = abortSentences(context?.lastAbort ?? null, payload);
+  const aborted = abortSentences(context?.lastAbort ?? null, payload, omitsReason);
   if (trial === undefined) return aborted;
   const progress = runningTrialSummary(parts);
   if (progress !== null) {
@@ -121,13 +126,22 @@ export function trialSentences(parts: TrialSources): readonly RolloutSentence[] 
   return [{ text, mood: 'working', ...about }];
 }
 
+/** The failures for which the newest version has aborted a trial. */
+export function failuresOfAbort(parts: TrialSources, payload: Payload): readonly Failure[] {
+  const abort = trialMachineOf(parts.system.supervisor.system)?.context.lastAbort;
+  return abort?.seq === payload.seq ? failuresOfTrial(parts, payload, abort.id) : [];
+}
+
 /** Of the newest version. One that aborts a trial in order to begin another needs no sentence. */
 function abortSentences(
   abort: TrialContext['lastAbort'],
   { seq, trial }: Payload,
+  omitsReason: boolean,
 ): readonly RolloutSentence[] {
   if (abort?.seq !== seq || trial?.id === seq) return [];
-  const text = withFullStop(`Version ${abort.seq} aborted the trial of version ${abort.id}: ${abort.reason}`);
+  const text = withFullStop(
+    `Version ${abort.seq} aborted the trial of version ${abort.id}${omitsReason ? '' : `: ${abort.reason}`}`,
+  );
   return [{ text, mood: abort.hasFailed ? 'bad' : 'good', next: null, fingerprint: null }];
 }
 
@@ -243,17 +257,21 @@ function endedIn(
   return null;
 }
 
+const outputsMax = 3;
+
 // i[impl fleet.output]
 /** What the commands printed whose failure aborted the trial. */
 export function outputsOfTrial(
   { store, system }: TrialSources,
   { id, members }: TrialStatus,
 ): NonNullable<TrialStatus['outputs']> {
-  return (store.notes().trials?.reasons ?? []).flatMap(({ trial, fingerprint, ...listed }) => {
-    const label = members.find((member) => member.fingerprint === fingerprint)?.label;
-    const output = trial === id ? system.reporter.openReason(fingerprint, listed) : null;
-    return label === undefined || output === null ? [] : [{ fingerprint, label, app: listed.app, output }];
-  });
+  return (store.notes().trials?.reasons ?? [])
+    .flatMap(({ trial, fingerprint, ...listed }) => {
+      const label = members.find((member) => member.fingerprint === fingerprint)?.label;
+      const output = trial === id ? system.reporter.openReason(fingerprint, listed) : null;
+      return label === undefined || output === null ? [] : [{ fingerprint, label, app: listed.app, output }];
+    })
+    .slice(0, outputsMax);
 }
 
 function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): TrialStatus {
@@ -274,7 +292,12 @@ function endedStatus(parts: TrialSources, ended: EndedTrial, current: Payload): 
     : { state: 'aborted', verdict: isByItself ? 'failed' : null, reason, bake_left_secs: null };
   const judged = verdictsOf(parts.system, parts.clock)?.members ?? [];
   const members = membersAtEnd(parts, ended, judged);
-  const plain = { ...statusOf(parts, payload, trial, progress, members), ended_seq: entry.seq };
+  const failures = shareFailures(failuresOfTrial(parts, current, trial.id), parts.ownFingerprint);
+  const plain = {
+    ...statusOf(parts, payload, trial, progress, members),
+    ended_seq: entry.seq,
+    ...(failures.length > 0 && { failures }),
+  };
   if (isPromoted) {
     const failing = judged.flatMap((member) => (failsOtherwise(member, payload) ? [member.label] : []));
     return failing.length === 0 ? plain : { ...plain, failing_otherwise: failing };

@@ -16,18 +16,21 @@ export function createStanding(control: NodeControl): (rollout: Rollout) => Prom
     readonly recent: Recent;
     readonly trial: GroveStanding['trial'];
   } | null = null;
-  return async ({ seq, published_at, is_complete, sentences, members, trial: running }) => {
+  return async ({ seq, published_at, is_complete, sentences, brief, members, trial: running }) => {
     const version = `${seq} ${published_at} ${is_complete}`;
     const readTrial = async () => (is_complete ? trialAt(control, seq) : null);
     if (known?.version !== version)
       known = { version, recent: await recentVersions(control), trial: await readTrial() };
     const trial = running === undefined ? known.trial : await readTrial();
-    const mentioned = new Set(sentences.map(({ fingerprint }) => fingerprint));
+    const mentioned = new Set(
+      [...sentences, ...(brief?.sentences ?? [])].map(({ fingerprint }) => fingerprint),
+    );
     const named = members.filter(
       (member) => member.is_self || member.is_leader || mentioned.has(member.fingerprint),
     );
     return {
       ...{ seq, published_at, is_complete, sentences, trial, ...known.recent },
+      ...(brief && { brief }),
       counts: countStands(members),
       named: named.map(rowOf),
       troubles: sharedTroubles(members),

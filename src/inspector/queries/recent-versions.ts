@@ -1,5 +1,7 @@
 /** What the page needs of the history outside its own view: the newest versions in one line each, the one that Undo takes back, and former labels. */
+
 import type { HistoryEntry, NodeControl, Rollout } from '../../operator/index.ts';
+import { foldTrials } from '../../protocol/index.ts';
 import type { GroveStanding, HistoryChange, MemberName } from '../contract.ts';
 
 const shownMax = 6;
@@ -13,11 +15,14 @@ export async function recentVersions(control: NodeControl): Promise<Recent> {
   const history = await control.history({ limit: searchedMax });
   const entries = (history.ok ? history.value : []).filter(({ set_aside_by }) => set_aside_by === undefined);
   return {
-    recent: entries.slice(0, shownMax).map((entry) => {
-      const { seq, created_at, actor, message } = entry;
-      const text = message === undefined ? summaryOf(entry) : `${summaryOf(entry)}: ${message}`;
-      return { seq, created_at, text, author: actor?.user ?? actor?.display ?? null };
-    }),
+    recent: foldTrials(entries)
+      .slice(0, shownMax)
+      .map(({ newest, oldest: { actor, message }, changes }) => {
+        const { seq, created_at } = newest;
+        const entry = { ...newest, changes };
+        const text = message === undefined ? summaryOf(entry) : `${summaryOf(entry)}: ${message}`;
+        return { seq, created_at, text, author: actor?.user ?? actor?.display ?? null };
+      }),
     change: undoable(entries),
   };
 }
@@ -70,9 +75,10 @@ function summaryOf({
       ),
     ),
   ];
+  const isAborted = changes.at(-1)?.change === 'trial-aborted' && changes.some((one) => 'tried' in one);
   const parts = [
     ...changes.map((line) => trialSteps[('made_way' in line && line.made_way) || line.change] ?? ''),
-    listed(named('param-set'), 'set'),
+    listed(named('param-set'), isAborted ? 'tried' : 'set'),
     listed(named('param-unset'), 'unset'),
     listed(named('member-added'), isRename ? 'is a new label' : 'invited'),
     isRename ? '' : listed(named('member-removed'), 'revoked'),

@@ -5,7 +5,7 @@ import type { MemberReason, ProblemEntry, problemTable } from '../problems/probl
 import { at, ctlStep, type Machine, runOn, say, type Wording } from '../problems/wording.ts';
 import type { ListedApp } from '../reports/report-apps.ts';
 import type { AppTrouble } from '../reports/report-details.ts';
-import type { TroubleCode } from '../reports/trouble-table.ts';
+import { meaningOf, type TroubleCode } from '../reports/trouble-table.ts';
 import { fetchText, obstacleWords } from '../sources/fetch-words.ts';
 import { openingText } from './window-waits.ts';
 
@@ -73,6 +73,32 @@ export function withOwnReason(words: string, own: string): string {
   const isSaid = words.endsWith(lead.replace(/^the /, ''));
   const news = isSaid ? rest : [lead.replace(new RegExp(`${ending}$`), ''), ...rest];
   return words.includes(own) || news.length === 0 ? words : `${words} (${news.join(': ')})`;
+}
+
+/** How a member joins the reason of a failed undo to that of its change. Reasons travel as text, so released members fix these words. */
+export const undoFailedJoint = ', and the undo failed: ';
+
+/** The cause alone, without counts and without the steps that led to it. `own`: the member's reason, or empty. */
+export function causeText(trouble: AnyTrouble, own: string): string {
+  if (trouble.step === undefined && trouble.code !== 'app-unhealthy')
+    return withOwnReason(troubleReason({ ...trouble, count: 1 }).reason, own);
+  const causes = own
+    .split(undoFailedJoint)
+    .map((part) => part.replace(/^the health check failed[^:]*: (?!it )/, ''));
+  return (
+    [...new Set(causes)].join('; in the undo: ') || (failedStep(trouble) ?? 'the health check keeps failing')
+  );
+}
+
+/** "menu failed on shop-04, and was undone". */
+export function failureHeadline(trouble: AnyTrouble, where: string): string {
+  const { app, code, step } = trouble;
+  if (code === 'app-unhealthy') return `${app} is unhealthy on ${where}`;
+  if (!meaningOf(trouble).isFailure) return `${app} takes no change on ${where}`;
+  const failed = `${app} failed on ${where}`;
+  if (code === 'app-rolled-back') return `${failed}, and was undone`;
+  if (code === 'app-held') return `${failed}, and is not tried again`;
+  return step === 'undo' ? `${failed}, and so did its undo` : failed;
 }
 
 /** Whether the leader lacks something that only `tell_leader` would send: a command's output, and from version 0.3.0 any reason. */

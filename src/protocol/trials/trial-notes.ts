@@ -7,6 +7,7 @@
 
 import { allValues, byPlace, differenceOf, placeKey, placeOf } from '../levels/places.ts';
 import type { SealedReason } from '../reports/report-apps.ts';
+import type { AppTrouble } from '../reports/report-details.ts';
 import type { Change, Payload, Place, Trial, Value, Wave } from '../types.ts';
 import type { Setback } from './bake.ts';
 import { madeWay } from './displaced-trial.ts';
@@ -25,6 +26,8 @@ export interface TrialNotes {
 }
 
 export interface TesterReason extends SealedReason {
+  /** Absent if the app had only setbacks, and up to release 0.6.0. */
+  readonly trouble?: AppTrouble;
   readonly trial: number;
   readonly fingerprint: string;
 }

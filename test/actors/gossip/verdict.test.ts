@@ -58,7 +58,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
   grove.advance(5_000);
   expect(seen(leader, member)).toMatchObject({ state: 'off', lost: false, lost_after: seq });
   expect(seen(leader, member)).toMatchObject({
-    next: expect.stringMatching(/^a later version has replaced those values/),
+    next: expect.stringMatching(/: a later version has replaced those values/),
   });
   expect(rollout(leader).is_through).toBe(true);
 });
@@ -357,6 +357,17 @@ describe('the likely cause', () => {
       text: expect.stringMatching(/^off since/),
       next: expect.not.stringMatching(/undo|revert/),
     });
+  });
+
+  // g[verify report.wait-first]
+  it('of a loss follows the advice to wait, for five minutes', async () => {
+    const [leader, member] = await withShop(3);
+    await leader.set('greeting', 'just before a reboot');
+    await member.crash();
+    grove.advance(240_000);
+    expect(seen(leader, member)?.next).toMatch(/^wait .*likely cause.*take it back/);
+    grove.advance(120_000);
+    expect(seen(leader, member)?.next).toMatch(/^see what that version changed/);
   });
 
   it('is no version between invite and join, even after a restart of the leader', async () => {

@@ -131,21 +131,32 @@ describe('a member with a second app', () => {
   });
 
   // g[verify report.likely-cause]
-  it('blames the version after which no check of that app has passed', async () => {
-    failTill(one, tries);
-    const set = ['banner', 'colour', 'motto', 'release'].map((name) => ({
-      name,
-      kind: 'text' as const,
-      value: '1.6',
-    }));
-    expect(await leader.change({ kind: 'settings', set })).toMatchObject({ ok: true });
-    const { seq } = leader;
-    await leader.set('zone', 'north');
-    grove.advance(40 * bakeMs);
-    expect(rollout(leader).members.filter(({ state }) => state === 'failing')).toMatchObject([
-      { cause_seq: seq },
-    ]);
-  });
+  it.each([false, true])(
+    'blames a version after the last passed check only if it changed that app: %s',
+    async (isChanged) => {
+      if (isChanged) {
+        const checked = { ...watched, command: { ...health, command: ['till'] } };
+        await one.askApp('till', {
+          what: 'apply',
+          definition: appOf('till', { follow: { greeting: 'release' }, on_change: null, confirm: checked }),
+        });
+        grove.advance(bakeMs);
+      }
+      failTill(one, tries);
+      const set = ['banner', 'colour', 'motto', 'release'].map((name) => ({
+        name,
+        kind: 'text' as const,
+        value: '1.6',
+      }));
+      expect(await leader.change({ kind: 'settings', set })).toMatchObject({ ok: true });
+      const { seq } = leader;
+      await leader.set('zone', 'north');
+      grove.advance(40 * bakeMs);
+      expect(rollout(leader).members.filter(({ state }) => state === 'failing')).toMatchObject([
+        { cause_seq: isChanged ? seq : null },
+      ]);
+    },
+  );
 
   // g[verify trial.choice]
   it('is not chosen while one of its last checks has failed', async () => {

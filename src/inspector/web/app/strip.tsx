@@ -25,6 +25,8 @@ export function Strip() {
   const isRecent = now.value - Date.parse(published_at ?? '') < recentMs;
   const news = [seq, trial?.state, ...troubles.map(({ stand, app }) => `${stand} ${app}`)].join();
   if ((!isRecent && !isTrying && troubles.length === 0) || dismissed.value === news) return null;
+  // The overview shows the failures, with the same counts and the same Undo.
+  if (standing.brief !== undefined && route.value.view === 'overview') return null;
   const dismiss = () => {
     dismissed.value = news;
     document.getElementById('main')?.focus({ preventScroll: true });
@@ -41,7 +43,10 @@ interface LandingProps {
 function Landing({ standing, isStale, dismiss }: LandingProps) {
   const { seq, counts, troubles, trial } = standing;
   const [trouble] = troubles;
-  const undone = undoOffered(standing);
+  const failures = standing.brief?.failures ?? [];
+  // A lost member is worse than any failure of an app.
+  const failure = trouble?.stand === 'lost' ? undefined : failures[0];
+  const undone = failure ? (failure.cause_seq ?? null) : undoOffered(standing);
   return (
     <section
       ref={useHeight()}
@@ -53,8 +58,16 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
         <p class="strip-counts">
           <strong>Version {seq}:</strong> <Counts counts={counts} />
         </p>
-        {trial !== null && <p class="strip-reason">{trial.text}</p>}
-        {trouble !== undefined && (
+        {trial !== null && !(failure && trial.state === 'aborted') && (
+          <p class="strip-reason">{trial.text}</p>
+        )}
+        {failure !== undefined && (
+          <p class="strip-reason">
+            <a href={addressOf('overview')}>{failure.text}</a>
+            {failures.length > 1 && <span class="faint"> (and {failures.length - 1} more)</span>}
+          </p>
+        )}
+        {failure === undefined && trouble !== undefined && (
           <p class="strip-reason">
             <Trouble trouble={trouble} others={troubles.length - 1} />
           </p>

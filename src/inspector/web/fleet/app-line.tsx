@@ -43,7 +43,18 @@ interface AppLineProps {
 }
 
 export function AppLine({
-  app: { app, state, since, runs, reason, cause_seq, output, needs_tell_leader, definition },
+  app: {
+    app,
+    state,
+    since,
+    runs,
+    reason,
+    cause_seq,
+    output,
+    needs_tell_leader,
+    definition,
+    running_definition: running = definition,
+  },
   member,
   status,
   children,
@@ -57,8 +68,14 @@ export function AppLine({
       </span>
       <span>
         <bdi class="mono">{runs}</bdi>
-        {definition !== undefined && (
-          <span class="faint"> · definition {definition.digest.slice(0, 12)}</span>
+        {running && (
+          <span class="faint">
+            {' '}
+            ·{' '}
+            {running.message === undefined
+              ? `definition ${running.digest.slice(0, 12)}`
+              : `“${running.message}”`}
+          </span>
         )}
       </span>
       <span class="app-buttons">

@@ -111,18 +111,39 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
         </span>
         <span>{hasRetriable(app) && <RetryButton status={status} app={name} />}</span>
       </div>
-      {definitions.map(({ digest, signer, members_count: count }) => (
-        <p key={digest + signer} class="note">
-          {count.toLocaleString('en')} × definition <code>{digest.slice(0, 12)}</code>, signed by{' '}
-          <code>{signer}</code>
-        </p>
-      ))}
+      <Definitions counted={definitions} />
+      <Definitions counted={app.waiting_definitions} lead="waiting for " />
+      <Definitions counted={app.failed_definitions} lead="not running " />
       {isOpen ? (
         <AllMembers app={name} status={status} />
       ) : (
         <Members members={app.members.filter(({ reason }) => reason !== null)} status={status} />
       )}
     </li>
+  );
+}
+
+function Definitions({
+  counted = [],
+  lead,
+}: {
+  readonly counted: FleetApp['waiting_definitions'];
+  readonly lead?: string;
+}) {
+  return (
+    <>
+      {counted.map(({ digest, signer, message, members_count }) => (
+        <p key={digest + signer} class="note">
+          {members_count.toLocaleString('en')} × {lead}
+          {message !== undefined && (
+            <strong>
+              “<bdi>{message}</bdi>”{' '}
+            </strong>
+          )}
+          definition <code>{digest.slice(0, 12)}</code>, signed by <code>{signer}</code>
+        </p>
+      ))}
+    </>
   );
 }
 

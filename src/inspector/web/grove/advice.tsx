@@ -130,6 +130,8 @@ const controls: { readonly [command: string]: MakeControl } = {
     const member = about?.fingerprint.startsWith(on) ? about : { fingerprint: on, label: on };
     return open('Restart', '/grove/restart', { kind: 'restart', app, member });
   },
+  diagnose: ([app = ''], member) =>
+    member ? open(`Diagnose on ${member.label}`, '/grove/diagnose', { kind: 'diagnose', app, member }) : null,
   'apps fleet': ([app = null]) => ({
     text: 'the view Apps',
     href: addressOf('apps', { options: { open: app } }),

@@ -33,7 +33,7 @@ function Versions() {
           return (
             <>
               {found.length === 0 && !isLoading && <p class="empty">No version matches.</p>}
-              <Timeline entries={found} />
+              <Timeline entries={found} foldsTrials={!isFinding()} />
               {hasOlder ? (
                 <button
                   type="button"

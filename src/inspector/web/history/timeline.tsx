@@ -1,5 +1,7 @@
 /** Versions on a line, newest first: author, message, changes, and a revert to each. */
 import '../styles/history.css';
+import { useState } from 'preact/hooks';
+import { foldTrials } from '../../../protocol/index.ts';
 import { type History, status } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { showDialog } from '../grove/dialog-state.ts';
@@ -33,16 +35,20 @@ interface TimelineProps {
   readonly entries: readonly History[];
   /** The entries are those of this param, and only it is reverted. */
   readonly name?: string;
+  /** The versions of a trial share one entry. */
+  readonly foldsTrials?: boolean;
 }
 
-export function Timeline({ entries, name }: TimelineProps) {
+export function Timeline({ entries, name, foldsTrials }: TimelineProps) {
   const known = status.value;
   const canRevert = known?.is_member === true && leads(known, '/grove/revert');
   const present = name === undefined && known?.is_member === true ? known.current_seq : entries[0]?.seq;
+  const folds = foldsTrials ? foldTrials(entries) : entries.flatMap((entry) => foldTrials([entry]));
   return (
     <ol class="timeline" aria-label={name === undefined ? 'Versions, newest first' : `Versions of ${name}`}>
-      {entries.map((entry) => {
-        const { seq, hash, set_aside_by, message } = entry;
+      {folds.map(({ newest: entry, oldest, steps, changes }) => {
+        const { seq, hash, set_aside_by } = entry;
+        const { message } = oldest;
         const isPresent = seq === present && hash === undefined;
         return (
           <li
@@ -53,7 +59,7 @@ export function Timeline({ entries, name }: TimelineProps) {
             <div class="version-head">
               <strong class="tabular">Version {seq}</strong>
               <span class="faint">
-                <Ago time={entry.created_at} />, <bdi class="by">{authorOf(entry)}</bdi>
+                <Ago time={entry.created_at} />, <bdi class="by">{authorOf(oldest)}</bdi>
               </span>
               {set_aside_by !== undefined && (
                 <span class="chip warn">replaced by version {set_aside_by}</span>
@@ -74,11 +80,22 @@ export function Timeline({ entries, name }: TimelineProps) {
                 “<bdi>{message}</bdi>”
               </p>
             )}
-            <ChangeList changes={entry.changes} more={name === undefined ? otherChanges(entry) : []} />
+            <ChangeList changes={changes} more={name === undefined ? otherChanges(entry) : []} />
+            {steps.length > 1 && <Steps steps={steps} />}
           </li>
         );
       })}
     </ol>
+  );
+}
+
+function Steps({ steps }: { readonly steps: readonly History[] }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary class="faint">{steps.length} steps of this trial</summary>
+      {isOpen && <Timeline entries={steps} />}
+    </details>
   );
 }
 

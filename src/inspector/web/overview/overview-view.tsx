@@ -1,4 +1,5 @@
 /** The first view: how the grove stands, what needs an operator, and the newest versions. */
+import { untoldProblems } from '../../../text/index.ts';
 import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { nameOf, serverQuery, standingQuery } from '../data/node.ts';
@@ -44,7 +45,9 @@ function Overview({ status, standing }: OverviewProps) {
       <div class="overview-main">
         {/* A revoked node has its problem first, which says what to do. */}
         {status.state !== 'revoked' && <Standing standing={standing} />}
-        <Problems status={status} />
+        <Problems
+          status={{ ...status, problems: untoldProblems(status.problems, standing.brief?.failures) }}
+        />
         <Advices status={status} />
       </div>
       <div class="overview-side">

@@ -1,4 +1,5 @@
 /** The verdict at the top of the overview, and the members that need an operator, each with its next step. */
+
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { Undo } from '../app/strip.tsx';
@@ -6,13 +7,14 @@ import { leaderVerdict, standTones } from '../data/verdict.ts';
 import { Advice } from '../grove/advice.tsx';
 import { Counts, StandBar } from '../parts/counts.tsx';
 import { capitalised } from '../parts/sentence.tsx';
+import { Failure } from './failure.tsx';
 
 const moodTones = { good: 'good', working: 'busy', bad: 'bad' } as const;
 
 // w[impl view.standing]
 export function Standing({ standing }: { readonly standing: GroveStanding }) {
-  const { sentences, counts, named, is_complete } = standing;
-  const [first, ...rest] = sentences;
+  const { sentences, brief, counts, named, is_complete } = standing;
+  const [first, ...rest] = brief?.sentences ?? sentences;
   if (first === undefined) return null;
   const tone = is_complete ? leaderVerdict(standing).tone : moodTones[first.mood];
   return (
@@ -34,8 +36,15 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
           </p>
         </>
       )}
-      {rest.length > 0 && (
+      {(brief !== undefined || rest.length > 0) && (
         <ul>
+          {brief?.failures.map((failure) => (
+            <Failure
+              key={[failure.app, failure.members[0]?.fingerprint].join()}
+              failure={failure}
+              hasDetails={is_complete}
+            />
+          ))}
           {rest.map((line) => (
             <Line
               key={line.fingerprint ?? line.text}

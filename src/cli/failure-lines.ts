@@ -1,0 +1,30 @@
+/** A failure on a terminal: what failed where, its cause, and the next step. */
+import type { SharedFailure } from '../operator/index.ts';
+import { type Output, safe, sentenceCharactersMax } from './output.ts';
+
+// i[impl ctl.failures]
+export function showFailure(
+  { line, style }: Output,
+  { text, cause, next, actions = [], cause_seq }: SharedFailure,
+): void {
+  const field = (name: string, value: string) =>
+    line(`  ${style.dim(name.padEnd(5))}  ${safe(value, sentenceCharactersMax)}`);
+  line(style.bad(safe(text, sentenceCharactersMax)));
+  field('cause', cause);
+  // A command that stands alone needs no quotes.
+  if (next !== null) field('next', actions[0]?.command === 'diagnose' ? next.replaceAll('`', '') : next);
+  if (cause_seq !== undefined) field('or', `seedling-ctl undo ${cause_seq}`);
+}
+
+/** Each different output once. Of a command that printed nothing, the output is Grove's own reason, which the failures have told. */
+export function furtherOutputs<Printed extends { readonly output?: string }>(
+  all: readonly Printed[],
+  told: readonly SharedFailure[],
+): readonly Printed[] {
+  return all.filter(
+    ({ output }, index) =>
+      output !== undefined &&
+      all.findIndex((one) => one.output === output) === index &&
+      !told.some(({ cause }) => output.endsWith(cause)),
+  );
+}
