@@ -66,12 +66,15 @@ describe('the overview', () => {
     await appsReported(leader, member);
     const page = await browser.open(leader);
     await leader.ask('grove', 'param', 'set', 'release', 'bad');
-    await page.locator('.standing li', { hasText: 'shop: till failed' }).waitFor();
+    await page.locator('.standing li', { hasText: 'till failed on shop' }).waitFor();
+    expect((await page.locator('body').innerText()).match(/on_change exited with 1/g)).toHaveLength(1);
+    await page.getByText('Details').click();
+    await page.locator('.failure pre', { hasText: 'shop: till failed' }).waitFor();
     await goTo(page, 'history');
     const strip = page.getByRole('region', { name: 'The newest version' });
     await expect
       .poll(() => strip.textContent())
-      .toMatch(/Version 4: 1 up to date, 1 fails\s*shop: till failed .*on_change exited with 1/);
+      .toMatch(/Version 4: 1 up to date, 1 fails\s*till failed on shop/);
     await expect.poll(() => page.locator('.top .chip.bad').textContent()).toBe('1 fails');
     await expect.poll(() => page.title()).toMatch(/1 fails · office · History/);
     await leader.ask('set', 'motd', 'later', '--wait');

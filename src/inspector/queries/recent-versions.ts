@@ -19,7 +19,9 @@ export async function recentVersions(control: NodeControl): Promise<Recent> {
       .slice(0, shownMax)
       .map(({ newest, oldest: { actor, message }, changes }) => {
         const { seq, created_at } = newest;
-        const entry = { ...newest, changes };
+        // A line has little room, and a trial's message says more than the names of its params.
+        const ofTrial = message === undefined ? [] : changes.filter((line) => 'trial' in line);
+        const entry = { ...newest, changes: ofTrial.length > 0 ? ofTrial : changes };
         const text = message === undefined ? summaryOf(entry) : `${summaryOf(entry)}: ${message}`;
         return { seq, created_at, text, author: actor?.user ?? actor?.display ?? null };
       }),

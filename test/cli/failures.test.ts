@@ -1,0 +1,89 @@
+/** How a terminal shows failures and trials. The members are real nodes, whose time passes when a test says so. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { rollout, type TestNode } from '../actors/test-grove.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { ctl } from './ctl.ts';
+
+let node: OperatorNode;
+let shops: [TestNode, TestNode, TestNode];
+
+async function run(words: string, terminal = true): Promise<string> {
+  const { stdout, stderr } = await ctl(['--data-dir', node.directory, ...words.split(' ')], {
+    terminal,
+    env: { NO_COLOR: '1' },
+  });
+  node.grove.advance(20_000);
+  return stdout + stderr;
+}
+
+async function install(member: TestNode): Promise<void> {
+  const definition = appDefinitionSchema.parse({
+    app: 'menu',
+    params: [{ name: 'value' }],
+    follow: { value: 'release' },
+    on_change: ['change'],
+    confirm: { command: ['check'], for: '1s', within: '3s' },
+  });
+  member.hooks.manner = ({ environment: { OPERATION, PARAM_VALUE } }) => ({
+    exitCode: OPERATION === 'confirm' && PARAM_VALUE === 'bad' ? 7 : 0,
+  });
+  await member.askApp('menu', { what: 'apply', definition });
+  node.grove.advance(10_000);
+}
+
+beforeEach(async () => {
+  node = await startNode();
+  await run('init --label office');
+  await run('set release 1');
+  shops = [await node.addMember('shop-1'), await node.addMember('shop-2'), await node.addMember('shop-3')];
+  for (const shop of shops) await install(shop);
+});
+afterEach(() => node.stop());
+
+// g[verify report.shared-failures] i[verify ctl.failures]
+it('members with one cause share an entry, and a pipe keeps a sentence for each', async () => {
+  await install(node.own);
+  shops[2].hooks.manner = ({ environment: { OPERATION } }) => ({ exitCode: OPERATION === 'confirm' ? 9 : 0 });
+  await run('set release bad');
+  for (const command of ['rollout', 'status', 'apps fleet']) {
+    const text = await run(command);
+    expect(text).toContain(
+      [
+        'menu failed on office and 2 more, and was undone',
+        '  cause  the command of confirm exited with 7',
+        '  next   publish another value, or fix the cause and run `seedling-ctl retry menu --on office`',
+        '  or     seedling-ctl undo 6',
+      ].join('\n'),
+    );
+    expect(text).toContain(
+      'menu failed on shop-3, and so did its undo\n  cause  the command of confirm exited with 9\n',
+    );
+    expect(text.match(/exited with/g), text).toHaveLength(2);
+  }
+  expect((await run('rollout', false)).match(/^\S+ undid release: the health check failed/gm)).toHaveLength(
+    3,
+  );
+  expect(rollout(shops[0]).brief?.failures).toMatchObject([
+    { cause: 'the command of confirm exited with 7', is_own: true },
+  ]);
+});
+
+// i[verify ctl.folded-history]
+it('the failure of a trial outlasts its abort, and the history has one entry for each trial', async () => {
+  await run('set release 2 --try-on shop-1 --bake 1s --promote --message spring');
+  await run('set release bad --try-on shop-1 --bake 1s --promote --message summer');
+  for (const command of ['rollout', 'trial']) {
+    const text = await run(command);
+    expect(text).toContain(
+      'menu failed on shop-1, and was undone\n  cause  the command of confirm exited with 7',
+    );
+    expect(text).not.toContain('undid');
+  }
+  expect((await run('history --limit 5')).match(/^version \d+|".*"|\w+ → \w+|was \w+/gm)).toEqual([
+    ...['version 10', '"summer"', '2 → bad', 'was aborted'],
+    ...['version 8', '"spring"', '1 → 2', 'was promoted'],
+  ]);
+  for (const text of [await run('history --limit 5', false), await run('history --limit 5 --steps')])
+    expect(text.match(/^version/gm)).toHaveLength(5);
+});
