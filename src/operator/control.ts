@@ -251,7 +251,7 @@ export interface SharedFailure extends NextSteps {
   readonly cause_seq?: number;
   /** The trial that this failure has aborted. */
   readonly trial?: number;
-  /** The answering node is one of the members. */
+  /** The answering node is one of the members, and its problem with this code says the same. */
   readonly is_own?: true;
   readonly members_count: number;
   /** The first 50, by label. */

@@ -67,7 +67,7 @@ describe('the overview', () => {
     const page = await browser.open(leader);
     await leader.ask('grove', 'param', 'set', 'release', 'bad');
     await page.locator('.standing li', { hasText: 'till failed on shop' }).waitFor();
-    expect((await page.locator('body').innerText()).match(/on_change exited with 1/g)).toHaveLength(1);
+    expect((await page.locator('body').textContent())?.match(/on_change exited with 1/g)).toHaveLength(1);
     await page.getByText('Details').click();
     await page.locator('.failure pre', { hasText: 'shop: till failed' }).waitFor();
     await goTo(page, 'history');

@@ -312,7 +312,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   };
   const words = describeMember(described);
   const failures =
-    scene.payload && (leads || isHere)
+    scene.payload && (leads ? !isHere : isHere)
       ? failuresOfMember(described, scene.payload, (trouble) =>
           (leads ? reportedAppOf : ownAppOf)(scene, member, trouble),
         )

@@ -6,6 +6,7 @@ import {
   causeText,
   ctlStep,
   failureHeadline,
+  isOfRun,
   meaningOf,
   nextSteps,
   say,
@@ -60,7 +61,8 @@ export function shareFailures(
       ...nextSteps(next()),
       ...(causeSeq !== undefined && { cause_seq: causeSeq }),
       ...(trial !== undefined && { trial }),
-      ...(alike.some((one) => one.member.fingerprint === ownFingerprint) && { is_own: true }),
+      ...(isOfRun(trouble) &&
+        alike.some((one) => one.member.fingerprint === ownFingerprint) && { is_own: true }),
       members_count: alike.length,
       members: alike.slice(0, namedMax).map((one) => one.member),
     };

@@ -78,10 +78,14 @@ export function withOwnReason(words: string, own: string): string {
 /** How a member joins the reason of a failed undo to that of its change. Reasons travel as text, so released members fix these words. */
 export const undoFailedJoint = ', and the undo failed: ';
 
+/** A step or a check has failed, so the member's reason says all. */
+export function isOfRun({ step, code }: AnyTrouble): boolean {
+  return step !== undefined || code === 'app-unhealthy';
+}
+
 /** The cause alone, without counts and without the steps that led to it. `own`: the member's reason, or empty. */
 export function causeText(trouble: AnyTrouble, own: string): string {
-  if (trouble.step === undefined && trouble.code !== 'app-unhealthy')
-    return withOwnReason(troubleReason({ ...trouble, count: 1 }).reason, own);
+  if (!isOfRun(trouble)) return withOwnReason(troubleReason({ ...trouble, count: 1 }).reason, own);
   const causes = own
     .split(undoFailedJoint)
     .map((part) => part.replace(/^the health check failed[^:]*: (?!it )/, ''));

@@ -54,7 +54,7 @@ it.for(forms)(
     await operator.checkAccess();
 
     await operator.tryRelease('broken', 'canary');
-    await operator.strip(/aborted.*the health check failed/);
+    await operator.strip(/failed on clinic-[12]/);
     const panel = page.locator('[data-trial=aborted]');
     await panel.getByText('no driver').last().waitFor();
     // The output of the failed check stands below the panel's sentence, and is as wide.

@@ -70,7 +70,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
     const waited = await grove.leader.ctl('grove', 'rollout', '--wait', '--timeout', '0');
     expect(waited).toMatchObject({ exitCode: 4, stderr: expect.stringMatching(/far-2.*far-3|far-3.*far-2/) });
 
-    await shows(sentences);
+    await shows(sentences.with(3, /^sign failed on far-3/));
     const box = await standing.boundingBox();
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThan(page.viewportSize()?.height ?? 0);
   });
