@@ -193,8 +193,7 @@ export function rolloutOf(
     sentences: leads
       ? [
           ...leaderSentences(current, members, trialSentences(parts), failedParams),
-          ...lostJournalSentences(verdicts.members),
-          ...leftFileSentences(verdicts.members),
+          ...fileSentences(verdicts),
         ]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
     ...briefOf(scene, current, members),
@@ -232,7 +231,7 @@ function briefOf(
   const others = members.filter(({ is_in_failures }) => !is_in_failures);
   const leads = standing.role === 'leader';
   const sentences = leads
-    ? [...leaderSentences(current, others, ofTrial), ...leftFileSentences(verdicts.members)]
+    ? [...leaderSentences(current, others, ofTrial), ...fileSentences(verdicts)]
     : [badSentence('This node is not up to date.', null), ...ofTrial];
   if (all.length > failuresMax)
     sentences.splice(
@@ -244,6 +243,10 @@ function briefOf(
       ),
     );
   return { brief: { sentences, failures: all.slice(0, failuresMax) } };
+}
+
+function fileSentences({ members }: GroveVerdicts): readonly RolloutSentence[] {
+  return [...lostJournalSentences(members), ...leftFileSentences(members)];
 }
 
 const outside: Rollout = {
