@@ -103,12 +103,12 @@ it('on a terminal, status prints one of many problems that the same command fixe
 });
 
 // i[verify ctl.advice]
-it('on a terminal, status prints each problem that needs its own command', async () => {
+it('on a terminal, status prints each failure that needs its own command', async () => {
   for (const number of [1, 2, 3, 4, 5]) {
     await node.own.set(`port-${number}`, 'bad');
     await follow(node.own, `port-${number}`);
   }
-  expect((await watch('status')).written.match(/problem: .*port-\d/g)).toHaveLength(5);
+  expect((await watch('status')).written.match(/retry port-\d/g)).toHaveLength(5);
 });
 
 // i[verify ctl.tables]
