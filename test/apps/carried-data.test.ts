@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { expect, it } from 'vitest';
+import { hashOf } from '../../src/apps/copy-file.ts';
 import { diskOf } from '../../src/files/index.ts';
 import { noticesField, readNotices } from '../../src/protocol/index.ts';
 import { carriedApp } from './carried-fixture.ts';
@@ -85,6 +86,7 @@ it('with on_drift: report, a release and its undo leave an edit unless the relea
     notices: [{ kind: 'edited', path: at('same') }, { kind: 'set-aside' }],
   });
   expect([tree(), await setAside('changed')]).toEqual([{ same: '644 edit', changed: '644 2' }, ['edit']]);
+  await change(site({ same: '1', changed: '2' }, { keep: ['same'] }));
   await undo(good);
   expect(tree()).toEqual({ same: '644 edit', changed: '644 1' });
 });
@@ -112,6 +114,30 @@ it('an undo says that it could not read its journal, and goes by the ledger', as
   expect(tree()).toEqual({ a: '644 1' });
   expect((await change(good)).notices).toBeUndefined();
 });
+
+// g[verify copies.work]
+it.each(['placed', 'replacing'])(
+  'takes back a change of 0.6.0, whose journal lists every copy, in the phase %s',
+  async (phase) => {
+    const { at, site, release, change, undo, recover, tree, state } = carriedApp();
+    const good = await release({ same: '1', changed: '1' });
+    const bad = site({ same: '1', changed: '2', 'new/bad': '2' });
+    await change(bad);
+    const content = { size: 1, blocks: [hashOf(Buffer.from('1'))], mode: 0o644 };
+    const files = ['same', 'changed'].map((name) => ({ target: at(name), content, isLost: false }));
+    const earlier = [...files, { target: at('new/bad'), content: null, isLost: false, isCopy: true }];
+    const tried = phase === 'placed' ? {} : null;
+    writeFileSync(
+      state('journal/kiosk.json'),
+      JSON.stringify({ phase, earlier, tried, good: { values: {}, files } }),
+    );
+    expect(await (phase === 'placed' ? undo(good) : recover(bad))).toMatchObject({
+      failure: null,
+      remarks: [],
+    });
+    expect(tree()).toEqual({ same: '644 1', changed: '644 1' });
+  },
+);
 
 // g[verify copies.links]
 it("follows the machine's link, and not the link that a removed app has left", async () => {

@@ -284,6 +284,25 @@ describe('a signed app', () => {
   const neverHealthy = { confirm: { command: ['/bin/false'], within: '1h' } };
   beforeEach(() => trust(key));
 
+  // g[verify copies.edited] g[verify report.file-notices]
+  it('tells the leader what it has set aside or left alone, and confirms the release all the same', async () => {
+    const { run } = await start();
+    const render = [{ source: 'site/', target: path('www/') }];
+    writeFileSync(
+      path('web.yaml'),
+      textOf({ app: 'web', user: ownUser, render, on_drift: 'report', confirm: true }),
+    );
+    for (const name of ['site', 'www']) mkdirSync(path(name), { mode: 0o755 });
+    writeFileSync(path('site/db'), 'empty');
+    for (const text of ['1', '2']) {
+      for (const name of ['site/page', 'www/db']) writeFileSync(path(name), text);
+      await run('apps', 'sign', path('web.yaml'), '--key', key.file);
+      await run('set', 'app-web', '--kind', 'app', '--file', path('web.yaml'), '--wait');
+    }
+    expect([read('www/page'), read('www/db')]).toEqual(['2', '2']);
+    expect(await run('apps', 'fleet', 'web', '--json')).toMatch(/left alone: .*db.*set aside: .*db/);
+  });
+
   // g[verify signed.waiting] g[verify signed.on-site] g[verify signed.kept-outside]
   it('waits for its rest and for a hold, and can be removed on site only outside the grove', async () => {
     const { assign, followed, run, attempt, report, row } = await start();

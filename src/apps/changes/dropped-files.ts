@@ -21,6 +21,7 @@ import { directoriesAbove, directoriesAboveAll, fileNameOf, isSamePlace, isWithi
 import { digestOf, hasSameBytes } from './contents.ts';
 import { placedLinkAbove } from './placed-links.ts';
 import { depthOf, withKeepAdvice } from './source-directories.ts';
+import { unwrittenCopy } from './task-ledger.ts';
 import { type Steps, type TaskRun, wait } from './task-run.ts';
 
 /** The seal of a file that the node has deleted: its absence is no drift. */
@@ -156,15 +157,14 @@ function copyFields(
 
 /** Whether the ledger has all about a copy that was found right with this seal. */
 export function isNoted(run: TaskRun, { target, seal, madeFrom }: AppFileRow): boolean {
-  const copy = run.ledger.entryOf(target)?.copy;
-  return copy?.seal === seal && copy.madeFrom === madeFrom && copy.mode !== undefined;
+  const { copy, isKept } = run.ledger.entryOf(target) ?? {};
+  return !isKept && copy?.seal === seal && copy.madeFrom === madeFrom && copy.mode !== undefined;
 }
 
 // g[impl copies.keep]
+/** The rest of the entry stays, because an undo may bring back a definition without `keep`. */
 export function noteKept(run: TaskRun, target: string): void {
-  const { isLink, isCreated = false, digest = null } = run.ledger.entryOf(target) ?? {};
-  const copy = { size: 0, blocks: [] };
-  run.ledger.note(target, { target, isCreated, digest, copy, isKept: true, ...(isLink && { isLink }) });
+  run.ledger.note(target, { ...(run.ledger.entryOf(target) ?? unwrittenCopy(target)), isKept: true });
 }
 
 export function noteDeleted(run: TaskRun, target: string): void {

@@ -6,6 +6,7 @@
 import type { ActionOutcome, EarlierFile } from '../../ports/index.ts';
 import { directoryOf, isSamePlace } from '../rules/index.ts';
 import { linkOf } from './contents.ts';
+import { unwrittenCopy } from './task-ledger.ts';
 import type { TaskRun } from './task-run.ts';
 
 // g[impl copies.links]
@@ -46,8 +47,7 @@ export function noteComingLinks(
   files: readonly Pick<EarlierFile, 'target' | 'content'>[],
 ): void {
   const links = files.filter(({ content }) => linkOf(content) !== undefined);
-  const unlisted = { isCreated: false, digest: null, copy: { size: 0, blocks: [] } };
   for (const { target } of links)
-    run.ledger.note(target, { ...(run.ledger.entryOf(target) ?? unlisted), target, isLink: true });
+    run.ledger.note(target, { ...(run.ledger.entryOf(target) ?? unwrittenCopy(target)), isLink: true });
   if (links.length > 0) run.ledger.write();
 }

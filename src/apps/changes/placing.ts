@@ -35,6 +35,7 @@ import {
   withKeepAdvice,
 } from './source-directories.ts';
 import { gather } from './source-store.ts';
+import { unwrittenCopy } from './task-ledger.ts';
 import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
@@ -97,8 +98,11 @@ export function forgetKept(run: TaskRun): void {
   const { ledger } = run.parts;
   run.withNotes(() => {
     const files = ledger?.read(run.app) ?? [];
-    const forgotten = files.flatMap(({ isKept, ...file }) => (isKept && !file.isLink ? [] : file));
-    if (files.some(({ isKept }) => isKept)) ledger?.write(run.app, forgotten);
+    const others = files.filter(({ isKept }) => !isKept);
+    const links = files.flatMap(({ target, isKept, isLink }) =>
+      isKept && isLink ? { ...unwrittenCopy(target), isLink } : [],
+    );
+    if (others.length < files.length) ledger?.write(run.app, [...others, ...links]);
   });
 }
 

@@ -72,3 +72,7 @@ export class TaskLedger {
     });
   }
 }
+
+export function unwrittenCopy(target: string): LedgerFile {
+  return { target, isCreated: false, digest: null, copy: { size: 0, blocks: [] } };
+}
