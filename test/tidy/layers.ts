@@ -27,7 +27,7 @@ const layers: { readonly [layer: string]: Layer } = {
   'src/ports': { layers: ['src/protocol', 'src/apps/rules'], packages: [] },
   machines: { layers: ['src/protocol', 'src/apps/rules'], packages: ['xstate'] },
   actors: {
-    layers: ['machines', 'src/protocol', 'src/apps/rules', 'src/ports'],
+    layers: ['machines', 'src/protocol', 'src/apps/patterns', 'src/apps/rules', 'src/ports'],
     packages: ['xstate', 'nanoid'],
   },
   'src/keys': { layers: ['src/protocol', 'src/ports'], packages: ['node:*', '@noble/ed25519'] },
