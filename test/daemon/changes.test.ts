@@ -1,8 +1,9 @@
 /** Waiting for one change, taking one back, and changes of groups, on whole nodes through the command line. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { groveOf, type OperatedNode } from './secret-nodes.ts';
+import { temporaryDirectory } from '../apps/fixture.ts';
+import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
 
@@ -293,5 +294,56 @@ describe('groups', () => {
       leader.attempt('grove', 'apply', fileOn(leader, `groups:\n  north:\n    members: ${members}\n`));
     expect(await apply('[a, c]')).toMatchObject({ exitCode: 1 });
     expect(await apply('')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('[]') });
+  });
+});
+
+// i[verify settings.undo-gap]
+describe('a leader that lacks the predecessor of a version', () => {
+  /** Restores the leader from a backup that lacks a new price and these commands. */
+  async function restoredAfter(...commands: readonly (readonly string[])[]) {
+    const [lost, site] = (await groveOf('site')) as Three;
+    const backup = join(temporaryDirectory(), 'backup');
+    await install(site, 'web', 'release');
+    const { seq } = await lost.json('set', 'price', 'of-january', '--wait');
+    await lost.run('backup', backup);
+    for (const words of [['set', 'price', 'of-june'], ...commands]) await lost.run(...words);
+    await expectToFollow(lost, site);
+    await lost.close();
+    rmSync(lost.dataDir, { recursive: true });
+    await lost.run('restore', backup);
+    const leader = await operatedNode({ dataDir: lost.dataDir, listen: lost.listening });
+    await expectToFollow(site, leader);
+    return { leader, site, seq };
+  }
+
+  it('neither undoes nor blames that version, and its advice works', async () => {
+    const { leader, site, seq } = await restoredAfter(['set', 'release', 'bad']);
+    await until(leader, 'site', { state: 'failing' });
+    expect(await leader.control.changes?.failedOn(site.fingerprint)).toBeNull();
+    const { stderr } = await leader.attempt('undo');
+    expect(stderr).toMatch(new RegExp(`less than a minute old.*revert ${seq} NAME`));
+    await leader.run('revert', String(seq), 'release', '--wait');
+    await leader.run('set', 'price', 'typo');
+    await leader.run('undo', '--wait');
+    expect(await site.json('params')).toMatchObject([{ name: 'price', value: 'of-june' }]);
+  });
+
+  it('does not undo an older version in its place', async () => {
+    const { leader } = await restoredAfter(['set', 'price', 'of-january']);
+    expect((await leader.attempt('undo')).stderr).toContain('this leader lacks version');
+  });
+
+  it('aborts the trial that the version began', async () => {
+    const { leader, site } = await restoredAfter([
+      'set',
+      'release',
+      'new',
+      '--try-on',
+      'site',
+      '--bake',
+      '1h',
+    ]);
+    await leader.run('undo', '--wait');
+    expect(await site.json('params')).toMatchObject([{ name: 'price', value: 'of-june' }]);
   });
 });

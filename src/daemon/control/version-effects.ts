@@ -101,7 +101,9 @@ function effectBetween(before: Payload, after: Payload): VersionEffect {
   const [tester] = before.trial?.members ?? [];
   const isAbort =
     after.trial === undefined && tester !== undefined && changedNames(before, after, tester).length > 0;
-  return effectOf(byChange, added, added.length + diff.membersRemoved.length === 0 && !isAbort);
+  const keepsMembers = added.length + diff.membersRemoved.length === 0;
+  // i[impl settings.undo-gap]
+  return effectOf(byChange, added, keepsMembers && !isAbort && before.seq === after.seq - 1);
 }
 
 /**

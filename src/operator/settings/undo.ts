@@ -9,6 +9,7 @@
 import {
   byPlace,
   describePlace,
+  parseTimestamp,
   placeKey,
   placeOf,
   refusalOf,
@@ -19,6 +20,7 @@ import {
   withAllTried,
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
+import { spanText } from '../../text/index.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { CompleteControl, HistoryEntry } from '../control.ts';
@@ -78,8 +80,8 @@ async function meantVersion(
   if (failed_on === undefined) {
     if (seq !== undefined) return { ok: true, value: seq };
     const newest =
-      (await entriesOf(control, recentMax)).find(isByPerson) ??
-      (await entriesOf(control, versionsMax)).find(isByPerson);
+      (await entriesOf(control, recentMax)).find(mayBeMeant) ??
+      (await entriesOf(control, versionsMax)).find(mayBeMeant);
     return { ok: true, value: newest?.seq ?? held.seq };
   }
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
@@ -89,6 +91,16 @@ async function meantVersion(
   return failed === null
     ? refuse('not_found', 'no stored change is known to fail on this member')
     : { ok: true, value: failed };
+}
+
+/** The versions that the history lacks may be a person's, so the search ends at a gap. */
+function mayBeMeant(entry: HistoryEntry, index: number, entries: readonly HistoryEntry[]): boolean {
+  return isByPerson(entry) || followsGap(entry, entries[index + 1]);
+}
+
+/** After a restore or a takeover, such an entry has the changes of all versions since `previous`. */
+function followsGap({ seq }: HistoryEntry, previous: HistoryEntry | undefined): boolean {
+  return previous !== undefined && previous.seq !== seq - 1;
 }
 
 /**
@@ -113,18 +125,19 @@ async function undo(call: Caller, held: Payload, seq: number, options: UndoReque
   if (entry === undefined || previous === undefined)
     return refuse(
       'not_found',
-      `version ${seq} is the first that this node has, so there is nothing to go back to`,
+      `version ${seq} is the first that this node has, so there is nothing to go back to: publish the values that you want with \`set\` or \`apply\``,
     );
   const before = control.version(previous.seq);
   if (!before.ok) return before;
+  const isAfterGap = followsGap(entry, previous);
+  const trial = trialOf(entry, isAfterGap);
+  if (trial !== undefined) return undoTrial(call, held, trial, options);
+  if (isAfterGap) return refuseGap(held, seq, previous);
   if (!changesSettings(entry)) {
-    // A version that takes a displaced trial up again stands for the trial that it ends.
-    const steps = entry.changes.filter((change) => 'trial' in change);
-    const ofTrial = steps.find(({ change }) => change === 'trial-started') ?? steps[0];
-    if (ofTrial !== undefined) return undoTrial(call, held, ofTrial.trial, options);
-    const last = (await entriesOf(control, recentMax)).find(changesSettings);
+    const recent = await entriesOf(control, recentMax);
+    const last = recent.find(changesSettings);
     const hint =
-      last === undefined
+      last === undefined || followsGap(last, recent[recent.indexOf(last) + 1])
         ? ''
         : `. The newest change of values or groups is taken back by \`seedling-ctl undo ${last.seq}\``;
     return refuse(
@@ -136,6 +149,27 @@ async function undo(call: Caller, held: Payload, seq: number, options: UndoReque
   if (renamed !== null && held.groups?.some(({ name }) => name === renamed.to))
     return renameGroup(call, { ...options, group: renamed.to, name: renamed.from });
   return undoSettings(call, { before: before.value, after: after.value, held }, options);
+}
+
+// i[impl settings.undo-gap]
+function refuseGap(held: Payload, seq: number, previous: HistoryEntry): Refused {
+  const { seq: previous_seq, created_at } = previous;
+  const age = spanText(Date.now() - (parseTimestamp(created_at) ?? 0));
+  const trial = held.trial === undefined ? '' : '. `seedling-ctl trial abort` ends the running trial';
+  return refuse(
+    'not_found',
+    `this leader lacks version ${seq - 1}, so it cannot tell what version ${seq} changed. Publish the values that you want with \`set\` or \`apply\`. Or take one param back to version ${previous_seq}, which is ${age} old (${created_at}), with \`seedling-ctl revert ${previous_seq} NAME\`${trial}`,
+    { seq, previous_seq, previous_created_at: created_at },
+  );
+}
+
+/** The trial that a version stands for; undefined for a version that is no mere step of a trial. */
+function trialOf(entry: HistoryEntry, isAfterGap: boolean): number | undefined {
+  // A version that takes a displaced trial up again stands for the trial that it ends.
+  const steps = entry.changes.filter((change) => 'trial' in change);
+  const id = (steps.find(({ change }) => change === 'trial-started') ?? steps[0])?.trial;
+  // A trial has the number of the version that began it, whatever the missing versions have changed.
+  return !changesSettings(entry) || (isAfterGap && id === entry.seq) ? id : undefined;
 }
 
 /** The groups and own values that come and go with a member are part of its invitation or revocation. */

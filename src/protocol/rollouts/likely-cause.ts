@@ -24,7 +24,7 @@ export interface VersionEffect {
   readonly added: ReadonlySet<string>;
   /** The params whose value the version changed for this member. `among` limits the search, which is cheaper. */
   changedFor(fingerprint: string, among?: readonly string[]): readonly string[];
-  /** False for a change of the members and for the abort of a trial, which `undo` does not take back. */
+  /** False for a change of the members, the abort of a trial, and a version whose predecessor is not stored. */
   canBeUndone(): boolean;
 }
 
