@@ -16,9 +16,12 @@ import {
   intakeOf,
   isInstallDue,
   isRollingBack,
+  keepsOutdatedPart,
   mappingsMax,
   nextAsk,
+  outdateBackup,
   type PendingWork,
+  type PhaseChange,
   type PhaseEvent,
   planChange,
   stepBeforeWork,
@@ -119,6 +122,24 @@ export function consider(
   };
 }
 
+/** The step that comes before `consider` for a restored app whose backup turns out to be outdated. */
+export function considerBackup(parts: ChangeNeeds, row: AppRow): PhaseChange | null {
+  if (row.restored === undefined) return null;
+  const { ports, windows } = parts;
+  return outdateBackup(row, {
+    assignment: assignmentOf(ports.store.apps, row),
+    plan: planPendingValues(parts, row) ?? emptyPlan,
+    mayHaveRun: (seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(row.definition.name)),
+  });
+}
+
+// g[impl restore.waits]
+/** Whether a restored app is about to hear of a newer state, from a peer or from the verifier. */
+export function expectsNewer({ ports, windows }: ChangeNeeds, row: AppRow): boolean {
+  if (row.restored === undefined) return false;
+  return assignmentOf(ports.store.apps, row)?.is === 'offered' || windows.absence.expectsNewer();
+}
+
 function readWork(
   parts: ChangeNeeds,
   row: AppRow,
@@ -177,12 +198,28 @@ function triggerOf(
     triedParams: gate === null ? tried : tried.filter((name) => row.triedParams.includes(name)),
     awaitsWindow: gate === 'defer',
     awaitsFiles: intake.awaitsFiles,
+    awaitsNewer: awaitsNewer(parts, work, intake, held, plan),
     awaitsSecret,
     isLastGood:
       (awaitsSecret || dependsOnLastGood(work, held.definition)) &&
       isLastGood(parts, row, withValues(held, plan.values, plan.generation)),
     ...urgencyOf(parts, intake, begun, plan),
   };
+}
+
+function awaitsNewer(
+  parts: ChangeNeeds,
+  { app, ask, assignment }: Work,
+  { withholdsValues }: Intake,
+  { definition, mappings }: HeldApp,
+  plan: AppPlan,
+): boolean {
+  if (app.restored === undefined) return false;
+  // `apps_dir` applies its definitions at every start, and a request cannot be postponed.
+  if (ask?.what === 'apply' && expectsNewer(parts, app)) return true;
+  const known = [...plan.progress, ...parts.ports.store.apps.mappingsOf(definition.name)];
+  const progress = mappings.flatMap(({ appParam }) => known.find((one) => one.appParam === appParam) ?? []);
+  return keepsOutdatedPart(app, { assignment, withholdsValues }, progress);
 }
 
 /** A plain change is spared the reading of its last good values. */

@@ -103,6 +103,7 @@ function actorsOnRecord(
   const { store, clock, changes } = ports;
   const { withinMs, definition, isEarlierDefinition } = change;
   const { name, hasWorked } = app;
+  const omitsCommand = app.restored?.isOutdated;
   const task = { id: 'unconfirmed', definition, isEarlierDefinition };
   const pace = new ChangePace(ports);
   let facts = factsOf(store, app, change);
@@ -166,7 +167,14 @@ function actorsOnRecord(
     }
     const why = isWithdrawn ? 'the grove has withdrawn its app' : 'it may keep this node from its grove';
     log.warn(`an unconfirmed change is undone, because ${why}`, { app: name });
-    const news = { reason: 'undo', groveSeq: null, changes: [], stamp: null, hasWorked } as const;
+    const news = {
+      reason: 'undo',
+      groveSeq: null,
+      changes: [],
+      stamp: null,
+      hasWorked,
+      omitsCommand,
+    } as const;
     const request = { ...task, ...news, ...filesOfOthers(store.apps, definition) };
     return (handler) => changes.undo({ ...request, values: goodValues(needs, app, change) }, handler);
   }

@@ -171,6 +171,7 @@ export const phaseMachine = base
       'repair.began': '.repairing',
       'change.applied': [{ guard: 'isTried', target: '.baking' }, { target: '.settled' }],
       'change.failed': [{ guard: 'needsUndo', target: '.undoing' }, { target: '.settled' }],
+      'backup.outdated': '.settled',
       'rollback.asked': '.undoing',
       'run.cancelled': '.stopped',
       'node.kept-ending': '.stopped',

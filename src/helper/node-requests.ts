@@ -96,6 +96,7 @@ export function nodeRequestSchema() {
       ...news,
       values: values.nullable(),
       hasWorked: z.boolean().optional(),
+      omitsCommand: z.boolean().optional(),
       digest,
     }),
     z.strictObject({
@@ -175,6 +176,7 @@ export function requestOf(call: Call): AppRequest {
         ...newsOf(call.request),
         values: call.request.values,
         hasWorked: call.request.hasWorked,
+        omitsCommand: call.request.omitsCommand,
       };
     case 'confirm':
       return { method: 'confirm', ...task, ...earlier, values: call.request.values, step: call.request.step };
@@ -251,7 +253,12 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   if (request.method === 'undo')
     return {
       method: 'undo',
-      request: { ...news, values: request.values === null ? null : values, hasWorked: request.hasWorked },
+      request: {
+        ...news,
+        values: request.values === null ? null : values,
+        hasWorked: request.hasWorked,
+        omitsCommand: request.omitsCommand,
+      },
     };
   const { operation, isAfterFailure, isNewlySigned } = request;
   return { method: 'change', request: { ...news, values, operation, isAfterFailure, isNewlySigned } };

@@ -68,6 +68,8 @@ export interface UndoRequest extends AppTask, ChangeNews {
   readonly values: AppValues | null;
   /** The app has a last good state whose values cannot be used. `on_first_undo` must not run, because it may remove the service. */
   readonly hasWorked?: boolean | undefined;
+  /** `on_change` must not run: it would give default values to a service that has data. */
+  readonly omitsCommand?: boolean | undefined;
 }
 
 export interface ConfirmRequest extends AppTask {

@@ -1,5 +1,5 @@
 /** The part of the store that looks after its own files, and what a member knows after it has healed. */
-import type { AppDefinition, AppFailure, AppHold, LinkTarget } from '../apps/rules/index.ts';
+import type { AppDefinition, AppFailure, AppHold, LinkTarget, RestoredApp } from '../apps/rules/index.ts';
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
 
@@ -37,6 +37,7 @@ export interface RecordedApp {
   /** The wanted definition is also the last good one. */
   readonly isDefinitionGood: boolean;
   readonly hasWorked: boolean;
+  readonly restored?: RestoredApp;
   readonly isPrepared: boolean;
   /** With `on_drift: report`: the app has to run although its values are as before. */
   readonly isRunPending?: true;

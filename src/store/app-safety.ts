@@ -124,6 +124,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     lastGood: set('last_good_json'),
     triedParams: set('tried_params_json'),
     endings: set('endings_json'),
+    restored: set('restored_json'),
   };
   const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
   const [setRetryDue, setRestartDue] = [set('is_retry_due'), set('is_restart_due')];
@@ -136,11 +137,14 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   const markWantedApplied = wantedWriter(connection);
   const putBack = putBackWriter(connection);
   const accept = connection.prepare(acceptSql);
+  const dropLastGood = connection.prepare(
+    'UPDATE apps SET has_good_values = 0, last_good_json = NULL, good_seq = NULL, runs_seq = NULL WHERE name = ?',
+  );
   const markApplied = appliedWriter(connection);
 
   function write(app: string, change: PhaseChange): void {
     const { failure, prepared, attempts, runsWith, isLastGood } = change;
-    for (const field of ['phase', 'hold', 'lastGood', 'triedParams', 'endings'] as const) {
+    for (const field of ['phase', 'hold', 'lastGood', 'triedParams', 'endings', 'restored'] as const) {
       const value = change[field];
       if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
     }
@@ -152,6 +156,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
       fail.run(failure?.message ?? null, failure?.step ?? null, failure?.exitCode ?? null, app);
     if (runsWith === 'wanted') markWantedApplied(app, null);
     if (runsWith === 'last-good') putBack(app);
+    if (change.restored?.isOutdated) dropLastGood.run(app);
     if (isLastGood) accept.run(app);
   }
 
@@ -176,7 +181,7 @@ export function retriesWriter(
 }
 
 const acceptSql =
-  'UPDATE apps SET has_good_values = 1, last_good_json = NULL, good_seq = runs_seq WHERE name = ?';
+  'UPDATE apps SET has_good_values = 1, last_good_json = NULL, restored_json = NULL, good_seq = runs_seq WHERE name = ?';
 /** SQL for an app's phase after it is resumed, and after it is stopped for the reason `@why`. */
 export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
 export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;

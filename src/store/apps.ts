@@ -1,6 +1,7 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
 
 import type { AppDefinition, AppStepName, PendingRunReason } from '../apps/rules/app-types.ts';
+import type { RestoredApp } from '../apps/rules/index.ts';
 import {
   type AppHold,
   type AppPhase,
@@ -52,6 +53,7 @@ interface AppColumns {
   readonly tried_params_json: string;
   readonly prepared: string | null;
   readonly endings_json: string | null;
+  readonly restored_json: string | null;
   readonly inherited: string | null;
 }
 
@@ -159,7 +161,7 @@ export function appsTable(
 function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
     revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, is_restart_due, inherited,
-    phase_json, hold_json, last_good_json, tried_params_json, prepared, endings_json`;
+    phase_json, hold_json, last_good_json, tried_params_json, prepared, endings_json, restored_json`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
@@ -384,6 +386,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     triedParams: parseJson<readonly string[]>(columns.tried_params_json, path),
     prepared: columns.prepared,
     ...(columns.endings_json !== null && { endings: parseJson<NodeEndings>(columns.endings_json, path) }),
+    ...(columns.restored_json !== null && { restored: parseJson<RestoredApp>(columns.restored_json, path) }),
     held: phase.is === 'stopped' ? phase.why : null,
     safety: safetyOfPhase({ phase, hold }),
     inherited:

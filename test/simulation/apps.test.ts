@@ -146,15 +146,33 @@ describe('what goes wrong with apps is found', () => {
     expect(found(run)).toContain('changes-in-window');
   });
 
-  it('when a restored node lets the values that it had run wait for its window', () => {
-    const run = played('apps-windows', {
+  // g[verify restore.waits]
+  it('when a restored node does not wait for its peers', () => {
+    expect(found(played('apps-restored', {}))).toEqual([]);
+    const run = played('apps-restored', {
       ports: (ports) => {
         const { notes } = ports.store;
         ports.store.notes = () => ({ ...notes?.(), restore: null });
         return ports;
       },
     });
-    expect(found(run)).toContain('no-older-values');
+    expect(JSON.stringify(run.violations)).toMatch(/no-older-values.*without waiting for its peers/);
+  });
+
+  // g[verify restore.outdated]
+  it('when a restored app keeps the values of its backup as the last good ones', () => {
+    const run = played('apps-restored', {
+      ports: (ports) => {
+        const { apps } = ports.store;
+        const { changeSafety } = apps;
+        apps.changeSafety = (app, change) =>
+          changeSafety(app, 'restored' in change ? { ...change, restored: null } : change);
+        return ports;
+      },
+    });
+    expect(JSON.stringify(run.violations)).toMatch(
+      /no-older-values.*ran first after a restore, and knew of wrong/,
+    );
   });
 
   it('when what a killed node left running is not stopped', () => {

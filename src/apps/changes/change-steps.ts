@@ -336,6 +336,7 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
     anyRendered: hasFiles,
     anyChanged: restored.anyChanged,
     isAfterFailure: reason !== 'drift',
+    omitsCommand: request.omitsCommand,
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   const failure =

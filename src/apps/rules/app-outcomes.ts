@@ -36,7 +36,7 @@ import { hasHealthCheck } from './operation-steps.ts';
 
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
-/** Further tries of a change that may cut the node off. */
+/** Further tries of a change that may cut the node off, or that replaces an outdated backup. */
 export const unknownsMax = 3;
 /** Starts of the node within one probation, or within one change, that make the change bad. */
 const startsMax = 2;
@@ -80,13 +80,14 @@ function changing(app: AppFacts, link: LinkTarget | null): AppPhase {
   const change = { ...freshChange(app), link };
   if (phase.is === 'changing' && isAbout(phase.change, app))
     return { ...phase, change: { ...phase.change, link }, isInherited: true };
-  if (isRetryBeforeUndo(app))
-    return { is: 'changing', change: { ...change, isRetried: true }, isInherited: true };
+  if (phase.is === 'undoing' && isRetryBeforeUndo(app)) {
+    const unknowns = countedTries(app, phase);
+    return { is: 'changing', change: { ...change, unknowns, isRetried: true }, isInherited: true };
+  }
   if (phase.is !== 'undone') return { is: 'changing', change, isInherited: phase.is !== 'settled' };
-  const unknowns = phase.change.unknowns + Number(Number.isFinite(triesMax(app, phase)));
   const again = {
     ...change,
-    unknowns,
+    unknowns: countedTries(app, phase),
     ...(phase.change.isSecondTry && { isSecondTry: true as const }),
     ...(!app.hasGoodValues && { isRetried: true as const }),
   };
@@ -124,9 +125,11 @@ export function afterPassing(app: AppFacts): PhaseChange {
   const { phase, triedParams } = app;
   const cause = causeIn(phase);
   const over = app.endings && { endings: null };
+  const proven = app.restored && app.hasGoodValues && { restored: null };
   if (phase.is === 'mending')
     return {
       ...over,
+      ...proven,
       events: [{ type: 'undo.succeeded', isBad: cause !== null }],
       phase: phase.resumes,
       ...(cause && { failure: cause }),
@@ -134,6 +137,7 @@ export function afterPassing(app: AppFacts): PhaseChange {
   if (phase.is === 'undoing')
     return {
       ...(!isPartOfChange(app, 'undo') && over),
+      ...proven,
       events: [{ type: 'undo.succeeded', isBad: phase.isBad }],
       phase: phase.isBad ? undone(app, phase) : settledPhase,
       failure: cause,
@@ -147,7 +151,7 @@ export function afterPassing(app: AppFacts): PhaseChange {
     { type: phase.is === 'probation' ? 'probation.passed' : 'change.applied', isTried },
   ] as const;
   return isTried
-    ? { ...over, events, phase: { is: 'baking' }, runsWith: 'wanted' }
+    ? { ...over, ...proven, events, phase: { is: 'baking' }, runsWith: 'wanted' }
     : { ...over, events, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
 }
 
@@ -308,23 +312,31 @@ function undone(app: AppFacts, { change, cause }: Extract<AppPhase, { is: 'undoi
 // g[impl change.first-retried]
 /**
  * The undo of a first change runs that change's commands without its files, and may never succeed: a unit that is gone cannot
- * restart. So when it has failed, the change is tried again in its place, unless the tries are bounded.
+ * restart. So when it has failed, the change is tried again in its place, unless a try may restart the machine or cut it off.
  */
 export function isRetryBeforeUndo(app: AppFacts): boolean {
   const { phase } = app;
   if (app.hasGoodValues || phase.is !== 'undoing' || phase.failures === 0) return false;
   const { change, cause } = phase;
-  return isAbout(change, app) && cause.isFinal !== true && !Number.isFinite(triesMax(app, phase));
+  const tries = triesMax(app, phase);
+  const mayTry = app.restored?.isOutdated ? change.unknowns < tries : !Number.isFinite(tries);
+  return isAbout(change, app) && cause.isFinal !== true && mayTry;
 }
 
-/** Further tries are bounded when each may restart the machine or cut it off. One start may have been a power cut. */
-function triesMax(
-  { definition }: AppFacts,
-  { change: { starts }, cause }: { readonly change: JudgedChange; readonly cause: AppFailure },
-): number {
+type FailedChange = { readonly change: JudgedChange; readonly cause: AppFailure };
+
+/** With the try that begins now. Only bounded tries count. */
+function countedTries(app: AppFacts, failed: FailedChange): number {
+  return failed.change.unknowns + Number(Number.isFinite(triesMax(app, failed)));
+}
+
+// g[impl restore.failed]
+/** Further tries are bounded when each may restart the machine, cut it off, or interrupt a restored service. One start may have been a power cut. */
+function triesMax({ definition, restored }: AppFacts, { change: { starts }, cause }: FailedChange): number {
   if (isTemporary(cause)) return Number.POSITIVE_INFINITY;
   if (definition.confirm?.link === true) return unknownsMax;
-  return starts > 0 ? 1 : Number.POSITIVE_INFINITY;
+  if (starts > 0) return 1;
+  return restored?.isOutdated ? unknownsMax : Number.POSITIVE_INFINITY;
 }
 
 // g[impl change.unknown] g[impl change.first-retried]

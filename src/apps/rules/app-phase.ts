@@ -57,6 +57,8 @@ export type PhaseEvent =
   | { readonly type: 'change.superseded' }
   | { readonly type: 'trial.found' | 'trial.failed' | 'trial.promoted' | 'promotion.noted' }
   | { readonly type: 'files.drifted' | 'templates.changed' }
+  /** The grove has a newer state than the one that was restored. */
+  | { readonly type: 'backup.outdated' }
   | { readonly type: 'rollback.asked' | 'run.cancelled' }
   | { readonly type: 'node.started-twice' | 'node.kept-ending' }
   /** `phase`: where the app was stopped. */
@@ -128,6 +130,14 @@ export interface AppFacts {
   /** The `prepareMark` of the last `prepare` that succeeded on this machine. */
   readonly prepared: string | null;
   readonly endings?: NodeEndings;
+  readonly restored?: RestoredApp;
+}
+
+/** The app comes from a backup, and has not worked since: see `outdated-backup.ts`. */
+export interface RestoredApp {
+  /** The version of the backup. */
+  readonly seq: number;
+  readonly isOutdated: boolean;
 }
 
 /** The last good definition and values, copied before a new definition or a trial replaces them. The journal has the files. */
@@ -156,6 +166,8 @@ export interface PhaseChange
   readonly isRetryDue?: false;
   readonly isRestartDue?: false;
   readonly endings?: NodeEndings | null;
+  /** With `isOutdated`, the app loses its last good state. `isLastGood` clears this field. */
+  readonly restored?: RestoredApp | null;
 }
 
 /** A change from its first step until it is confirmed or undone. */

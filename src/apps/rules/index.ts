@@ -21,6 +21,7 @@ export * from './hide-secrets.ts';
 export * from './hook-input.ts';
 export * from './line-diff.ts';
 export * from './operation-steps.ts';
+export * from './outdated-backup.ts';
 export * from './packages.ts';
 export * from './read-hours.ts';
 export * from './shared-targets.ts';

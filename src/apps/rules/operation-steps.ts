@@ -76,6 +76,7 @@ export interface StepProgress {
   readonly isAfterFailure: boolean;
   /** The definition has `on_change`. */
   readonly hasCommand?: boolean;
+  readonly omitsCommand?: boolean | undefined;
 }
 
 /** Runs that are about files only: the command depends on nothing else that changed. */
@@ -88,6 +89,7 @@ const aboutFiles: readonly HookReason[] = ['template', 'drift'];
  */
 export function isStepDue(step: OperationStep, progress: StepProgress): boolean {
   const { reason, anyRendered, anyChanged, isAfterFailure } = progress;
+  if (step.kind === 'command' && progress.omitsCommand === true) return false;
   if (step.kind === 'render' || anyChanged || isAfterFailure || reason === 'run') return true;
   const isCommandDue = !aboutFiles.includes(reason);
   if (step.kind === 'command') return isCommandDue;

@@ -101,6 +101,7 @@ function appProblems(parts: ControlSources): readonly Problem[] {
         ...failure,
         triesLater: isTriedAgain(row),
         hasWorked: row.hasGoodValues,
+        isRestored: row.restored !== undefined,
       });
     return code === 'app-failing' ? problemOf(code, failure, attempts) : problemOf(code, failure);
   });

@@ -332,8 +332,13 @@ export const problemTable = {
       error,
       triesLater,
       hasWorked = true,
-    }: AppFailure & { readonly triesLater?: boolean; readonly hasWorked?: boolean }) =>
-      say`${app} undid a change: ${error}. It has ${hasWorked ? 'its last good values' : 'never worked here'}${triesLater ? ', and tries again by itself: wait' : ': set another value'}, or ${run(step('apps retry', app))}`,
+      isRestored,
+    }: AppFailure & {
+      readonly triesLater?: boolean;
+      readonly hasWorked?: boolean;
+      readonly isRestored?: boolean;
+    }) =>
+      say`${app} undid a change: ${error}. It has ${hasWorked ? 'its last good values' : isRestored ? 'not worked since the restore' : 'never worked here'}${triesLater ? ', and tries again by itself: wait' : ': set another value'}, or ${run(step('apps retry', app))}`,
     memberIs: 'failing',
     ofApp: ({ app, names, failure }, member) => ({
       reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':', failure)}`,

@@ -25,6 +25,8 @@ function firstBadFile({ store: { apps }, files, programs }: SimulatedNode): stri
     const isGood = isWhole && (text === null || (!isWrongValue(text) && received?.greeting === text));
     const row = isGood ? null : apps.app(app);
     if (row === null || isUnderWay(row.phase)) continue;
+    // The undo after an outdated backup puts back whatever files it found, and runs no command.
+    if (row.restored?.isOutdated) continue;
     return `${app} has no change under way, the files ${texts.join(' and ')}, and its command had ${received?.greeting}`;
   }
   return null;

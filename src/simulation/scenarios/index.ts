@@ -40,6 +40,7 @@ import { publishStorm, starvedLinks } from './publishing.ts';
 import { relaysDie } from './relays.ts';
 import { patientThief, removedAsksOn } from './removals.ts';
 import { leaderAwayForAWeek, rollingRestarts } from './restarts.ts';
+import { restoredApps } from './restored-apps.ts';
 import type { Scenario } from './scenario.ts';
 import { secretsChange } from './secrets.ts';
 import { secondFaults, unwellServices } from './services.ts';
@@ -97,6 +98,7 @@ export const scenarios: readonly Scenario[] = [
   unwellServices,
   modelledMachines,
   maintenanceWindows,
+  restoredApps,
   fullDisks,
   slowDisks,
   ...leaderChanges,

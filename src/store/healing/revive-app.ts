@@ -57,7 +57,7 @@ export function revivingApps(
 
 // g[impl healing.apps]
 function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
-  const { name: app, hasWorked, hold, unconfirmed } = recorded;
+  const { name: app, hasWorked, hold, unconfirmed, restored = null } = recorded;
   const row = (): AppRow => {
     const stored = apps.app(app);
     assert(stored !== null, `the app ${app} is stored when it is revived`);
@@ -102,7 +102,7 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   }
   const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
   const isPrepared = isSameDefinition && recorded.isPrepared && hasPrepare(definition);
-  apps.changeSafety(app, { phase, hold, prepared: isPrepared ? prepareMark(definition) : null });
+  apps.changeSafety(app, { phase, hold, restored, prepared: isPrepared ? prepareMark(definition) : null });
 }
 
 /** The recorded values that this definition can use. */

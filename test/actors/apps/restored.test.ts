@@ -1,7 +1,8 @@
 /** Whole nodes, of which one is restored on a new machine. The backup has release 1, and the window is closed at the restore. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import SqliteDatabase from 'better-sqlite3';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { formatTimestamp, utf8Bytes } from '../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
@@ -19,6 +20,7 @@ import {
   openStore,
   recordOf,
 } from '../../../src/store/index.ts';
+import { migrationsDirectory } from '../../../src/store/migrate.ts';
 import { NodeClock, type NodeOptions, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
@@ -67,7 +69,10 @@ beforeEach(async () => {
         environment: { OPERATION, PARAM_RELEASE = '', PARAM_MOTTO = '' },
       }) => {
         if (OPERATION === 'on_change') runs.push(PARAM_RELEASE + PARAM_MOTTO);
-        const fatal = { confirm: 'wrong', check: 'refused', prepare: 'unpackaged' }[OPERATION ?? ''];
+        if (OPERATION === 'on_first_undo') runs.push('undo');
+        const fatal = { confirm: 'wrong', check: 'refused', prepare: 'unpackaged', on_first_undo: 'false' }[
+          OPERATION ?? ''
+        ];
         return { exitCode: fatal !== undefined && `${words} ${PARAM_RELEASE}`.includes(fatal) ? 1 : 0 };
       };
     },
@@ -120,14 +125,16 @@ async function startFrom(image: Uint8Array): Promise<void> {
 async function restore({
   forMs = minute,
   record,
+  keepsFiles = record !== undefined,
 }: {
+  keepsFiles?: boolean;
   forMs?: number;
   record?: NodeRecord;
 } = {}): Promise<void> {
   const store = openStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
-  if (record === undefined) files = new SimulatedFiles();
-  else keepWhatRan(store, record);
+  if (!keepsFiles) files = new SimulatedFiles();
+  if (record !== undefined) keepWhatRan(store, record);
   runs = [];
   await startFrom(store.image());
   store.close();
@@ -195,7 +202,7 @@ it('a healing keeps the definition of a trial on a restored node', async () => {
   expect(site.hooks.files.text(signedFile)).toBe('key good 2: none');
 });
 
-// g[verify window.restored]
+// g[verify restore.outdated]
 it('a restored app runs only the newest version, and undoes a later one to it', async () => {
   await live(['2', '3']);
   await restore();
@@ -203,6 +210,159 @@ it('a restored app runs only the newest version, and undoes a later one to it', 
   await set('quiet-hours', 'always');
   grove.advance(minute);
   expect([runs, running()]).toEqual([['3', 'wrong-4', '3'], '3']);
+});
+
+const fourTimes = (...tried: string[]) => [...tried, ...tried, ...tried, ...tried];
+
+// g[verify restore.outdated] g[verify restore.failed]
+describe('an app whose backup is outdated', () => {
+  it.each([
+    ['a window', shop, ['wrong-3']],
+    ['no window', anyTime, ['wrong-3']],
+    ['on_first_undo', { ...shop, on_first_undo: command('stop') }, ['wrong-3', 'undo']],
+  ])(
+    'tries a bad release four times and puts the found file back, with %s',
+    async (_title, definition, tried) => {
+      await live(['2', 'wrong-3'], definition);
+      await restore({ keepsFiles: true, forMs: 2 * minute });
+      expect([runs.splice(0), running(), seen()?.problems]).toEqual([
+        fourTimes(...tried),
+        '2',
+        ['app-rolled-back'],
+      ]);
+      await set('release', '4');
+      expect([runs, seen()?.state]).toEqual([['4'], 'up-to-date']);
+    },
+  );
+
+  it('gets those tries although its undo fails, and more at a retry', async () => {
+    await live(['wrong-3'], { ...shop, on_first_undo: command('false') });
+    await restore({ forMs: 10 * minute });
+    expect(runs.splice(0).filter((run) => run !== 'undo')).toEqual(fourTimes('wrong-3'));
+    await publish({ kind: 'retry', scope: { app: 'shop' } });
+    expect(runs).toContain('wrong-3');
+  });
+
+  it.each([
+    ['refused-3', 'app-failing'],
+    ['UNFIT', 'mapping-incompatible'],
+  ])('runs nothing for the release %s, until the grove goes back', async (newest, problem) => {
+    await live(['2', newest]);
+    await restore();
+    await publish({ kind: 'retry', scope: { app: 'shop', restart: true } });
+    await set('motto', '!');
+    expect([runs, seen()?.problems]).toEqual([[], [problem]]);
+    await set('release', '1');
+    expect([runs, seen()?.state]).toEqual([['1!'], 'up-to-date']);
+  });
+
+  it.each(['key wrong 3', 'key unpackaged 3', 'key licensed 3', 'stranger good 3'])(
+    'does not run its definition in place of "%s", until the grove goes back',
+    async (newest) => {
+      await assign('key good 1');
+      backup = site.store.image();
+      await assign(newest);
+      const problems = seen()?.problems;
+      await restore({ forMs: 2 * minute });
+      expect([files.text(signedFile), seen()?.problems]).toEqual([null, problems]);
+      await assign('key good 1');
+      expect([files.text(signedFile), seen()?.state]).toEqual(['key good 1: none', 'up-to-date']);
+    },
+  );
+
+  it('takes the values that an abort brings back', async () => {
+    await live([], anyTime);
+    await tryOut({ name: 'release', kind: 'text', value: '2' });
+    const id = leader.seq;
+    await restore();
+    await publish({ kind: 'trial', id, step: 'abort' });
+    expect([runs, seen()?.state]).toEqual([['2', '1'], 'up-to-date']);
+  });
+
+  it('does not repair the last good values of a backup with an undone change', async () => {
+    await live(['wrong-2'], anyTime);
+    backup = site.store.image();
+    await set('release', '3');
+    await restore();
+    expect(runs).toEqual(['3']);
+  });
+
+  it.each(Object.entries(interruptions))('stays away from the backup after %s', async (_name, interrupt) => {
+    await live(['2', 'wrong-3']);
+    await restore({ forMs: 0 });
+    advanceUntil(() => runs.length > 0);
+    await interrupt();
+    grove.advance(2 * minute);
+    expect([...new Set(runs)]).toEqual(['wrong-3']);
+    expect(seen()?.problems).toContain('app-rolled-back');
+  });
+
+  it('stays away from the backup in a store that 0.6.0 left while it looked for earlier versions', async () => {
+    await live(['2', 'wrong-3']);
+    await restore({ forMs: 0 });
+    const { at, seq = 0 } = site.store.notes().restore ?? {};
+    const greeting = { seq: leader.seq, isLeader: true, atMs: site.clock.now() };
+    const catchUp = { seq: leader.seq, lagging: [{ app: 'shop', afterSeq: seq, detours: 0 }] };
+    const path = join(grove.directory(), 'grove.db');
+    writeFileSync(path, site.store.image());
+    const database = new SqliteDatabase(path);
+    database
+      .prepare("UPDATE grove_notes SET json = ? WHERE name = 'restore'")
+      .run(JSON.stringify({ at, seq, greeting, catchUp }));
+    database.exec('ALTER TABLE apps DROP COLUMN restored_json');
+    database.exec(readFileSync(join(migrationsDirectory(), '0031-restored-apps.sql'), 'utf8'));
+    database.close();
+    await startFrom(readFileSync(path));
+    grove.advance(2 * minute);
+    expect(runs).toEqual(fourTimes('wrong-3'));
+  });
+
+  it('falls back to the backup if it has confirm.link', async () => {
+    const confirm = { command: command('health'), link: true, for_ms: 2_000, within_ms: 4_000 };
+    await live(['2', 'wrong-3'], { ...shop, confirm });
+    await restore();
+    expect([runs, running()]).toEqual([['wrong-3', '1'], '1']);
+  });
+});
+
+it.each([
+  ['was at rest', []],
+  ['had undone a change', ['wrong-2']],
+])('an app that %s keeps its last good values if only other params are newer', async (_title, releases) => {
+  await live(releases, anyTime);
+  backup = site.store.image();
+  await set('other', 'newer');
+  await restore();
+  await set('release', 'wrong-3');
+  expect(runs).toEqual(['1', 'wrong-3', '1']);
+});
+
+// g[verify restore.waits]
+describe('the first run of a restored app', () => {
+  beforeEach(async () => {
+    await live(['2'], anyTime);
+    await leader.stop();
+    await restore({ forMs: 0 });
+  });
+
+  it('waits ten seconds for a greeting, also if the definition is applied again', async () => {
+    await site.askApp('shop', { what: 'apply', definition: anyTime });
+    grove.advance(9_000);
+    expect(runs).toEqual([]);
+    grove.advance(3_000);
+    expect(runs).toEqual(['1']);
+  });
+
+  it('waits five minutes for the version of that greeting', () => {
+    const { at = '', seq = 0 } = site.store.notes().restore ?? {};
+    site.store.keepNotes({
+      restore: { at, seq, greeting: { seq: seq + 1, isLeader: true, atMs: site.clock.now() } },
+    });
+    grove.advance(5 * minute - 1_000);
+    expect(runs).toEqual([]);
+    grove.advance(3_000);
+    expect(runs).toEqual(['1']);
+  });
 });
 
 // g[verify message.history] g[verify history.served]

@@ -453,8 +453,8 @@ describe('a restore without a record', () => {
     const store = openStore({ directory: options.directory ?? '' });
     const atMs = site.clock.now() - 2 * day;
     const greeting = { seq: 900, isLeader: false, atMs };
+    markAppsRestored(store, formatTimestamp(atMs));
     store.keepNotes({ restore: { at: formatTimestamp(atMs), seq: 1, greeting } });
-    store.apps.owe('shop', 'run');
     store.close();
     await reboot();
     expect(runs).toEqual(['1']);

@@ -34,6 +34,7 @@ export const arrows: readonly (readonly [from: RegExp, event: PhaseEvent, to: Ap
   [any, { type: 'change.applied', isTried: false }, 'settled'],
   [any, { type: 'change.failed', needsUndo: true }, 'undoing'],
   [any, { type: 'change.failed', needsUndo: false }, 'settled'],
+  [any, { type: 'backup.outdated' }, 'settled'],
   [any, { type: 'rollback.asked' }, 'undoing'],
   [any, { type: 'run.cancelled' }, 'stopped'],
   [any, { type: 'node.kept-ending' }, 'stopped'],
