@@ -1,7 +1,8 @@
 /** Answers the peers that read this node's history. Only a restored node with 0.6.0 asks. */
 
 import { callbackActor } from '../../actors/inbox.ts';
-import type { Needs } from '../../actors/node-resources.ts';
+import type { GroveLog, NodePorts } from '../../actors/grove-ports.ts';
+import type { LinkTable } from '../../actors/links/link-table.ts';
 import { noticesOf } from '../../actors/notice-board.ts';
 import { whenStoreFails } from '../../actors/store-failure.ts';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
@@ -23,7 +24,13 @@ import {
 /** The pause before each answer. An answer reads two payloads, and no peer may keep the node busy with that. */
 const answerPauseMs = 50;
 
-export function historyActor({ ports, links, log }: Needs<'links' | 'log', 'store' | 'clock'>) {
+interface HistoryNeeds {
+readonly ports: Pick<NodePorts, 'store' | 'clock'>;
+readonly links: LinkTable;
+readonly log: GroveLog;
+}
+
+export function historyActor({ ports, links, log }: HistoryNeeds) {
   return callbackActor<HistoryHeard, Record<never, never>>(({ receive, self, system, inbox }) => {
     /** The newest question of each link. The links take turns. */
     const questions = new Map<string, HistoryQuestion>();
