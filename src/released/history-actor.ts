@@ -1,7 +1,7 @@
 /** Answers the peers that read this node's history. Only a restored node with 0.6.0 asks. */
 
-import { callbackActor } from '../../actors/inbox.ts';
 import type { GroveLog, NodePorts } from '../../actors/grove-ports.ts';
+import { callbackActor } from '../../actors/inbox.ts';
 import type { LinkTable } from '../../actors/links/link-table.ts';
 import { noticesOf } from '../../actors/notice-board.ts';
 import { whenStoreFails } from '../../actors/store-failure.ts';
@@ -25,9 +25,9 @@ import {
 const answerPauseMs = 50;
 
 interface HistoryNeeds {
-readonly ports: Pick<NodePorts, 'store' | 'clock'>;
-readonly links: LinkTable;
-readonly log: GroveLog;
+  readonly ports: Pick<NodePorts, 'store' | 'clock'>;
+  readonly links: LinkTable;
+  readonly log: GroveLog;
 }
 
 export function historyActor({ ports, links, log }: HistoryNeeds) {
