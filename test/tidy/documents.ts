@@ -15,7 +15,12 @@ export function checkMachineEvents(tree: Tree): readonly Finding[] {
     'reports/relay-part',
     'wire/probe-message',
   ].map((name) => `src/protocol/${name}.ts`);
-  const declared = [...protocol, ...files].flatMap((path) => eventTypes(tree, path));
+  const declared = [
+    ...[...protocol, ...files].flatMap((path) => eventTypes(tree, path)),
+    ...listedValues(tree, 'src/protocol/wire/side-messages.ts', 'sideMessages').map(
+      (type) => `${type}.heard`,
+    ),
+  ];
   return compare(tree, {
     document: 'machines/README.md',
     heading: /event/i,
