@@ -14,6 +14,7 @@ import type {
   SecretBox,
   Signer,
 } from '../src/ports/index.ts';
+import type { Compressor } from '../src/protocol/index.ts';
 
 /** Everything outside the actor system. The daemon and the simulation bring their own. */
 export interface GrovePorts {
@@ -32,6 +33,8 @@ export interface GrovePorts {
   readonly verifier?: DefinitionVerifier;
   /** Absent: the node neither fetches nor serves files. */
   readonly blocks?: BlockStore;
+  /** For files on the line. Absent: Node's own. */
+  readonly compressor?: Compressor;
 }
 
 /** The ports inside a node: `completePorts` has given them every optional member. */

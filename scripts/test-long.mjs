@@ -46,6 +46,7 @@ const fileSeeds = {
   'files-released-hub': 40,
   'files-leader-off': 40,
   'files-lying-peer': 40,
+  'files-deltas': 40,
 };
 
 /** @type {readonly { title: string, script: string, options: readonly string[], env?: Record<string, string> }[]} */

@@ -41,7 +41,11 @@ export class FetchTurns {
     return { bytes, waitMs };
   }
 
-  received(bytes: number, roundTripMs: number): void {
+  received(
+    bytes: number,
+    { askedBytes, roundTripMs }: { readonly askedBytes: number; readonly roundTripMs: number },
+  ): void {
+    this.#cap.refund(askedBytes - bytes);
     this.#window.received(bytes, { nowMs: this.#clock.monotonicMs(), roundTripMs });
   }
 

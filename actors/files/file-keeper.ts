@@ -1,14 +1,15 @@
 /** Decides which sources a node fetches, and has the blocks removed that it no longer needs. In a grove without files it never takes a step. */
 import type { EventObject } from 'xstate';
 import type { SourcesLacking } from '../../machines/files/file-events.ts';
-import { isHub, namedSources, namedSourcesMax, type ObjectRef } from '../../src/protocol/index.ts';
+import { type AppSource, isHub, namedSources, namedSourcesMax } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { type Notices, noticesOf } from '../notice-board.ts';
+import { whenStoreFails } from '../store-failure.ts';
 import { collectBlocks } from './block-room.ts';
 
 type KeeperNeeds = Needs<
-  'sources' | 'fileLinks' | 'shelf' | 'metered' | 'carriesFiles',
+  'sources' | 'earlierSources' | 'log' | 'fileLinks' | 'shelf' | 'metered' | 'carriesFiles',
   'clock' | 'blocks' | 'store'
 >;
 
@@ -24,9 +25,9 @@ export function fileKeeperActor(needs: KeeperNeeds) {
     /** The hashes of the sources that were lacking, and of those that were kept, at the last review. */
     let last = { lacking: '', kept: '' };
     /** The supervisor posts far more often than the version changes. */
-    let named: { readonly hash: string; readonly sources: readonly ObjectRef[] } | null = null;
+    let named: { readonly hash: string; readonly sources: readonly AppSource[] } | null = null;
 
-    const namedNow = (): readonly ObjectRef[] => {
+    const namedNow = (): readonly AppSource[] => {
       const { standing, revoked } = noticesOf(system).supervisor;
       if (standing === null || revoked || !needs.carriesFiles) return [];
       const { hash } = standing.version;
@@ -39,6 +40,10 @@ export function fileKeeperActor(needs: KeeperNeeds) {
     const review = ({ isRoutine = false } = {}) => {
       const nowMs = ports.clock.monotonicMs();
       const kept = sources.review(namedNow(), () => carriesAllSources(noticesOf(system), needs.metered));
+      whenStoreFails(
+        () => needs.earlierSources.review(namedNow()),
+        (detail) => needs.log.warn('the list of held sources could not be stored', { detail }),
+      );
       const fetched = [...sources.holdings.values()].filter(({ progressMs }) => progressMs !== null);
       const lacking = fetched.map(({ source }) => source.sha256);
       const now = { lacking: lacking.join(), kept: [...kept].join() };

@@ -3,7 +3,9 @@ import type { Clock, FileChannel, Link } from '../../src/ports/index.ts';
 import { encodeFileFrame, type FileAnswer, type FileRequest } from '../../src/protocol/index.ts';
 import { Listeners } from './listeners.ts';
 
-export type Question = Omit<FileRequest, 'type' | 'id' | 'isOnlyLink'>;
+export type Question = Omit<FileRequest, 'type' | 'id' | 'isOnlyLink'> & {
+  readonly bases?: readonly string[];
+};
 /** Null: the link has closed. */
 type Answered = (answer: FileAnswer | null) => void;
 
@@ -87,10 +89,15 @@ export class FileLinks {
   }
 
   /** Calls `answered` once, unless the returned function is called first. */
-  ask({ link, channel, pending }: FileLink, question: Question, answered: Answered): () => void {
+  ask(
+    { link, channel, pending }: FileLink,
+    { bases = [], ...question }: Question,
+    answered: Answered,
+  ): () => void {
     this.#lastId = (this.#lastId + 1) % 2 ** 32;
     const id = this.#lastId;
     pending.set(id, { askedMs: this.#clock.monotonicMs(), answered });
+    if (bases.length > 0) channel?.send(encodeFileFrame({ type: 'bases', id, bases }));
     if (channel === null) answered(null);
     else
       channel.send(encodeFileFrame({ type: 'request', id, isOnlyLink: this.#isOnlyPeer(link), ...question }));

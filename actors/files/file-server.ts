@@ -5,7 +5,9 @@ import {
   closeCodes,
   encodeFileFrame,
   type FileAnswer,
+  type FileBases,
   type FileRequest,
+  type FileSlice,
   isListed,
   RateCap,
   readFileFrame,
@@ -15,18 +17,18 @@ import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { DeclinedAskers } from './declined-askers.ts';
 import type { FileLink } from './file-links.ts';
+import { ServedObjects } from './served-objects.ts';
 
-type ServerNeeds = Needs<'sources' | 'fileLinks' | 'filesOptions' | 'metered', 'clock'>;
+type ServerNeeds = Needs<'sources' | 'fileLinks' | 'filesOptions' | 'metered', 'clock' | 'compressor'>;
+type BasedRequest = FileRequest & Pick<FileBases, 'bases'>;
 
 /** The limit for one link. Beyond it the oldest request is dropped: a peer that respects its window has already abandoned that request. */
 const queuedRequestsMax = 512;
 /** Of answers that peers have not read yet, one for each link. Slow lines ask for small slices, so thousands of them leave room for a fast one. */
 const unreadBytesMax = 16 * 1_048_576;
-/** Then the node's other work gets a turn. */
+/** After so many answers, or after packing so many bytes of objects and bases, the node's other work gets a turn. */
 const answersPerStepMax = 16;
-/** A block is verified once for all its slices. */
-const cachedBytesMax = 8 * 1_048_576;
-const cachedObjectsMax = 64;
+const workedBytesMax = 524_288;
 const cachedMs = 10_000;
 
 // g[impl transfer.served]
@@ -34,36 +36,31 @@ export function fileServerActor(needs: ServerNeeds) {
   const { sources, fileLinks, filesOptions, ports } = needs;
   return callbackActor<EventObject, undefined>(({ system, inbox }) => {
     /** The requests of each link, with the links in round-robin order. No queue is empty. */
-    const queues = new Map<FileLink, FileRequest[]>();
+    const queues = new Map<FileLink, BasedRequest[]>();
     /** With the size of the answer. */
     const unread = new Map<FileLink, number>();
     let unreadBytes = 0;
     const declined = new DeclinedAskers(sources);
-    const cache = new Map<string, Uint8Array>();
+    let workedBytes = 0;
+    const served = new ServedObjects(sources, ports.compressor, (bytes) => {
+      workedBytes += bytes;
+    });
     const cap = new RateCap(filesOptions.bytesPerSecond);
     const [turnTimer, cacheTimer] = [
       inbox.timer(ports.clock, 'turn.due'),
       inbox.timer(ports.clock, 'cache.due'),
     ];
 
-    const read = (sha256: string) => {
-      const bytes = cache.get(sha256) ?? sources.read(sha256);
-      if (bytes === null || cache.has(sha256)) return bytes;
-      const cachedBytes = () => [...cache.values()].reduce((sum, { length }) => sum + length, bytes.length);
-      for (const oldest of cache.keys()) {
-        if (cache.size < cachedObjectsMax && cachedBytes() <= cachedBytesMax) break;
-        cache.delete(oldest);
-      }
-      cache.set(sha256, bytes);
-      if (!cacheTimer.isSet) cacheTimer.set(cachedMs, () => cache.clear());
-      return bytes;
+    const sweep = () => {
+      if (served.sweep()) cacheTimer.set(cachedMs, sweep);
     };
-    const answer = (asker: FileLink, request: FileRequest) => {
+    const answer = (asker: FileLink, request: BasedRequest) => {
       const isServed = mayServe(needs, noticesOf(system).supervisor, asker, request);
       const reply: FileAnswer = isServed
-        ? answerTo(needs, request, read(request.object))
+        ? answerTo(needs, request, served.slice(request, request.bases))
         : { type: 'missing', id: request.id };
       if (isServed && reply.type === 'missing') declined.add(asker, request.source);
+      if (!cacheTimer.isSet) cacheTimer.set(cachedMs, sweep);
       const frame = encodeFileFrame(reply);
       asker.channel?.send(frame);
       cap.spend(frame.length, ports.clock.monotonicMs());
@@ -77,7 +74,10 @@ export function fileServerActor(needs: ServerNeeds) {
       for (const [asker, queue] of queues) {
         if (unread.has(asker)) continue;
         const waitMs = cap.waitMs(ports.clock.monotonicMs());
-        if (waitMs > 0 || answers === answersPerStepMax) turnTimer.set(waitMs, serve);
+        if (waitMs > 0 || answers === answersPerStepMax || workedBytes >= workedBytesMax) {
+          workedBytes = 0;
+          turnTimer.set(waitMs, serve);
+        }
         if (turnTimer.isSet || unreadBytes >= unreadBytesMax) return;
         const request = queue.shift();
         queues.delete(asker);
@@ -90,13 +90,14 @@ export function fileServerActor(needs: ServerNeeds) {
       unreadBytes -= unread.get(asker) ?? 0;
       if (unread.delete(asker)) serve();
     };
-    const hearRequest = inbox.callback('request.heard', (asker: FileLink, request: FileRequest) => {
+    const hearRequest = inbox.callback('request.heard', (asker: FileLink, request: BasedRequest) => {
       const queue = queues.get(asker) ?? [];
       if (queue.push(request) > queuedRequestsMax) queue.shift();
       queues.set(asker, queue);
       serve();
     });
-    const open = (entry: FileLink) =>
+    const open = (entry: FileLink) => {
+      let named: FileBases | null = null;
       entry.link.openFiles?.({
         opened: inbox.callback('stream.opened', (channel) => {
           entry.channel = channel;
@@ -105,12 +106,15 @@ export function fileServerActor(needs: ServerNeeds) {
         frame: inbox.directCallback((bytes) => {
           const frame = readFileFrame(bytes);
           if (!frame.ok) entry.link.close(closeCodes.protocolError, frame.reason);
-          else if (frame.value?.type === 'request') hearRequest(entry, frame.value);
+          else if (frame.value?.type === 'bases') named = frame.value;
+          else if (frame.value?.type === 'request')
+            hearRequest(entry, { ...frame.value, bases: named?.id === frame.value.id ? named.bases : [] });
           else if (frame.value?.type === 'news') fileLinks.gained.tell(entry.link.fingerprint);
           else if (frame.value !== null) fileLinks.takeAnswer(entry, frame.value);
         }),
         drained: inbox.callback('stream.drained', () => release(entry)),
       });
+    };
     const stops = [
       sources.progressed.add(
         inbox.callback('source.progressed', () => {
@@ -146,11 +150,9 @@ function mayServe(
   return !metered || standing.role === 'leader' || request.isOnlyLink;
 }
 
-/** Also begins or prolongs the relaying that the request asks for. `bytes`: the object, if this node has it. */
-function answerTo({ sources }: ServerNeeds, request: FileRequest, bytes: Uint8Array | null): FileAnswer {
-  const { id, offset, length } = request;
-  const via = sources.relay(request, bytes !== null);
-  if (bytes !== null && offset + length <= bytes.length)
-    return { type: 'bytes', id, bytes: bytes.subarray(offset, offset + length) };
-  return via === null ? { type: 'missing', id } : { type: 'later', id, via };
+/** Also begins or prolongs the relaying that the request asks for. */
+function answerTo({ sources }: ServerNeeds, request: FileRequest, slice: FileSlice | null): FileAnswer {
+  const { id } = request;
+  const via = sources.relay(request, slice !== null);
+  return slice ?? (via === null ? { type: 'missing', id } : { type: 'later', id, via });
 }

@@ -14,6 +14,9 @@ export type FetchObstacle =
 /** The start of an object. It outlives a link, because a bad line may never carry a whole block in one connection. */
 export interface PartialObject {
   readonly object: ObjectRef;
+  /** Of the packed form, with the bases that were named for it. Null: the object travels plain. */
+  readonly tag: number | null;
+  readonly bases: readonly string[];
   readonly bytes: Uint8Array;
   readonly filledBytes: number;
   /** The fingerprints of the peers that sent its slices. */
@@ -21,7 +24,9 @@ export interface PartialObject {
 }
 
 /** A holding as all but its owner see it. */
-export type Holding = Readonly<Omit<OwnedHolding, 'scan' | 'noteStored' | 'prefer' | 'unwritten'>>;
+export type Holding = Readonly<
+  Omit<OwnedHolding, 'scan' | 'noteStored' | 'prefer' | 'unwritten' | 'partials'>
+> & { readonly partials: ReadonlyMap<string, PartialObject> };
 
 /** Only `NodeSources` makes and changes one. */
 export class OwnedHolding {
@@ -32,7 +37,8 @@ export class OwnedHolding {
   objects: readonly ObjectRef[] = [];
   totalBytes = 0;
   lackingBytes = 0;
-  partial: PartialObject | null = null;
+  /** By the hash of the object. They are finished before further objects are begun. */
+  readonly partials = new Map<string, PartialObject>();
   /** A verified object that the disk refused. It is written before anything more is fetched, so a broken disk costs no traffic. */
   unwritten: { readonly sha256: string; readonly bytes: Uint8Array } | null = null;
   obstacle: FetchObstacle | null = null;
@@ -51,8 +57,8 @@ export class OwnedHolding {
   #lacking = new Set<string>();
   #cursor = 0;
 
-  constructor(source: ObjectRef, blocks: BlockStore) {
-    this.source = source;
+  constructor({ sha256, size }: ObjectRef, blocks: BlockStore) {
+    this.source = { sha256, size };
     this.#blocks = blocks;
     this.scan();
   }
@@ -100,7 +106,7 @@ export class OwnedHolding {
 
   noteStored({ sha256, size }: ObjectRef): void {
     if (!this.#lacking.delete(sha256)) return;
-    if (this.partial?.object.sha256 === sha256) this.partial = null;
+    this.partials.delete(sha256);
     if (this.unwritten?.sha256 === sha256) this.unwritten = null;
     this.obstacle = null;
     this.lackingBytes -= size;
@@ -115,7 +121,7 @@ export class OwnedHolding {
   /** The lacking object to ask for next, apart from those in `skipped`. */
   next(skipped: ReadonlySet<string> = new Set()): ObjectRef | null {
     const isDue = ({ sha256 }: ObjectRef) => this.#lacking.has(sha256) && !skipped.has(sha256);
-    if (this.partial !== null && isDue(this.partial.object)) return this.partial.object;
+    for (const { object } of this.partials.values()) if (isDue(object)) return object;
     const [start, { length }] = [this.#cursor, this.objects];
     for (let step = 0; step < length; step += 1) {
       const index = (start + step) % length;

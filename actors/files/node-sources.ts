@@ -183,7 +183,6 @@ export class NodeSources {
 
   /** Stores a fetched object. One that the disk refuses waits in memory for `putUnwritten`. */
   putFetched(holding: Holding, sha256: string, bytes: Uint8Array): PutRefusal | null {
-    this.#owned(holding).partial = null;
     const refusal = this.put(sha256, bytes);
     if (refusal?.kind !== 'not-written') return refusal;
     this.#owned(holding).unwritten = { sha256, bytes };
@@ -197,8 +196,15 @@ export class NodeSources {
     return unwritten && this.putFetched(holding, unwritten.sha256, unwritten.bytes);
   }
 
+  /** Removes and returns the start of an object. */
+  takePartial(holding: Holding, { sha256 }: ObjectRef): PartialObject | undefined {
+    const partial = holding.partials.get(sha256);
+    this.#owned(holding).partials.delete(sha256);
+    return partial;
+  }
+
   notePartial(holding: Holding, partial: PartialObject): void {
-    this.#owned(holding).partial = partial;
+    this.#owned(holding).partials.set(partial.object.sha256, partial);
     if (holding.obstacle?.kind === 'no-holder') this.noteObstacle(holding, null);
     // After wrong bytes, only a verified object counts as progress.
     if (holding.obstacle === null) this.#owned(holding).progressMs = this.#clock.monotonicMs();

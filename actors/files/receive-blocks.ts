@@ -1,29 +1,52 @@
-/** Receives the lacking objects of a source from one peer, slice by slice, until the peer lacks one or something fails. */
+/**
+ * Receives the lacking objects of a source from one peer, slice by slice, until the peer lacks one or something fails.
+ *
+ * Only the first answer for an object says how long it is on the line. Further objects are begun meanwhile, so that the line stays busy,
+ * but the rest of a begun object is always asked for first.
+ */
 import type { EventObject } from 'xstate';
 import type { PeerInput } from '../../machines/files/fetch-machine.ts';
 import type { FetchEvent } from '../../machines/files/file-events.ts';
-import { type FileAnswer, type ObjectRef, relayMark } from '../../src/protocol/index.ts';
+import {
+  blockBytes,
+  type FileAnswer,
+  type ObjectRef,
+  PackedSizes,
+  relayMark,
+} from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
+import { type AskedSlice, addSlice, type SliceOutcome } from './add-slice.ts';
 import { nodeBytes } from './block-room.ts';
 import { eventOfAnswer, hopsOf } from './find-holder.ts';
-import type { Holding } from './holding.ts';
+import { sumOfSizes } from './holding.ts';
 
-type ReceiveNeeds = Needs<'sources' | 'fileLinks' | 'fetchTurns', 'clock' | 'signer' | 'blocks'>;
+type ReceiveNeeds = Needs<
+  'sources' | 'earlierSources' | 'fileLinks' | 'fetchTurns',
+  'clock' | 'signer' | 'blocks' | 'compressor'
+>;
 
-interface Slice {
-  readonly object: ObjectRef;
-  readonly offset: number;
-  readonly length: number;
+/** An object that this actor is receiving. */
+interface Claim extends ObjectRef {
+  readonly bases: readonly string[];
+  askedBytes: number;
 }
 
 /** The shortest interval between two progress events for the fetch machine. */
 const progressEveryMs = 5_000;
 /** The remaining objects are being received for another source, whose fetch may end without them. */
 const claimedRetryMs = 1_000;
+/** One packet can bring the deltas of many blocks, which are all built in one turn of the event loop. */
+const claimedBytesMax = 6 * blockBytes;
+
+const endings: { readonly [outcome in SliceOutcome]?: FetchEvent } = {
+  inconsistent: { type: 'peer.failed' },
+  'wrong-bytes': { type: 'peer.failed' },
+  'not-written': { type: 'room.lacking' },
+};
 
 export function receiveBlocksActor(needs: ReceiveNeeds) {
-  const { sources, fileLinks, fetchTurns: turns, ports } = needs;
+  const { sources, earlierSources, fileLinks, fetchTurns: turns, ports } = needs;
   return callbackActor<EventObject, PeerInput>(({ input: { source, peer }, sendBack, inbox }) => {
     const tell: (event: FetchEvent) => void = sendBack;
     const holding = sources.fetched(source);
@@ -32,84 +55,110 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
     sources.noteVia(holding, [relayMark(peer)]);
     const timer = inbox.timer(ports.clock, 'request.due');
     /** With the function that cancels each request. */
-    const outstanding = new Map<Slice, () => void>();
-    const claimed = new Set<string>();
-    /** The part of the current object that has not been asked for. */
-    let rest: Slice | null = null;
-    /** Set when nothing more is asked. The chart hears it after the outstanding answers, which the line is carrying anyway. */
+    const outstanding = new Map<AskedSlice, () => void>();
+    const claims = new Set<Claim>();
+    /** The hashes of the objects whose delta met a damaged base. */
+    const withoutBases = new Set<string>();
+    const sizes = new PackedSizes();
+    /** Set when no further object is begun. The chart hears it when the claimed ones have ended. */
     let ending: FetchEvent | null = null;
     let told = { atMs: Number.NEGATIVE_INFINITY, lackingBytes: holding.lackingBytes };
 
-    const claimNext = (): Slice | null => {
-      const object = holding.next(turns.claimed);
+    const claimNext = (): Claim | null => {
+      const object =
+        ending === null && sumOfSizes([...claims]) < claimedBytesMax ? holding.next(turns.claimed) : null;
       if (object === null) return null;
-      for (const claims of [claimed, turns.claimed]) claims.add(object.sha256);
-      const offset = holding.partial?.object.sha256 === object.sha256 ? holding.partial.filledBytes : 0;
-      return { object, offset, length: object.size - offset };
+      const partial = holding.partials.get(object.sha256);
+      const bases =
+        partial?.bases ?? (withoutBases.has(object.sha256) ? [] : earlierSources.basesOf(holding, object));
+      const claim = { ...object, bases, askedBytes: partial?.filledBytes ?? 0 };
+      claims.add(claim);
+      turns.claimed.add(claim.sha256);
+      return claim;
     };
-    const releaseClaim = (sha256: string) => {
-      for (const claims of [claimed, turns.claimed]) claims.delete(sha256);
+    const release = (claim: Claim) => {
+      if (claims.delete(claim)) turns.claimed.delete(claim.sha256);
+    };
+    const unaskedBytes = ({ sha256, size, askedBytes }: Claim) =>
+      askedBytes === 0
+        ? sizes.firstRequestBytes(size)
+        : (holding.partials.get(sha256)?.bytes.length ?? 0) - askedBytes;
+    const nextClaim = () => [...claims].find((claim) => unaskedBytes(claim) > 0) ?? claimNext();
+    const ask = (claim: Claim, length: number) => {
+      const { bases, askedBytes: offset, ...object } = claim;
+      const asked = { peer, object, bases, offset, length };
+      // An object that began plain goes on plain.
+      const takesPacked = holding.partials.get(object.sha256)?.tag !== null;
+      const question = {
+        source,
+        object: object.sha256,
+        offset,
+        length,
+        hops: hopsOf(holding),
+        ...(takesPacked && { takesPacked, bases }),
+      };
+      claim.askedBytes += length;
+      const heard = inbox.callback('answer.heard', (answer: FileAnswer | null) => take(claim, asked, answer));
+      outstanding.set(asked, fileLinks.ask(link, question, heard));
     };
     const askMore = (): void => {
-      while (ending === null) {
-        rest ??= claimNext();
-        if (rest === null) {
-          timer.set(claimedRetryMs, askMore);
-          return;
-        }
-        const { bytes: length, waitMs } = turns.take(waiter, rest.length);
+      // An upload may have brought a claimed object.
+      for (const claim of claims) if (!holding.lacks(claim.sha256)) release(claim);
+      for (let claim = nextClaim(); claim !== null; claim = nextClaim()) {
+        const { bytes, waitMs } = turns.take(waiter, unaskedBytes(claim));
         if (waitMs > 0) timer.set(waitMs, askMore);
-        if (length === 0) return;
-        const slice: Slice = { ...rest, length };
-        rest =
-          length === rest.length
-            ? null
-            : { ...rest, offset: rest.offset + length, length: rest.length - length };
-        const question = {
-          source,
-          object: slice.object.sha256,
-          offset: slice.offset,
-          length,
-          hops: hopsOf(holding),
-        };
-        outstanding.set(
-          slice,
-          fileLinks.ask(
-            link,
-            question,
-            inbox.callback('answer.heard', (answer) => take(slice, answer)),
-          ),
-        );
+        if (bytes === 0) return;
+        ask(claim, bytes);
       }
       turns.leave(waiter);
-      if (outstanding.size > 0) return;
+      if (ending === null) timer.set(claimedRetryMs, askMore);
+      if (ending === null || outstanding.size > 0) return;
       if (holding.lackingBytes < told.lackingBytes) tell({ type: 'bytes.arrived', hasStored: true });
       tell(ending);
     };
     const waiter = inbox.callback('turn.came', askMore);
-    const take = (slice: Slice, answer: FileAnswer | null) => {
-      outstanding.delete(slice);
-      if (answer?.type === 'bytes') turns.received(slice.length, link.roundTripMs);
-      turns.release(waiter, slice.length);
-      const outcome =
-        answer?.type === 'bytes'
-          ? addSlice(needs, holding, { ...slice, peer, bytes: answer.bytes })
-          : eventOfAnswer(answer, ports.signer.fingerprint);
-      ending ??= outcome;
-      if (slice.offset + slice.length === slice.object.size) releaseClaim(slice.object.sha256);
-      const nowMs = ports.clock.monotonicMs();
-      if (ending === null && nowMs >= told.atMs + progressEveryMs) {
-        tell({ type: 'bytes.arrived', hasStored: holding.lackingBytes < told.lackingBytes });
-        told = { atMs: nowMs, lackingBytes: holding.lackingBytes };
-        if (holding.manifest !== null && ports.blocks.freeBytes() < nodeBytes)
-          ending = { type: 'room.shrunk' };
+    const take = (claim: Claim, asked: AskedSlice, answer: FileAnswer | null) => {
+      outstanding.delete(asked);
+      const slice = answer !== null && 'bytes' in answer ? answer : null;
+      if (slice !== null)
+        turns.received(slice.bytes.length, { askedBytes: asked.length, roundTripMs: link.roundTripMs });
+      turns.release(waiter, asked.length);
+      if (slice === null) {
+        ending ??= eventOfAnswer(answer, ports.signer.fingerprint);
+        release(claim);
+      } else if (claims.has(claim)) {
+        if (asked.offset === 0) sizes.note(slice.type === 'packed' ? slice.size / claim.size : 1);
+        settle(claim, addSlice(needs, holding, asked, slice));
       }
       askMore();
+    };
+    const settle = (claim: Claim, outcome: SliceOutcome) => {
+      if (outcome !== 'unfinished') release(claim);
+      if (outcome === 'base-lost') withoutBases.add(claim.sha256);
+      if (outcome === 'stored' && claim.sha256 === source) ending = { type: 'manifest.stored' };
+      if (outcome === 'wrong-bytes') {
+        fileLinks.skip(peer);
+        sources.noteObstacle(holding, { kind: 'wrong-bytes', peer });
+      }
+      const failure = endings[outcome];
+      if (failure === undefined) noteProgress();
+      else giveUp(failure);
+    };
+    const giveUp = (event: FetchEvent) => {
+      ending = event;
+      claims.forEach(release);
+    };
+    const noteProgress = () => {
+      const nowMs = ports.clock.monotonicMs();
+      if (nowMs < told.atMs + progressEveryMs) return;
+      tell({ type: 'bytes.arrived', hasStored: holding.lackingBytes < told.lackingBytes });
+      told = { atMs: nowMs, lackingBytes: holding.lackingBytes };
+      if (holding.manifest !== null && ports.blocks.freeBytes() < nodeBytes) giveUp({ type: 'room.shrunk' });
     };
 
     waiter();
     return () => {
-      for (const sha256 of claimed) releaseClaim(sha256);
+      claims.forEach(release);
       turns.leave(waiter);
       for (const [{ length }, cancel] of outstanding) {
         cancel();
@@ -117,37 +166,4 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
       }
     };
   });
-}
-
-// g[impl transfer.resumes] g[impl transfer.wrong-bytes]
-/** Adds a slice to its object, and stores a complete object. Returns an event if the receiving has to end. */
-function addSlice(
-  { sources, fileLinks }: ReceiveNeeds,
-  holding: Holding,
-  { object, offset, length, peer, bytes }: Slice & { readonly peer: string; readonly bytes: Uint8Array },
-): FetchEvent | null {
-  const blame = (): FetchEvent => {
-    fileLinks.skip(peer);
-    sources.noteObstacle(holding, { kind: 'wrong-bytes', peer });
-    return { type: 'peer.failed' };
-  };
-  if (bytes.length !== length) return blame();
-  // An upload has brought the object meanwhile.
-  if (!holding.lacks(object.sha256)) return null;
-  const partial =
-    offset === 0
-      ? { object, bytes: new Uint8Array(object.size), filledBytes: 0, senders: [] }
-      : holding.partial;
-  // The peer lacked the object when it was asked for the slice before, or answers out of order.
-  if (partial?.object.sha256 !== object.sha256 || partial.filledBytes !== offset)
-    return { type: 'peer.failed' };
-  partial.bytes.set(bytes, offset);
-  const senders = new Set([...partial.senders, peer]);
-  sources.notePartial(holding, { ...partial, filledBytes: offset + length, senders });
-  if (offset + length < object.size) return null;
-  const refusal = sources.putFetched(holding, object.sha256, partial.bytes);
-  if (refusal === null) return object.sha256 === holding.source.sha256 ? { type: 'manifest.stored' } : null;
-  // With slices of two peers, nobody can tell whose were wrong. The object is asked for again, from this peer alone.
-  if (refusal.kind === 'wrong-bytes') return senders.size === 1 ? blame() : null;
-  return { type: 'room.lacking' };
 }

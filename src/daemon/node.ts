@@ -30,7 +30,7 @@ import {
 } from '../operator/index.ts';
 import type { HelperState, SelfDiagnosis } from '../ports/index.ts';
 import { inboundLinksMaxFor, parseAddress, problemOf } from '../protocol/index.ts';
-import { HealingStore, type NodeStore, openBlockFiles } from '../store/index.ts';
+import { brotli, HealingStore, type NodeStore, openBlockFiles } from '../store/index.ts';
 import {
   createEndpoint,
   createGroveLinks,
@@ -332,6 +332,7 @@ function assemble(
       transport,
       store,
       signer,
+      compressor: brotli,
       blocks: openBlockFiles({
         dataDirectory: dataDir,
         warn: (message, details) => log.warn(details, message),

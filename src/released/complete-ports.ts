@@ -28,6 +28,7 @@ import type {
   SelfDiagnosis,
 } from '../ports/index.ts';
 import { appOfParam, payloadView } from '../protocol/index.ts';
+import { brotli } from '../store/brotli.ts';
 import { isTimeZone, utcOffsetMs } from '../text/index.ts';
 import { completed } from './completed.ts';
 
@@ -68,7 +69,7 @@ export function completePorts(ports: GrovePorts): NodePorts {
     };
   return completed(
     ports,
-    { blocks: noBlocks },
+    { blocks: noBlocks, compressor: brotli },
     {
       store: completeStore(store),
       host: completed(host, {

@@ -3,6 +3,7 @@
  *
  * A frame begins with its type (one byte) and the request's id (four). Numbers are unsigned and big-endian.
  */
+import { dataViewOf } from '../encoding/bytes.ts';
 import { decodeHex, encodeHex } from '../encoding/hex.ts';
 import type { Result } from '../types.ts';
 import { manifestBytesMax } from './manifest.ts';
@@ -11,11 +12,16 @@ import { manifestBytesMax } from './manifest.ts';
 export const sliceBytesMax = 131_072;
 /** So many nodes may stand between the member that needs a block and the node that has it. */
 export const relayHopsMax = 8;
+/** An asker names at most so many objects as the bases for a delta. */
+export const basesMax = 3;
 
 const headBytes = 5;
 const requestBytes = 79;
 const markBytes = 8;
-export const fileFrameBytesMax = headBytes + sliceBytesMax;
+const hashBytes = 32;
+const packedHeadBytes = 8;
+const flags = { isOnlyLink: 1, takesPacked: 2 };
+export const fileFrameBytesMax = headBytes + packedHeadBytes + sliceBytesMax;
 
 export interface FileRequest {
   readonly type: 'request';
@@ -31,10 +37,31 @@ export interface FileRequest {
   readonly hops: number;
   /** The asker has no other link that carries files. */
   readonly isOnlyLink: boolean;
+  /** The peer may answer `packed`. `offset` and `length` then count in the packed form. */
+  readonly takesPacked?: true;
 }
 
-export type FileAnswer =
+/** Goes directly before the request with its id. It is a frame of its own because 0.6.0 refuses a longer request. */
+export interface FileBases {
+  readonly type: 'bases';
+  readonly id: number;
+  /** The hashes of objects that the asker holds. */
+  readonly bases: readonly string[];
+}
+
+export type FileSlice =
   | { readonly type: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
+  /** `size` and `tag` are those of the whole packed form. Where that ends, there are fewer bytes than were asked for. */
+  | {
+      readonly type: 'packed';
+      readonly id: number;
+      readonly size: number;
+      readonly tag: number;
+      readonly bytes: Uint8Array;
+    };
+
+export type FileAnswer =
+  | FileSlice
   /** The peer is fetching the object. `via`: the marks of the nodes that it waits for, nearest first. */
   | { readonly type: 'later'; readonly id: number; readonly via: readonly string[] }
   | { readonly type: 'missing'; readonly id: number };
@@ -42,9 +69,9 @@ export type FileAnswer =
 /** The sender has more of a source for which it answered `missing`. It spares the asker frequent polls. Its id is 0. */
 type FileNews = { readonly type: 'news'; readonly id: number };
 
-export type FileFrame = FileRequest | FileAnswer | FileNews;
+export type FileFrame = FileRequest | FileBases | FileAnswer | FileNews;
 
-const types = ['request', 'bytes', 'later', 'missing', 'news'] as const;
+const types = ['request', 'bytes', 'later', 'missing', 'news', 'bases', 'packed'] as const;
 
 /** The start of a fingerprint, which names a node in `via`. */
 export function relayMark(fingerprint: string): string {
@@ -55,7 +82,7 @@ export function encodeFileFrame(frame: FileFrame): Uint8Array {
   const body = bodyOf(frame);
   const bytes = new Uint8Array(headBytes + body.length);
   bytes[0] = types.indexOf(frame.type);
-  viewOf(bytes).setUint32(1, frame.id);
+  dataViewOf(bytes).setUint32(1, frame.id);
   bytes.set(body, headBytes);
   return bytes;
 }
@@ -64,11 +91,22 @@ function bodyOf(frame: FileFrame): Uint8Array {
   if (frame.type === 'bytes') return frame.bytes;
   if (frame.type === 'later') return decodeHex(frame.via.join(''));
   if (frame.type === 'missing' || frame.type === 'news') return new Uint8Array();
+  if (frame.type === 'bases') return decodeHex(frame.bases.join(''));
+  if (frame.type === 'packed') {
+    const body = new Uint8Array(packedHeadBytes + frame.bytes.length);
+    dataViewOf(body).setUint32(0, frame.size);
+    dataViewOf(body).setUint32(4, frame.tag);
+    body.set(frame.bytes, packedHeadBytes);
+    return body;
+  }
   const body = new Uint8Array(requestBytes - headBytes);
   body.set(decodeHex(frame.source + frame.object));
-  viewOf(body).setUint32(64, frame.offset);
-  viewOf(body).setUint32(68, frame.length);
-  body.set([frame.hops, Number(frame.isOnlyLink)], 72);
+  dataViewOf(body).setUint32(64, frame.offset);
+  dataViewOf(body).setUint32(68, frame.length);
+  body.set(
+    [frame.hops, (frame.isOnlyLink ? flags.isOnlyLink : 0) | (frame.takesPacked ? flags.takesPacked : 0)],
+    72,
+  );
   return body;
 }
 
@@ -76,13 +114,21 @@ function bodyOf(frame: FileFrame): Uint8Array {
 /** The value is null for a type that a later release has added. */
 export function readFileFrame(bytes: Uint8Array): Result<FileFrame | null, string> {
   if (bytes.length < headBytes || bytes.length > fileFrameBytesMax) return malformed('frame');
-  const [type, id] = [types[viewOf(bytes).getUint8(0)], viewOf(bytes).getUint32(1)];
+  const [type, id] = [types[dataViewOf(bytes).getUint8(0)], dataViewOf(bytes).getUint32(1)];
   const body = bytes.subarray(headBytes);
   switch (type) {
     case 'request':
       return bytes.length === requestBytes ? readRequest(id, body) : malformed(type);
     case 'bytes':
       return { ok: true, value: { type, id, bytes: body } };
+    case 'bases':
+      if (body.length % hashBytes !== 0 || body.length > basesMax * hashBytes) return malformed('request');
+      return { ok: true, value: { type, id, bases: encodeHex(body).match(/.{64}/g) ?? [] } };
+    case 'packed': {
+      if (body.length < packedHeadBytes) return malformed('answer');
+      const [size, tag] = [dataViewOf(body).getUint32(0), dataViewOf(body).getUint32(4)];
+      return { ok: true, value: { type, id, size, tag, bytes: body.subarray(packedHeadBytes) } };
+    }
     case 'later':
       if (body.length % markBytes !== 0 || body.length > relayHopsMax * markBytes) return malformed('answer');
       return { ok: true, value: { type, id, via: encodeHex(body).match(/.{16}/g) ?? [] } };
@@ -95,17 +141,17 @@ export function readFileFrame(bytes: Uint8Array): Result<FileFrame | null, strin
 }
 
 function readRequest(id: number, body: Uint8Array): Result<FileRequest, string> {
-  const view = viewOf(body);
+  const view = dataViewOf(body);
   const [source, object] = [encodeHex(body.subarray(0, 32)), encodeHex(body.subarray(32, 64))];
   const [offset, length, hops] = [view.getUint32(64), view.getUint32(68), view.getUint8(72)];
   if (length > sliceBytesMax || offset + length > manifestBytesMax || hops > relayHopsMax)
     return malformed('request');
-  const isOnlyLink = (view.getUint8(73) & 1) === 1;
-  return { ok: true, value: { type: 'request', id, source, object, offset, length, hops, isOnlyLink } };
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const has = (flag: number) => (view.getUint8(73) & flag) !== 0;
+  const wishes = {
+    isOnlyLink: has(flags.isOnlyLink),
+    ...(has(flags.takesPacked) && { takesPacked: true as const }),
+  };
+  return { ok: true, value: { type: 'request', id, source, object, offset, length, hops, ...wishes } };
 }
 
 function malformed(what: string): Result<never, string> {

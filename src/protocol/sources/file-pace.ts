@@ -3,7 +3,7 @@
  *
  * A sender that is left to itself fills the queue of the slowest router, and a version then waits behind many seconds of file. So the
  * asker sets the pace: it has only as many bytes outstanding as it received in the last four round trips of the idle line. That keeps the
- * line busy, and its queue about three round trips long. All times are monotonic milliseconds.
+ * line busy, and its queue about three round trips long. Bytes are those on the line, and times are monotonic milliseconds.
  */
 import { sliceBytesMax } from './file-frames.ts';
 
@@ -17,6 +17,8 @@ const sliceBytesMin = 4_096;
 const slicesPerWindow = 4;
 /** About what a request and the head of its answer add on the line. */
 const sliceOverheadBytes = 128;
+/** A first request reserves at least so much of the window. Its answer counts as much, or tiny deltas would never widen the window. */
+const reservedBytesMin = 256;
 
 // g[impl transfer.paced]
 export class FetchWindow {
@@ -31,8 +33,9 @@ export class FetchWindow {
     { nowMs, roundTripMs }: { readonly nowMs: number; readonly roundTripMs: number },
   ): void {
     this.#spanMs = windowRoundTrips * Math.max(roundTripMs, roundTripMsMin);
-    this.#received.push({ atMs: nowMs, bytes });
-    this.#receivedBytes += bytes;
+    const counted = Math.max(bytes, reservedBytesMin);
+    this.#received.push({ atMs: nowMs, bytes: counted });
+    this.#receivedBytes += counted;
     while (this.#receivedBytes > 2 * windowBytesMax) this.#forgetOldest();
   }
 
@@ -46,6 +49,20 @@ export class FetchWindow {
 
   #forgetOldest(): void {
     this.#receivedBytes -= this.#received.shift()?.bytes ?? 0;
+  }
+}
+
+/** Guesses the length of an object on the line from those before it. Too low a guess costs a second request, and too high a guess leaves the line idle. */
+export class PackedSizes {
+  #share = 1;
+
+  /** `share`: the length of an object on the line, divided by its size. */
+  note(share: number): void {
+    this.#share += (share - this.#share) / 4;
+  }
+
+  firstRequestBytes(size: number): number {
+    return Math.min(size, reservedBytesMin + Math.ceil(2 * this.#share * size));
   }
 }
 
@@ -64,6 +81,11 @@ export class RateCap {
 
   waitMs(nowMs: number): number {
     return Math.max(0, Math.ceil(this.#freeAtMs - nowMs));
+  }
+
+  /** Fewer bytes came than were asked for. */
+  refund(bytes: number): void {
+    this.#freeAtMs -= (1_000 * bytes) / this.#bytesPerSecond;
   }
 
   spend(bytes: number, nowMs: number): void {

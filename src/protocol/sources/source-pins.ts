@@ -21,6 +21,15 @@ export interface SourcePin extends ObjectRef {
   readonly form?: 2;
 }
 
+export interface AppSource extends ObjectRef {
+  /** The name of the app's param. */
+  readonly app: string;
+  /** The text before the pin on its line. Signing writes the source's path there. */
+  readonly path: string;
+}
+
+const pathLengthMax = 100;
+
 export function pinOfSource({ sha256, size, form }: SourcePin): string {
   return `grove-source:${sha256}:${size}${form === undefined ? '' : `:${form}`}`;
 }
@@ -38,15 +47,22 @@ export function hasSecondFormPin(text: string): boolean {
 }
 
 export function sourcesInText(text: string): readonly ObjectRef[] {
-  const found = [...text.matchAll(pins)].map(([, sha256 = '', size]) => ({ sha256, size: Number(size) }));
+  return pinsIn(text).map(({ sha256, size }) => ({ sha256, size }));
+}
+
+function pinsIn(text: string): readonly Omit<AppSource, 'app'>[] {
+  const found = [...text.matchAll(pins)].map(({ 1: sha256 = '', 2: size, index }) => {
+    const before = text.slice(Math.max(0, index - pathLengthMax), index);
+    return { sha256, size: Number(size), path: before.slice(before.lastIndexOf('\n') + 1) };
+  });
   return found.filter(({ size }) => size <= manifestBytesMax);
 }
 
 // g[impl source.named]
 /** The sources of all signed apps, on every level and on trial, each once. */
-export function namedSources(payload: Payload): readonly ObjectRef[] {
+export function namedSources(payload: Payload): readonly AppSource[] {
   const found = appValues(withAllTried(payload)).flatMap((app) =>
-    'value' in app ? sourcesInText(app.value) : [],
+    'value' in app ? pinsIn(app.value).map((pin) => ({ ...pin, app: app.name })) : [],
   );
   return [...new Map(found.map((source) => [source.sha256, source])).values()];
 }

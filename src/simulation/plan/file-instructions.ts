@@ -60,12 +60,13 @@ function upload({ process, blocks }: SimulatedNode, edition: number): void {
 
 function spoiled(frame: Uint8Array, how: FileLie): Uint8Array | null {
   const read = readFileFrame(frame);
-  if (!read.ok || read.value?.type !== 'bytes' || read.value.bytes.length === 0) return frame;
+  if (!read.ok || read.value === null || !('bytes' in read.value) || read.value.bytes.length === 0)
+    return frame;
   if (how === 'silence') return null;
   const { id, bytes } = read.value;
   const lies: Record<typeof how, FileFrame> = {
-    'wrong-bytes': { type: 'bytes', id, bytes: bytes.with(0, (bytes[0] ?? 0) ^ 1) },
-    'short-bytes': { type: 'bytes', id, bytes: bytes.subarray(1) },
+    'wrong-bytes': { ...read.value, bytes: bytes.with(-1, (bytes.at(-1) ?? 0) ^ 1) },
+    'short-bytes': { ...read.value, bytes: bytes.subarray(1) },
     later: { type: 'later', id, via: [] },
   };
   return encodeFileFrame(lies[how]);

@@ -21,7 +21,11 @@ export function assignEdition(time: number, edition: number, members: readonly n
   );
 }
 
-function each(time: number, what: 'expect-files' | 'stop' | 'start', nodes: readonly number[]): Action[] {
+function each(
+  time: number,
+  what: 'expect-files' | 'damage-block' | 'stop' | 'start',
+  nodes: readonly number[],
+): Action[] {
   return nodes.map((node) => ({ at: time, do: what, node }));
 }
 
@@ -106,6 +110,30 @@ export const travellingFiles: readonly Scenario[] = [
           how: random.pick(fileLies) ?? 'silence',
         }),
         ...each(minute, 'start', [2]),
+      ],
+    }),
+  },
+  {
+    name: 'files-deltas',
+    about:
+      'The second edition meets a hub that spoils its deltas, a hub that knows none, like 0.6.0, and damaged bases.',
+    nodes: 6,
+    nodesMin: 5,
+    write: (random, nodes) => ({
+      sites: { hubs: [1, 2], withoutPacking: [2] },
+      plan: [
+        ...assignEdition(0, 1, sitesOf(nodes)),
+        ...each(minute, 'expect-files', sitesOf(nodes)),
+        ...each(minute, 'damage-block', sitesOf(nodes)),
+        ...each(minute, 'stop', [2]),
+        ...at(minute, { do: 'conditions', bytesPerMs: 25 }),
+        ...assignEdition(minute + second, 2, sitesOf(nodes)),
+        ...at(minute + random.between(0, 10 * second), {
+          do: 'file-lie',
+          node: 1,
+          how: random.pick(fileLies) ?? 'silence',
+        }),
+        ...each(2 * minute, 'start', [2]),
       ],
     }),
   },

@@ -1,6 +1,6 @@
-/** The directory that the signed app `site` carries, in numbered editions. Editions share the first block of their program. */
+/** The directory that the signed app `site` carries, in numbered editions. Editions share the first block of their program, and their pages travel packed. */
 import { blockBytes, pinOfSource } from '../../protocol/index.ts';
-import { madeSource, noise } from './made-source.ts';
+import { hexNoise, madeSource, noise } from './made-source.ts';
 
 export const carriedDirectory = '/srv/site/';
 
@@ -10,6 +10,7 @@ export function filesOfEdition(edition: number): { readonly [path: string]: Uint
     'bin/till': Buffer.concat([noise('till', blockBytes), noise(`till ${edition}`, 30_000)]),
     empty: new Uint8Array(),
     logo: noise(`logo ${edition}`, 5_000),
+    page: Buffer.concat([hexNoise(`news ${edition}`, 12_000), hexNoise('page', 20_000)]),
   };
 }
 

@@ -15,6 +15,11 @@ export function noise(seed: string, length: number): Uint8Array {
   return createHash('shake128', { outputLength: length }).update(seed).digest();
 }
 
+/** Text that compresses to about half. */
+export function hexNoise(seed: string, length: number): Uint8Array {
+  return Buffer.from(Buffer.from(noise(seed, length / 2)).toString('hex'));
+}
+
 export function madeSource(contents: { readonly [path: string]: Uint8Array }): MadeSource {
   const blocksOf = (bytes: Uint8Array) =>
     Array.from({ length: Math.ceil(bytes.length / blockBytes) }, (_, index) =>

@@ -206,6 +206,7 @@ export class SimulatedNode {
     const hooks = this.#hooks(clock, transport);
     if (this.#lying !== null) transport.tamper = this.#lying.spoil;
     transport.tamperFrame = (frame) => this.tamperFrame(frame);
+    transport.knowsPacking = !world.sites.withoutPacking?.includes(number);
     const system = createGroveSystem({
       ports: world.mistakes.ports(this, this.#ports(clock, transport, hooks)),
       work: world.sites.released?.includes(number) ? asReleased(world.shared.work) : world.shared.work,

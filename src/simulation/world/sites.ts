@@ -13,6 +13,8 @@ export interface Sites {
   readonly released?: readonly number[];
   /** Nodes that carry no files, like 0.5.0. */
   readonly withoutFiles?: readonly number[];
+  /** Nodes that neither ask for packed objects nor send them, like 0.6.0. */
+  readonly withoutPacking?: readonly number[];
 }
 
 const mappingMsDefault = 20_000;

@@ -1,9 +1,10 @@
 /** Sources on their way between whole nodes in memory. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { pinOfSource } from '../../../src/protocol/index.ts';
-import { type MadeSource, madeSource, noise } from '../../../src/simulation/world/made-source.ts';
+import { hexNoise, type MadeSource, madeSource, noise } from '../../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../../src/simulation/world/simulated-blocks.ts';
 import { signedValue } from '../../../src/simulation/world/simulated-signers.ts';
+import { withoutPacking } from '../../../src/simulation/world/virtual-file-stream.ts';
 import { type NodeOptions, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
@@ -322,4 +323,99 @@ it('a fetch loses no time when its link is renewed every second', async () => {
       if (link.direction === 'outbound') link.close(0, 'renew');
   }
   expect(kiosk.has(first)).toBe(true);
+});
+
+// g[verify transfer.packed] g[verify transfer.bases]
+describe('a release that resembles the one before', () => {
+  const [program, script] = [hexNoise('program', 400_000), hexNoise('script', 40_000)];
+  const edited = (bytes: Uint8Array) => Buffer.concat([noise('inserted', 37), bytes]);
+  const icons = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [index, noise(`${index}`, 9)]));
+  const old = madeSource({ ...icons, till: program, 'js/app-3f9c.js': script });
+  const next = madeSource({ ...icons, till: edited(program), 'js/app-b71e.js': edited(script) });
+
+  /** Returns the bytes that the leader has sent for it. */
+  async function release(source: MadeSource, leader: Site, kiosk: Site, withinMs = 3_000): Promise<number> {
+    leader.sentBytes = 0;
+    leader.upload(source);
+    await leader.name(source);
+    kiosk.want(source);
+    grove.advance(withinMs);
+    expect(kiosk.has(source)).toBe(true);
+    return leader.sentBytes;
+  }
+
+  it('costs only its difference on each line, with its manifest and a renamed file', async () => {
+    const [leader, relay, far] = await sites('chain', 3);
+    expect(await release(old, leader, far)).toBeLessThan(0.6 * old.totalBytes);
+    relay.sentBytes = 0;
+    expect(await release(next, leader, far)).toBeLessThan(600);
+    expect(relay.sentBytes).toBeLessThan(2_000);
+  });
+
+  it('still does after a kill, when no version names the one before', async () => {
+    const options = { directory: grove.directory(), blocks: new SimulatedBlocks() };
+    const [leader, { node }] = await sites('mesh', 2, (number) => (number === 2 ? options : {}));
+    await release(old, leader, new Site(node, options.blocks));
+    await leader.name(first);
+    await node.crash();
+    expect(
+      await release(next, leader, new Site(grove.node(2, options), options.blocks), 10_000),
+    ).toBeLessThan(2_000);
+  });
+
+  it.each([
+    ['sender', 0],
+    ['asker', 1],
+  ] as const)(
+    'comes at once when the %s has a damaged base, with only that file whole',
+    async (_title, index) => {
+      const all = await sites('mesh', 2);
+      await release(old, all[0], all[1]);
+      grove.advance(30_000);
+      all[index].blocks.damage(refOf(script).sha256);
+      const sentBytes = await release(next, all[0], all[1], 500);
+      expect(sentBytes / script.length).toBeCloseTo(0.55, 1);
+    },
+  );
+
+  // g[verify transfer.rate]
+  it.each([1, 2])('is held to the rate of node %i by its bytes on the line', async (capped) => {
+    const [leader, kiosk] = await sites('mesh', 2, (number) =>
+      number === capped ? { files: { bytesPerSecond: 20_000 } } : {},
+    );
+    await release(old, leader, kiosk, 14_000);
+    await release(next, leader, kiosk, 1_000);
+  });
+
+  // g[verify transfer.resumes]
+  it.each([
+    ['packs', (frame: Uint8Array) => frame, 0.6],
+    ['has gone back to 0.6.0', withoutPacking, 1.25],
+  ])(
+    'goes on after a link is lost within a packed block, from a peer that %s',
+    async (_title, heard, copies) => {
+      const [leader, kiosk] = await sites('mesh', 2, () => ({ files: { bytesPerSecond: 100_000 } }));
+      grove.manual.setTimeout(() => {
+        for (const link of kiosk.node.transport.links) link.breakOff('the line dropped');
+        kiosk.node.transport.onFrame = heard;
+      }, 1_100);
+      expect(await release(old, leader, kiosk, 30_000)).toBeLessThan(copies * old.totalBytes);
+    },
+  );
+
+  // g[verify transfer.wrong-bytes]
+  it.each([
+    ['is malformed', (frame: Uint8Array) => frame.fill(255, 14)],
+    ['claims 4 GB', (frame: Uint8Array) => frame.fill(255, 5, 9)],
+    ['uses a base that was not named', (frame: Uint8Array) => frame.with(13, 3)],
+  ])('is blamed on the peer when its delta %s', async (_title, lie) => {
+    const [leader, kiosk] = await sites('mesh', 2);
+    await release(old, leader, kiosk);
+    leader.node.transport.onFrame = (frame) => (frame[0] === 6 ? lie(frame) : frame);
+    leader.upload(next);
+    await leader.name(next);
+    kiosk.want(next);
+    grove.advance(500);
+    expect([kiosk.has(next), kiosk.obstacle(next)?.kind]).toEqual([false, 'wrong-bytes']);
+  });
 });

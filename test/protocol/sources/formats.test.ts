@@ -97,6 +97,9 @@ describe('a frame for files', () => {
   });
   const frames: fc.Arbitrary<FileFrame> = fc.oneof(
     request,
+    request.map((plain) => ({ ...plain, takesPacked: true as const })),
+    fc.record({ type: fc.constant('bases'), id, bases: fc.array(hex(32), { maxLength: 3 }) }),
+    fc.record({ type: fc.constant('packed'), id, size: id, tag: id, bytes: fc.uint8Array() }),
     fc.record({ type: fc.constant('bytes'), id, bytes: fc.uint8Array() }),
     fc.record({ type: fc.constant('later'), id, via: fc.array(hex(8), { maxLength: 8 }) }),
     fc.record({ type: fc.constant('missing'), id }),
@@ -121,6 +124,14 @@ describe('a frame for files', () => {
         ),
       ),
     );
+  });
+
+  it.each([
+    ['four bases', 5, 128],
+    ['half a base', 5, 16],
+    ['a packed slice that lacks its tag', 6, 7],
+  ])('with %s is refused', (_title, type, bodyBytes) => {
+    expect(readFileFrame(new Uint8Array(5 + bodyBytes).with(0, type)).ok).toBe(false);
   });
 
   it('of an unknown type is ignored', () => {

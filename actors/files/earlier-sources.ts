@@ -1,0 +1,77 @@
+/**
+ * The sources that this node has held, as bases for deltas. The block store does not know which app a block belongs to, and a hub runs
+ * no definition that would. So the list is a note in the database. Losing it costs only bytes.
+ */
+import {
+  type AppSource,
+  basesBetween,
+  type Manifest,
+  type ObjectRef,
+  predecessorOf,
+  readManifest,
+} from '../../src/protocol/index.ts';
+import type { NodePorts } from '../grove-ports.ts';
+import type { Holding } from './holding.ts';
+import type { NodeSources } from './node-sources.ts';
+
+/** Beside those that the version names. */
+const formerSourcesMax = 64;
+
+interface Pairing {
+  /** Of the new source, when the pairing was made. */
+  readonly manifest: Manifest | null;
+  readonly basesOf: (sha256: string) => readonly ObjectRef[];
+}
+
+// g[impl transfer.bases]
+export class EarlierSources {
+  readonly #ports: Pick<NodePorts, 'store' | 'blocks'>;
+  readonly #sources: NodeSources;
+  #named: readonly AppSource[] = [];
+  /** The most recently named first. Null until the note is read. */
+  #held: readonly AppSource[] | null = null;
+  /** For the running fetches. */
+  readonly #pairings = new Map<Holding, Pairing>();
+
+  constructor(ports: Pick<NodePorts, 'store' | 'blocks'>, sources: NodeSources) {
+    this.#ports = ports;
+    this.#sources = sources;
+  }
+
+  /** Notes which of the version's sources are whole. Throws when the store fails. */
+  review(named: readonly AppSource[]): void {
+    const { store } = this.#ports;
+    const { holdings } = this.#sources;
+    this.#named = named;
+    for (const holding of this.#pairings.keys())
+      if (holding.progressMs === null) this.#pairings.delete(holding);
+    const before = this.#held ?? store.notes().heldSources ?? [];
+    const whole = named.filter(({ sha256 }) => holdings.get(sha256)?.isWhole);
+    const hashes = new Set(whole.map(({ sha256 }) => sha256));
+    this.#held = [...whole, ...before.filter(({ sha256 }) => !hashes.has(sha256))].slice(
+      0,
+      named.length + formerSourcesMax,
+    );
+    if (JSON.stringify(this.#held) !== JSON.stringify(before)) store.keepNotes({ heldSources: this.#held });
+  }
+
+  /** The hashes of the stored objects that probably resemble this lacking one. */
+  basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] {
+    const known = this.#pairings.get(holding);
+    const { manifest } = holding;
+    const pairing = known?.manifest === manifest ? known : { manifest, basesOf: this.#pair(holding) };
+    this.#pairings.set(holding, pairing);
+    return pairing.basesOf(sha256).flatMap((base) => (this.#ports.blocks.has(base) ? [base.sha256] : []));
+  }
+
+  #pair({ source, manifest }: Holding): Pairing['basesOf'] {
+    const named = this.#named.find(({ sha256 }) => sha256 === source.sha256);
+    const stored = (this.#held ?? []).filter((held) => this.#ports.blocks.has(held));
+    const earlier = named && predecessorOf(named, stored);
+    if (earlier === undefined) return () => [];
+    if (manifest === null) return () => [earlier];
+    const bytes = this.#sources.read(earlier.sha256);
+    const read = bytes && readManifest(bytes);
+    return read?.ok ? basesBetween(read.value, manifest) : () => [];
+  }
+}
