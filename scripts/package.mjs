@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -315,11 +316,26 @@ function buildDebian(place, tree, processor, binaries) {
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   write(join(control, 'control'), lines.join(''));
   const file = join(options.out, `grove-node_${version}_${architecture}.deb`);
+  fixTimesUpToNode(staged);
   // Debian allows no zstd. A higher level of xz takes minutes.
   execFileSync('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', staged, file], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   return file;
+}
+
+/**
+ * dpkg-deb sorts the files, so only the launchers come before Node. With fixed times, two packages with the same Node begin with the same
+ * bytes, which xz compresses alike. A carried upgrade then sends only the rest. A changing file that sorted before Node would spoil that.
+ *
+ * @param {string} staged
+ */
+function fixTimesUpToNode(staged) {
+  const launchers = Object.keys(manifest.bin).map((name) => `usr/bin/${name}`);
+  const directories = ['.', 'usr', 'usr/bin', 'usr/lib', 'usr/lib/grove', 'usr/lib/grove/bin'];
+  const time = new Date('2020-01-01T00:00:00Z');
+  for (const path of [...directories, ...launchers, 'usr/lib/grove/bin/node'])
+    utimesSync(join(staged, path), time, time);
 }
 
 /**
