@@ -12,6 +12,7 @@ import {
   type FileAnswer,
   type ObjectRef,
   PackedSizes,
+  packedSliceBytesMax,
   relayMark,
 } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
@@ -105,7 +106,7 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
       // An upload may have brought a claimed object.
       for (const claim of claims) if (!holding.lacks(claim.sha256)) release(claim);
       for (let claim = nextClaim(); claim !== null; claim = nextClaim()) {
-        const { bytes, waitMs } = turns.take(waiter, unaskedBytes(claim));
+        const { bytes, waitMs } = turns.take(waiter, Math.min(unaskedBytes(claim), packedSliceBytesMax));
         if (waitMs > 0) timer.set(waitMs, askMore);
         if (bytes === 0) return;
         ask(claim, bytes);

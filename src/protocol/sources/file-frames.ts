@@ -21,7 +21,9 @@ const markBytes = 8;
 const hashBytes = 32;
 const packedHeadBytes = 8;
 const flags = { isOnlyLink: 1, takesPacked: 2 };
-export const fileFrameBytesMax = headBytes + packedHeadBytes + sliceBytesMax;
+export const fileFrameBytesMax = headBytes + sliceBytesMax;
+/** Of a request that takes a packed answer. */
+export const packedSliceBytesMax = sliceBytesMax - packedHeadBytes;
 
 export interface FileRequest {
   readonly type: 'request';
@@ -144,9 +146,10 @@ function readRequest(id: number, body: Uint8Array): Result<FileRequest, string> 
   const view = dataViewOf(body);
   const [source, object] = [encodeHex(body.subarray(0, 32)), encodeHex(body.subarray(32, 64))];
   const [offset, length, hops] = [view.getUint32(64), view.getUint32(68), view.getUint8(72)];
-  if (length > sliceBytesMax || offset + length > manifestBytesMax || hops > relayHopsMax)
-    return malformed('request');
   const has = (flag: number) => (view.getUint8(73) & flag) !== 0;
+  const lengthMax = has(flags.takesPacked) ? packedSliceBytesMax : sliceBytesMax;
+  if (length > lengthMax || offset + length > manifestBytesMax || hops > relayHopsMax)
+    return malformed('request');
   const wishes = {
     isOnlyLink: has(flags.isOnlyLink),
     ...(has(flags.takesPacked) && { takesPacked: true as const }),

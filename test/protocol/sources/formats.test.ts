@@ -97,7 +97,7 @@ describe('a frame for files', () => {
   });
   const frames: fc.Arbitrary<FileFrame> = fc.oneof(
     request,
-    request.map((plain) => ({ ...plain, takesPacked: true as const })),
+    request.map((plain) => ({ ...plain, length: plain.length >> 1, takesPacked: true as const })),
     fc.record({ type: fc.constant('bases'), id, bases: fc.array(hex(32), { maxLength: 3 }) }),
     fc.record({ type: fc.constant('packed'), id, size: id, tag: id, bytes: fc.uint8Array() }),
     fc.record({ type: fc.constant('bytes'), id, bytes: fc.uint8Array() }),
@@ -116,7 +116,12 @@ describe('a frame for files', () => {
   });
 
   it('is refused when a request is cut short, or asks beyond a limit', () => {
-    const beyond = fc.constantFrom({ length: 2 ** 17 + 1 }, { offset: 2 ** 32 - 1 }, { hops: 9 });
+    const beyond = fc.constantFrom(
+      { length: 2 ** 17 + 1 },
+      { length: 2 ** 17, takesPacked: true },
+      { offset: 2 ** 32 - 1 },
+      { hops: 9 },
+    );
     fc.assert(
       fc.property(request, beyond, fc.nat(78), (valid, change, length) =>
         [encodeFileFrame({ ...valid, ...change }), encodeFileFrame(valid).subarray(0, length)].every(
