@@ -34,16 +34,31 @@ export class FieldNode {
   #child = null;
   #words = [];
   #programs;
+  #isProbed;
 
   /** `root`: a built checkout. `env` replaces the five apps that a node has otherwise. */
-  constructor(machine, isReleased = false, { root = pathOf('../..'), env } = {}) {
+  constructor(machine, isReleased = false, { root = pathOf('../..'), env, isProbed = false } = {}) {
     this.machine = machine;
     this.#programs = programsIn(isReleased ? unpackReleased() : root);
+    this.#isProbed = isProbed;
+    if (isProbed) this.#programs.seedlingd.unshift('--import', pathOf('../scale/probe.mjs'));
     if (!isReleased) Object.assign(this.#env, env ?? { SEEDLING_APPS_DIR: writeApps() });
   }
 
   get pid() {
     return this.#child.pid;
+  }
+
+  get dataDirectory() {
+    return this.#env.SEEDLING_DATA_DIR;
+  }
+
+  /** Calls a method of `probe.mjs`, in a node that `isProbed`. */
+  async probe(method) {
+    this.#child.send({ method });
+    const [{ result, error }] = await once(this.#child, 'message');
+    if (error !== undefined) throw new Error(error);
+    return result;
   }
 
   /** Runs a program on this machine, and resolves with what it printed. */
@@ -68,9 +83,17 @@ export class FieldNode {
     this.#words = words;
     this.links = 0;
     this.gaps = [{ fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY }];
-    this.#child = spawn(command, args, { env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn(command, args, {
+      env: this.#env,
+      stdio: ['ignore', 'pipe', 'pipe', this.#isProbed ? 'ipc' : 'ignore'],
+    });
     createInterface({ input: this.#child.stderr }).on('line', (line) => this.#read(line));
-    await within(once(this.#child.stdout, 'data'), startLimitMs, `the ready line of ${words.join(' ')}`);
+    const [ready] = await within(
+      once(this.#child.stdout, 'data'),
+      startLimitMs,
+      `the ready line of ${words.join(' ')}`,
+    );
+    this.fingerprint = /fingerprint=(\w+)/.exec(ready)?.[1];
   }
 
   async stop(signal) {

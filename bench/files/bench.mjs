@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
 import { released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
+import { releasesOf } from './releases.mjs';
 
 const title = 'Files';
 const program = fileURLToPath(new URL('part.mjs', import.meta.url));
@@ -19,6 +20,18 @@ const timeRows = (seconds) => rows(seconds, (subject) => `${subject} (s)`);
 const total = (costs, field) => Object.values(costs).reduce((sum, cost) => sum + cost[field], 0);
 const processorSeconds = (costs) => total(costs, 'processorMs') / 1_000;
 const writtenMegabytes = (costs) => total(costs, 'writtenBytes') / 1e6;
+
+/** Takes the largest ratio to rsync for each release. */
+const besideRsync =
+  (...targets) =>
+  (releases) =>
+    releases.flatMap(({ grove, rsync }, index) => [
+      ...rows(
+        { grove: grove / 1e6, rsync: rsync / 1e6 },
+        (subject) => `release ${index + 1}, ${subject} (MB)`,
+      ),
+      row(`release ${index + 1}, grove ÷ rsync`, grove / rsync, targets[index] && { atMost: targets[index] }),
+    ]);
 
 const rowsOf = {
   clean: (seconds) => [
@@ -64,6 +77,27 @@ const rowsOf = {
     ),
     row('refusal of one file above the limit (s)', refusalSeconds),
   ],
+  program: besideRsync(1.25, 0.5),
+  'large-program': besideRsync(1.25, 0.75),
+  site: besideRsync(1.25, 0.5),
+  modules: besideRsync(2.5, 0.5),
+  upgrade: ([first, second]) => [
+    ...besideRsync()([first, second]),
+    row('release 2, grove ÷ the package', second.grove / second.size, { atMost: 0.5 }),
+  ],
+  noise: ({ bytes, time }) => [
+    row(`bytes ÷ ${released}`, bytes, { atMost: 1.02 }),
+    row(`time ÷ ${released}`, time, { atMost: 1.25 }),
+  ],
+  'hub-turns': (blockMs) => [
+    ...rows(blockMs, (build) => `longest block of the hub, ${build} (ms)`),
+    row(`grove ÷ ${released}`, blockMs.grove / blockMs[released], { atMost: 2 }),
+  ],
+  value: (costs) =>
+    Object.entries(costs).flatMap(([subject, { bytes, seconds }]) => [
+      row(`${subject}, for each site (KB)`, bytes / 1_000),
+      row(`${subject} (s)`, seconds),
+    ]),
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),
@@ -82,14 +116,20 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
   const [data, cells] = [{}, []];
   for (const part of parts) {
     log(`files: ${part}`);
-    data[part] = await runPart(part, settings[part], program);
+    const { software } = settings[part];
+    data[part] = await runPart(
+      part,
+      { ...settings[part], releases: software && releasesOf(software) },
+      program,
+    );
     if (data[part] === null) process.exitCode = 1;
     const measured = data[part] === null ? [['failed', '', '']] : rowsOf[part](data[part], settings[part]);
     cells.push(...measured.map(([name, ...rest]) => [`\`${part}\`: ${name}`, ...rest, figure(loadavg()[0])]));
   }
   const notes = [
     "One sample each. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
-    'Copies are all IP bytes that the leader sent, with headers, handshakes, versions and reports. The files are random bytes.',
+    'Copies are all IP bytes that the leader sent, with headers, handshakes, versions and reports. Those files are random bytes.',
+    'Releases and values count the IP bytes of a site in both directions, until the sender knows the result.',
     'On loopback the fetch lasts from its first block to its last, and memory is the peak above that with a file of 1 MiB.',
   ];
   return { title, tables: [table(['', 'measured', 'target', 'load'], cells)], notes, data };

@@ -4,12 +4,15 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { FieldNode } from '../field/field-node.mjs';
 import { listening, untilJoined } from '../field/groves.mjs';
+import { fileOf } from '../lib/builds.mjs';
 import { until } from '../lib/time.mjs';
 
 export const limitMs = 900_000;
 export const newFolder = () => mkdtempSync(join(tmpdir(), 'files-'));
+export const rootOf = (build) => fileURLToPath(fileOf(build, '..'));
 
 export class Kiosk {
   folder = newFolder();
@@ -50,7 +53,7 @@ export class Kiosk {
   }
 
   /** Starts a site on each machine. Each sees its own folder, `placed`, at the app's target. */
-  async startSites(leader, machines, flags = []) {
+  async startSites(leader, machines, flags = [], root = undefined) {
     const env = { SEEDLING_APP_SIGNERS: join(this.folder, 'app-signers') };
     const sites = machines.map((machine) => {
       const placed = newFolder();
@@ -63,7 +66,10 @@ export class Kiosk {
         placed,
         this.target,
       ];
-      const node = new FieldNode({ ...machine, enter: [...machine.enter, ...mounting] }, false, { env });
+      const node = new FieldNode({ ...machine, enter: [...machine.enter, ...mounting] }, false, {
+        root,
+        env,
+      });
       return Object.assign(node, { placed });
     });
     await sites[0].ask(...this.commands.trust);
@@ -73,9 +79,10 @@ export class Kiosk {
 }
 
 /** A node without signers. `root`: a built checkout. */
-export function plainNode(machine, root) {
+export function plainNode(machine, root, isProbed = false) {
   return new FieldNode(machine, false, {
     root,
+    isProbed,
     env: { SEEDLING_APP_SIGNERS: join(newFolder(), 'app-signers') },
   });
 }

@@ -1,14 +1,23 @@
 /** The measures of files between machines. `machine(options)` makes one more. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { sourcesInText } from '../../dist/src/protocol/index.js';
 import { countBytes, listening, untilJoined } from '../field/groves.mjs';
-import { fileOf, released } from '../lib/builds.mjs';
+import { released } from '../lib/builds.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep, until } from '../lib/time.mjs';
 import { measureSmallGrove } from '../scale/daily/small-grove.mjs';
-import { arrival, holds, joinAll, Kiosk, limitMs, newFolder, plainNode, startLeader } from './kiosk.mjs';
+import {
+  arrival,
+  holds,
+  joinAll,
+  Kiosk,
+  limitMs,
+  newFolder,
+  plainNode,
+  rootOf,
+  startLeader,
+} from './kiosk.mjs';
 import { timeCurl, timeSyncthing } from './others.mjs';
 
 const carrierFlags = { QUIC: ['--no-tcp'], TCP: ['--no-quic'] };
@@ -61,14 +70,18 @@ export async function measureDrops(machine, { bytes, upMs }) {
   throw new Error(`the file did not arrive: ${site.complaint}`);
 }
 
-export async function measureHub(machine, { bytes, sites: count }) {
-  const [kiosk, leader, hub] = [new Kiosk(), await startLeader(machine(behindNat)), plainNode(machine())];
+/** The leader and the sites are behind NAT. */
+export async function startBehindHub(machine, count, root) {
+  const [kiosk, leader, hub] = [
+    new Kiosk(),
+    await startLeader(machine(behindNat), root),
+    plainNode(machine(), root, true),
+  ];
   await hub.start(listening);
-  const fingerprint = (await hub.run('seedling-ctl', 'fingerprint')).trim();
   const { invite } = await leader.ask(
     'grove',
     'invite',
-    fingerprint,
+    hub.fingerprint,
     'hub',
     '--at',
     `${hub.machine.address}:7891`,
@@ -78,7 +91,14 @@ export async function measureHub(machine, { bytes, sites: count }) {
   const sites = await kiosk.startSites(
     leader,
     Array.from({ length: count }, () => machine(behindNat)),
+    [],
+    root,
   );
+  return { kiosk, leader, hub, sites };
+}
+
+export async function measureHub(machine, { bytes, sites: count }) {
+  const { kiosk, leader, sites } = await startBehindHub(machine, count);
   const [content, sent] = [kiosk.write('file', bytes), countSent(leader)];
   await kiosk.publish(leader);
   for (const { placed } of sites) await arrival(join(placed, 'file'), content);
@@ -125,7 +145,7 @@ export async function measureVersion(machine, { changes, line }) {
 export async function measureNoFiles(machine, { calmMs, idleMs, publishes }) {
   const builds = [released, 'grove'];
   const measureBytes = async (build) => {
-    const root = fileURLToPath(fileOf(build, '..'));
+    const root = rootOf(build);
     const [leader, site] = [await startLeader(machine(), root), plainNode(machine(), root)];
     await joinAll(leader, [site], carrierFlags.QUIC);
     await sleep(calmMs);

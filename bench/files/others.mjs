@@ -10,7 +10,7 @@ import { arrival, limitMs, newFolder } from './kiosk.mjs';
 const environment = (home) => ({ PATH: `${process.env.PATH}:/usr/sbin`, HOME: home });
 const startLimitMs = 180_000;
 
-async function run({ enter: [command, ...args] }, home, words) {
+export async function run({ enter: [command, ...args] }, home, words) {
   const { stdout, stderr } = await promisify(execFile)(command, [...args, ...words], {
     env: environment(home),
   });
@@ -18,7 +18,7 @@ async function run({ enter: [command, ...args] }, home, words) {
 }
 
 /** Resolves when `isReady` holds for what the program has printed. */
-function start({ enter: [command, ...args] }, home, words, isReady) {
+export function start({ enter: [command, ...args] }, home, words, isReady) {
   const child = spawn(command, [...args, ...words], {
     env: environment(home),
     stdio: ['ignore', 'pipe', 'inherit'],

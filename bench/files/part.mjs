@@ -1,5 +1,6 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
 import { openInternet } from '../field/internet.mjs';
+import { measureHubTurns, measureNoise, measureReleases, measureValue } from './differences.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
 import {
@@ -21,6 +22,14 @@ const parts = {
   'no-files': measureNoFiles,
   'many-changed': measureManyChanged,
   'many-files': measureManyFiles,
+  program: measureReleases,
+  'large-program': measureReleases,
+  site: measureReleases,
+  modules: measureReleases,
+  upgrade: measureReleases,
+  noise: measureNoise,
+  'hub-turns': measureHubTurns,
+  value: measureValue,
   loopback: measureLoopback,
 };
 const settings = JSON.parse(process.argv[3]);

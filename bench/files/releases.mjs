@@ -1,0 +1,95 @@
+/** Two neighbouring releases of real software. They are made before a part loses the network, and kept for later runs. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { newFolder } from './kiosk.mjs';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const cache = join(root, 'node_modules/.cache/releases');
+
+const run = (cwd, [command, ...args], env = {}) =>
+  execFileSync(command, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 2, 2] });
+
+const goService = (addedLine) => `package main
+
+import ("encoding/json"; "log"; "net/http")
+
+func main() {
+	http.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {${addedLine}
+		json.NewEncoder(w).Encode(map[string]string{"path": r.URL.Path})
+	})
+	log.Fatal(http.ListenAndServe("127.0.0.1:8080", nil))
+}
+`;
+const libraries = ['date-fns@3.6.0', 'lodash@4.17.21', 'rxjs@7.8.1'];
+
+/** Each fills a folder with release 0 or 1. */
+const makers = {
+  program: (folder, number) => {
+    const work = newFolder();
+    writeFileSync(
+      join(work, 'main.go'),
+      goService(['', '\n\t\tlog.Println("asked for", r.URL.Path)'][number]),
+    );
+    const go = join(fromConda('go-nocgo=1.26.3'), 'go');
+    run(work, [go, 'build', '-trimpath', '-ldflags=-s -w', '-o', join(folder, 'till'), 'main.go'], {
+      CGO_ENABLED: '0',
+      GOCACHE: join(cache, 'go-build'),
+    });
+  },
+  'large-program': (folder, number) =>
+    cpSync(join(fromConda(`caddy=2.11.${1 + number}`), 'caddy'), join(folder, 'caddy')),
+  site: (folder, number) =>
+    cpSync(join(fromNpm([`swagger-ui-dist@5.17.${13 + number}`]), 'swagger-ui-dist'), folder, {
+      recursive: true,
+    }),
+  modules: (folder, number) =>
+    cpSync(fromNpm([...libraries, `express@4.21.${1 + number}`, `axios@1.7.${7 + number}`]), folder, {
+      recursive: true,
+    }),
+};
+
+/** Returns the two folders. */
+export function releasesOf(kind) {
+  return [0, 1].map((number) => {
+    if (kind === 'upgrade') return ownPackage(number + 1);
+    const [folder, unfinished] = [join(cache, `${kind}-${number}`), join(cache, 'unfinished')];
+    if (existsSync(folder)) return folder;
+    rmSync(unfinished, { recursive: true, force: true });
+    mkdirSync(unfinished, { recursive: true });
+    makers[kind](unfinished, number);
+    renameSync(unfinished, folder);
+    return folder;
+  });
+}
+
+/** Never kept, because it is of this checkout. All files after Node get new times, so their compressed bytes differ as in a new release. */
+function ownPackage(revision) {
+  const out = newFolder();
+  run(root, [
+    process.execPath,
+    'scripts/package.mjs',
+    '--test-build',
+    `--arch=${process.arch}`,
+    `--revision=${revision}`,
+    `--out=${out}`,
+  ]);
+  for (const name of readdirSync(out)) if (!name.endsWith('.deb')) rmSync(join(out, name));
+  return out;
+}
+
+/** Returns the folder of the package's programs. */
+function fromConda(wanted) {
+  const prefix = join(cache, wanted.replace('=', '-'));
+  if (!existsSync(prefix))
+    run(cache, ['micromamba', 'create', '-qy', '-p', prefix, '-c', 'conda-forge', wanted]);
+  return join(prefix, 'bin');
+}
+
+function fromNpm(wanted) {
+  const work = newFolder();
+  writeFileSync(join(work, 'package.json'), '{"name": "service"}');
+  run(work, ['npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', ...wanted]);
+  return join(work, 'node_modules');
+}
