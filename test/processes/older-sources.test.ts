@@ -1,5 +1,5 @@
 /** A source with a link, in a grove with a node of version 0.6.0 in each role. */
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
@@ -16,7 +16,8 @@ it('an older node is named as a member, a hub, a standby and the leader, and not
   const [office, old] = await Promise.all([place.start('office'), place.start('old', { program })]);
   await formGrove(place, office, old);
   const [file, key] = [join(place.path, 'shop.json'), makeSigningKey(place.path, 'signer')];
-  const source = place.directory('site');
+  const source = join(place.path, 'site');
+  mkdirSync(source);
   const sign = async (fields = {}) => {
     const render = [{ source: 'site/', target: `${place.path}/www/`, ...fields }];
     writeFileSync(file, JSON.stringify({ app: 'shop', user: 'root', confirm: false, render }));

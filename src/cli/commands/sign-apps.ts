@@ -185,7 +185,7 @@ async function readSignables(
       problems.set(resolve(path), error as Error);
     }
   }
-  // A template or a source can be a YAML file beside its definition.
+  // A template or a source can be a YAML file beside its definition. Only a real definition has refused sources.
   for (const part of parts) if (!(problems.get(part) instanceof CtlError)) problems.delete(part);
   if (problems.size === 0) return signables;
   const errors = [...problems.values()];
