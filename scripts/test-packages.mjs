@@ -4,7 +4,7 @@
  * network of their own, so nothing reaches another machine, and port 7891 may be taken here.
  *
  * It needs root, and on Debian for x64:
- *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
+ *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
  * The first run fetches Debian and compiles SQLite; both are kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
@@ -17,6 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { readContainerfile } from './containerfile.mjs';
 import { downloadNode, NodeUnreachable } from './node-release.mjs';
+import { aptPackages, tryApt } from './package-tests/apt.mjs';
 import { tryBadDays } from './package-tests/bad-days.mjs';
 import { tryCarriedUpgrade } from './package-tests/carried-upgrade.mjs';
 import { tryDeclared } from './package-tests/declared.mjs';
@@ -53,6 +54,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   roles            six recipes on one machine, with PostgreSQL and a backup; apt's locks, and a vendor's package
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
+  apt              packages that break, are undone and repaired; a vendor's repository, and debconf
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases and an undo, and every command of docs/deploying.md
   upgrade          upgrades from 0.6.0 and from this build with a carried package, and one that goes back
@@ -79,6 +81,7 @@ const allParts = [
   'roles',
   'units',
   'declared',
+  'apt',
   'files',
   'real',
   'upgrade',
@@ -119,6 +122,7 @@ const parts = positionals.length === 0 ? allParts : positionals;
 const release = releases[options.debian] ?? fail(usage);
 const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
+const aptRepository = cacheOf([included, ...aptPackages].join());
 const realRepository = cacheOf([included, ...realPackages].join());
 
 if (options.isolated === undefined) await prepare();
@@ -139,6 +143,7 @@ async function prepare() {
     'nft',
     'curl',
     'dpkg-scanpackages',
+    ...(parts.includes('apt') ? ['gpg', 'gpg-agent'] : []),
     ...(parts.includes('lint') ? ['lintian'] : []),
   ];
   const missing = [
@@ -162,6 +167,8 @@ async function prepare() {
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
   if (parts.includes('real') && !existsSync(realRepository))
     fetchRepository(realRepository, cleanDebian, realPackages);
+  if (parts.includes('apt') && !existsSync(aptRepository))
+    fetchRepository(aptRepository, cleanDebian, aptPackages);
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
@@ -228,6 +235,7 @@ async function test(out) {
     roles: () => tryRoles(site, image, rolesRepository),
     units: () => tryUnits(site, image),
     declared: () => tryDeclared(site, image),
+    apt: () => tryApt(site, image, aptRepository),
     files: () => tryFiles(site, image),
     real: () => tryReal(site, image, realRepository),
     upgrade: () => tryCarriedUpgrade(site, deb, options.released),

@@ -171,7 +171,11 @@ function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow
   const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
   const last = apps
     .operations(definition.name, operationsLooked)
-    .find(({ state, reason }) => state !== 'running' && kindOf(reason) === kindOf(failedStep));
+    .find(
+      ({ state, reason }) =>
+        (reason === 'prepare' ? state === 'failed' : state !== 'running') &&
+        kindOf(reason) === kindOf(failedStep),
+    );
   if (failedStep === 'confirm') return last?.checks?.findLast(({ passed }) => !passed)?.output ?? '';
   return last?.state === 'failed' ? (last.output ?? '') : '';
 }

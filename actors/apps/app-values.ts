@@ -7,6 +7,7 @@ import {
   type HeldApp,
   type HeldValue,
   type HookNews,
+  runsBesidePrepare,
   secretValuesOf,
   targetDefinition,
 } from '../../src/apps/rules/index.ts';
@@ -31,7 +32,12 @@ export function timedPhaseOf(
 ): TimedPhase {
   const row = storedApp(ports, app);
   const { windowMs } = pace.of(app);
-  return { ...pace.timedPhaseOf(row, targetDefinition(row)), ...(windowMs !== undefined && { windowMs }) };
+  const isRetried = row.phase.is === 'settled' && runsBesidePrepare(row) && !row.isRetryDue;
+  return {
+    ...pace.timedPhaseOf(row, targetDefinition(row)),
+    ...(isRetried && { isRetried }),
+    ...(windowMs !== undefined && { windowMs }),
+  };
 }
 
 // i[impl app.secrets-at-rest] i[impl app.key-lost]
@@ -134,10 +140,15 @@ export function stampOf({ revision, generation }: Pick<AppRow, 'revision' | 'gen
 }
 
 // g[impl change.good-files-kept]
-/** Whether drift is measured against the last good values, because newer values were undone, reverted or refused. */
-export function keepsGoodFiles({ phase, hold, failedStep, hasGoodValues }: AppRow): boolean {
+/** Whether drift is measured against the last good values, because newer values were undone, reverted or refused, or cannot be prepared. */
+export function keepsGoodFiles(row: AppRow): boolean {
+  const { phase, hold, failedStep, hasGoodValues } = row;
   if (hold !== null || (phase.is !== 'undone' && phase.is !== 'settled')) return false;
-  return phase.is === 'undone' || (hasGoodValues && ['check', 'link', 'undo'].includes(failedStep ?? ''));
+  return (
+    phase.is === 'undone' ||
+    runsBesidePrepare(row) ||
+    (hasGoodValues && ['check', 'link', 'undo'].includes(failedStep ?? ''))
+  );
 }
 
 export function goodStampOf({ revision, toldGeneration: appliedGeneration }: AppRow): string {

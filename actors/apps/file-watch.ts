@@ -15,6 +15,7 @@ import {
   isUnderWay,
   needsPrepare,
   runningUnit,
+  runsBesidePrepare,
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
@@ -266,7 +267,13 @@ export class FileWatch {
       return null;
     if (isUnderWay(row.phase) || row.hold !== null || this.#parts.fetches?.holdsRun(row)) return null;
     // An undone app runs with the `prepare` of its last good state.
-    if (needsPrepare(row) && row.phase.is !== 'undone' && row.failedStep !== 'undo') return null;
+    if (
+      needsPrepare(row) &&
+      row.phase.is !== 'undone' &&
+      row.failedStep !== 'undo' &&
+      !runsBesidePrepare(row)
+    )
+      return null;
     const shared = this.#shared ?? this.#findShared();
     this.#shared = shared;
     const others = filesOfOthers(store.apps, row.definition);

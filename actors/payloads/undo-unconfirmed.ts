@@ -163,7 +163,7 @@ function actorsOnRecord(
     if (run === 'prepare') {
       const unprepared = (lost: RecordedApp) => (lost.name === name ? { ...lost, isPrepared: false } : lost);
       store.keepNotes({ lostApps: store.notes().lostApps?.map(unprepared) ?? null });
-      return (handler) => changes.prepare(task, handler);
+      return (handler) => changes.prepare({ ...task, isGoodPrepare: true }, handler);
     }
     const why = isWithdrawn ? 'the grove has withdrawn its app' : 'it may keep this node from its grove';
     log.warn(`an unconfirmed change is undone, because ${why}`, { app: name });

@@ -1,5 +1,12 @@
 /** On a member of a trial: which params it tries, and which of its apps follow them. */
-import { type AppPhase, causeIn, isAwaited, isTemporary, isUnderWay } from '../../src/apps/rules/index.ts';
+import {
+  type AppPhase,
+  causeIn,
+  isAwaited,
+  isTemporary,
+  isUnderWay,
+  undoneIn,
+} from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
 import { allValues, appOfParam, triedNames } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -70,7 +77,10 @@ export function isSetback(
   failure: { readonly step?: string; readonly exitCode: number | null },
   phase: AppPhase | undefined,
 ): boolean {
-  if (failure.step !== 'undo') return failure.step === 'prepare' || isTemporary(failure);
+  // A package that breaks is no passing trouble.
+  const bad = phase?.is === 'undoing' && phase.isBad ? phase : phase && undoneIn(phase);
+  if (failure.step === 'prepare') return bad?.cause.step !== 'prepare';
+  if (failure.step !== 'undo') return isTemporary(failure);
   // A command that downloads at every run exits with 75 during the undo too.
   const cause = phase === undefined ? null : causeIn(phase);
   return isTemporary(cause) && failure.exitCode === cause?.exitCode;

@@ -39,9 +39,21 @@ on_change:
       if grep -qsxF -e "$PARAM_ROUND" $rounds; then exit; fi
       # 75 asks for another try. A first change, and one that a power cut broke off, also run outside the window.
       test "$WINDOW" != closed || { echo 'the round waits for the window'; exit 75; }
-      apt-get update --error-on=any || exit 75
+      # One source that fails must not hold up the updates of the others. Without the address of one, the failure is a lock.
+      failed=
+      if ! fetched=$(apt-get update --error-on=any 2>&1); then
+        echo "$fetched"
+        failed=$(echo "$fetched" | awk '/^Err:/ && !seen[$2]++ {printf " %s", $2}')
+        test -n "$failed" || exit 75
+      fi
+      name_failed() {
+        test -n "$failed" || return 0
+        echo "these sources of apt failed:$failed"
+        # A source that is gone or has another key needs an operator. One that is unreachable gets another try.
+        case $fetched in *'a Release file'* | *'not signed'* | *'signature verification'*) exit 1 ;; *) exit 75 ;; esac
+      }
       archives=$(apt-cache policy | awk '/l=Debian-Security/ {print archive} {archive = $2 " " $3}')
-      test -n "$archives" || { echo "apt's sources lack Debian's security archive"; exit 1; }
+      test -n "$archives" || { name_failed; echo "apt's sources lack Debian's security archive"; exit 1; }
       # unattended-upgrade gives up on packages that a power cut has left broken or half installed (H).
       dpkg --force-confold --configure -a && test -z "$(dpkg --audit)" ||
         apt-get -y --fix-broken --no-remove reinstall $(dpkg -l | awk '/^.H/ {print $2}') || exit 75
@@ -56,10 +68,12 @@ on_change:
       # A package has asked for the reboot, or a program still runs a library that was replaced.
       if test -e /run/reboot-required || grep -qsE ' /(usr/)?lib/.*\.so[.0-9]* \(deleted\)$' /proc/[0-9]*/maps; then
         test -z "$WINDOW_END" || test "$(date +%s)" -lt "$WINDOW_END" || { echo 'the reboot waits for the next window'; exit 75; }
-        test -n "$left_out" || touch /run/grove-awaits-reboot
+        test -n "$left_out$failed" || touch /run/grove-awaits-reboot
         systemd-run --on-active=15 --timer-property=AccuracySec=1 systemctl reboot
       fi
-      test -z "$left_out" || { echo "security updates were left out:$left_out"; exit 1; }
+      test -z "$left_out" || echo "security updates were left out:$left_out"
+      name_failed
+      test -z "$left_out"
       printf '%s\n' "$PARAM_ROUND" >>$rounds
   timeout_ms: 3600000
   proxy: true

@@ -163,7 +163,12 @@ export function noteRecorded(
   if (operation?.isUndo === true || operation?.isPrepare === true) {
     const isUndoNext = isUndoDue(timedPhase) && timedPhase?.isRetried !== true;
     return {
-      changes: { ...over, ...(succeeded || held || isUndoNext ? { work: true } : { failed: true }) },
+      changes: {
+        ...over,
+        ...((succeeded && !awaitsPrepare(timedPhase)) || held || isUndoNext
+          ? { work: true }
+          : { failed: true }),
+      },
       effects,
     };
   }
@@ -187,9 +192,12 @@ export function noteVerdict(
       timedPhase,
       attempts: isGood && !isOfUndo ? 0 : attempts,
       // Values that arrived with a promotion or during an undo have waited for this verdict.
-      work: work || before?.phase === 'promoted' || (isOfUndo && isGood),
+      work: work || before?.phase === 'promoted' || (isOfUndo && isGood && !awaitsPrepare(timedPhase)),
       // A bad verdict that begins no undo is about the last good state, which is retried.
-      failed: failed || (!isGood && (isOver(timedPhase) || timedPhase?.isRetried === true)),
+      failed:
+        failed ||
+        awaitsPrepare(timedPhase) ||
+        (!isGood && (isOver(timedPhase) || timedPhase?.isRetried === true)),
     },
     effects: happened(events),
   };
@@ -210,6 +218,12 @@ export function noteRemoveFailed(
 ): AppStep {
   const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return { changes: { request: null }, effects: answer };
+}
+
+// g[impl change.beside-prepare]
+/** A failing `prepare` keeps its back-off after a repair. It may be what stops the service, and the two must not chase each other. */
+function awaitsPrepare(timedPhase: TimedPhase | null): boolean {
+  return activePhase(timedPhase) === 'settled' && timedPhase?.isRetried === true;
 }
 
 /** Neither a probation nor an undo follows the run. */

@@ -247,7 +247,7 @@ async function tryProxy(pair) {
  * @param {string} version
  * @param {{ readonly [path: string]: string }} files
  */
-async function offer({ leader }, name, version, files = {}, relations = '') {
+export async function offer({ leader }, name, version, files = {}, relations = '') {
   const tree = `${name}-${version}`;
   const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: nobody\n${relations}Description: test\n`;
   for (const [path, text] of Object.entries({ ...files, 'DEBIAN/control': control }))
@@ -261,7 +261,7 @@ async function offer({ leader }, name, version, files = {}, relations = '') {
 }
 
 /** @param {Pair} pair @param {string} app @param {object} fields */
-function declare(pair, app, fields, flags = '--wait --timeout 3m') {
+export function declare(pair, app, fields, flags = '--wait --timeout 3m') {
   return assign(pair, app, JSON.stringify({ app, user: 'root', ...fields }), flags);
 }
 
@@ -283,7 +283,7 @@ async function failsToInstall(pair, packages, reason) {
 }
 
 /** @param {Pair} pair @param {string} names */
-function installed({ member }, names) {
+export function installed({ member }, names) {
   return member.run(`dpkg -l ${names} | awk '/^.i / {print $2 "=" $3}' | xargs`);
 }
 

@@ -4,10 +4,19 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { setUpReader, tryFirstApp, tryGuide } from './deploying.mjs';
 import { tryEach } from './machines.mjs';
+import { podmanPackages, tryPodman } from './podman.mjs';
 import { notes, tryReleases, wiki } from './real-programs.mjs';
 import { foundGrove } from './recipes.mjs';
 
-export const realPackages = ['dokuwiki', 'php-cli', 'php-xml', 'nodejs', 'python3-venv', 'python3-flask'];
+export const realPackages = [
+  'dokuwiki',
+  'php-cli',
+  'php-xml',
+  'nodejs',
+  'python3-venv',
+  'python3-flask',
+  ...podmanPackages,
+];
 
 /**
  * Runs before the test loses the network. Express 4 has a program, which npm links into `node_modules/.bin`.
@@ -45,5 +54,7 @@ export async function tryReal(site, image, repository) {
     'DokuWiki keeps its page through an update and an undo': () => tryReleases(reader, member, wiki),
     'a Flask service in a venv keeps its database through an update and an undo': () =>
       tryReleases(reader, member, notes),
+    'Podman runs a carried image through updates and an undo, and old images go': () =>
+      tryPodman(reader, member),
   });
 }

@@ -111,12 +111,21 @@ async function tryUpdates(pair) {
   assert.equal(await versions(), 'game=1 kernel=1 tool=4');
   say('a security update of a held package fails the round');
 
+  await release(leader, 'Debian-Security', 5, 'tool');
+  member.write('/etc/apt/sources.list.d/gone.list', `deb http://${leader.address}/gone stable main\n`);
+  await assert.rejects(leader.run(`seedling-ctl set update-round gone ${patiently}`), /undid update-round/);
+  await leader.shows('seedling-ctl apps fleet security-updates', /sources of apt failed: http:.*gone/);
+  assert.equal(await versions(), 'game=1 kernel=1 tool=5');
+  await member.run('rm /etc/apt/sources.list.d/gone.list');
+  await leader.run(`seedling-ctl retry security-updates ${patiently}`);
+  say('a source that answers 404 is named, and holds up no update');
+
   await release(leader, 'Debian-Security', 2, 'kernel');
   await Promise.all([
     leader.run(`seedling-ctl set update-round third --try-on clinic-3 --bake 5s --promote --timeout 9m`),
     member.followReboot(),
   ]);
-  assert.equal(await versions(), 'game=1 kernel=2 tool=4');
+  assert.equal(await versions(), 'game=1 kernel=2 tool=5');
   assert.notEqual(await bootId(), firstBoot);
   assert.doesNotMatch(await member.run('systemctl list-timers'), /run-/);
   say('a new kernel reboots the machine once, and its trial passes');
@@ -133,7 +142,7 @@ async function tryUpdates(pair) {
   assert.doesNotMatch(await member.run('systemctl list-timers'), /run-/);
   assert.notEqual(await member.run('dpkg --audit'), '');
   await Promise.all([leader.run(`seedling-ctl set quiet-hours always ${patiently}`), member.followReboot()]);
-  assert.deepEqual([await versions(), await member.run('dpkg --audit')], ['game=1 kernel=3 tool=4', '']);
+  assert.deepEqual([await versions(), await member.run('dpkg --audit')], ['game=1 kernel=3 tool=5', '']);
   say('after a power cut in dpkg, the round and its reboot wait for the next window');
 }
 

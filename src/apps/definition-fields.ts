@@ -16,11 +16,14 @@ import { showingValue, withHint } from '../text/index.ts';
 import { pathMatcher, pathPatternProblem } from './patterns/index.ts';
 import type { AppConfirm, AppRender, AppRestartAction, AppSignalName } from './rules/app-types.ts';
 import {
+  answerProblem,
+  aptTextCharactersMax,
   architectures,
   changeWaitMsMax,
   commandBytesMax,
   commandWordsMax,
   confirmSlackMsDefault,
+  debconfLinesMax,
   descriptionCharactersMax,
   durationText,
   fileNameOf,
@@ -36,7 +39,10 @@ import {
   pathBytesMax,
   patternCharactersMax,
   processNameBytesMax,
+  publicKeysIn,
   readPackage,
+  repositoriesMax,
+  repositoryKeyBytesMax,
   templateBytesMax,
   unitCharactersMax,
   userCharactersMax,
@@ -247,6 +253,56 @@ export const packagesField = z
       if (problem !== null) context.addIssue({ code: 'custom', path: [index], ...showingValue(problem) });
     }
   });
+
+const aptText = text
+  .max(aptTextCharactersMax, { error: `is longer than ${aptTextCharactersMax} characters`, abort: true })
+  .refine((value) => !value.includes('{{'), { error: 'takes no params: write the text out', abort: true });
+
+const aptWord = (example: string) => aptText.regex(/^[\w./+~-]+$/, `must be one word, such as ${example}`);
+
+const repositoryKey = text.transform((given, context) => {
+  const keys = given.length > 2 * repositoryKeyBytesMax ? null : publicKeysIn(given);
+  const message = `must name a file beside the definition that has an OpenPGP public key, armoured or binary, and at most ${repositoryKeyBytesMax} bytes`;
+  if (keys === null) context.addIssue({ code: 'custom', message });
+  return keys ?? z.NEVER;
+});
+
+const repositoryField = z
+  .strictObject(
+    {
+      url: aptText
+        .regex(/^(?:https?:\/\/|file:\/)[!$-~]+$/, 'must be one address, such as https://apt.vendor.example')
+        .refine(
+          (url) => !/^\w+:\/\/[^/]*@/.test(url),
+          'cannot have a login, because every member can read a definition: let another app write it to /etc/apt/auth.conf.d',
+        ),
+      suite: aptWord('stable').exactOptional(),
+      components: z.array(aptWord('main'), 'must be a list, such as [main]').default([]),
+      key: repositoryKey,
+    },
+    shapeError('must have url and key, and may have suite and components'),
+  )
+  .refine(({ suite, components }) => !suite?.endsWith('/') || components.length === 0, {
+    path: ['components'],
+    message: 'cannot be there: a suite that ends with / is a flat repository',
+  })
+  .transform((given) =>
+    given.components.length > 0 || given.suite?.endsWith('/') ? given : { ...given, components: ['main'] },
+  );
+
+export const repositoriesField = z
+  .array(repositoryField, 'must be a list of repositories')
+  .max(repositoriesMax, `has more than ${repositoriesMax} repositories`);
+
+export const debconfField = z
+  .array(
+    aptText.superRefine((line, context) => {
+      const message = answerProblem(line);
+      if (message !== null) context.addIssue({ code: 'custom', message });
+    }),
+    'must be a list of lines for debconf-set-selections',
+  )
+  .max(debconfLinesMax, `has more than ${debconfLinesMax} lines`);
 
 const accountField = (kind: 'user' | 'group') =>
   text

@@ -27,6 +27,7 @@ export function definitionNotes(definition: AppDefinition): readonly string[] {
     ...modeNotes(definition),
     ...mergeNotes(definition),
     ...versionNotes(definition),
+    ...sourceListNotes(definition),
   ];
   return [...notes.map((note) => `${definition.name}: ${note}`), ...readableSecretNotes(definition)];
 }
@@ -124,5 +125,13 @@ function versionNotes({ packages = [] }: AppDefinition): readonly string[] {
   if (pinned.length === 0) return [];
   return [
     `mirrors drop old versions, so an undo or a new machine may not get ${pinned.join(', ')}: only a package that a signed app carries, as ./NAME.deb, is sure to come back`,
+  ];
+}
+
+function sourceListNotes({ packages, render }: AppDefinition): readonly string[] {
+  const list = render.find(({ target }) => /^\/etc\/apt\/sources\.list(?:$|\.d\/)/.test(target));
+  if (packages === undefined || list === undefined) return [];
+  return [
+    `packages are installed before ${list.target} is written, so none can come from there: name the source and its key in \`repositories\``,
   ];
 }

@@ -6,6 +6,7 @@ import { withHint, withoutEmptyFields } from '../text/index.ts';
 import {
   commandField,
   confirmField,
+  debconfField,
   descriptionField,
   diagnoseField,
   durationField,
@@ -18,6 +19,7 @@ import {
   packagesField,
   patternField,
   renderField,
+  repositoriesField,
   restartField,
   shapeError,
   signalField,
@@ -34,6 +36,7 @@ import {
   appParamsMax,
   appStateFields,
   appValueProblem,
+  aptFields,
   candidateMark,
   definitionBytesMax,
   paramStateFields,
@@ -108,6 +111,8 @@ const parsers = {
   follow: followField,
   on_drift: onDriftField,
   user: userField.optional(),
+  repositories: repositoriesField.transform(unlessEmpty).optional(),
+  debconf: debconfField.transform(unlessEmpty).optional(),
   packages: packagesField.transform(unlessEmpty).optional(),
   prepare: commandField.optional(),
   on_first_undo: commandField.optional(),
@@ -226,11 +231,12 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
       report([...field], 'is signed once for all its targets: give each the same exclude');
     excludes.set(path, exclude);
   }
-  const { user, packages, restart, confirm } = definition;
+  const { user, restart, confirm } = definition;
   const httpProblem = confirm?.http === undefined ? null : httpAddressProblem(confirm.http, names);
   if (httpProblem !== null) report(['confirm', 'http'], httpProblem);
-  if (packages !== undefined && user !== 'root')
-    report(['packages'], 'needs `user: root` in the app: only root can install packages');
+  for (const field of aptFields)
+    if (definition[field] !== undefined && user !== 'root')
+      report([field], 'needs `user: root` in the app: only root can install packages');
   if (restart?.enable && user !== 'root')
     report(['restart', 'enable'], 'needs `user: root` in the app: only root can enable a unit');
   for (const [index, { owner, group }] of definition.render.entries()) {

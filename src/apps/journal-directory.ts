@@ -1,7 +1,7 @@
 /**
  * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` with the earlier
  * and the last good files, `ledger/APP.json` with the files that a signed app has written, `copies/APP/` with the blocks
- * of its sources, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
+ * of its sources, `packages/APP.json` with the earlier packages, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
  */
 
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -15,6 +15,8 @@ import type {
   FileSeals,
   JournalEntry,
   LedgerFile,
+  PackageNote,
+  PackageNotes,
   SecretBox,
 } from '../ports/index.ts';
 import { failed, failedFile } from './action-failure.ts';
@@ -53,6 +55,7 @@ export function openAppChanges({
     journal: openJournal(join(directory, 'journal'), openSecretBox(directory)),
     seals: seals ?? openSeals(join(directory, 'seals')),
     ledger: openLedger(join(directory, 'ledger')),
+    packageNotes: openPackageNotes(join(directory, 'packages')),
     copiesOf: (app) =>
       openCopies({
         app,
@@ -165,6 +168,27 @@ function encode({ earlier, placed, good, ...entry }: JournalEntry): string {
     placed: placed && { ...placed, files: encoded(placed.files) },
     good: good && { ...good, files: encoded(good.files) },
   });
+}
+
+function openPackageNotes(directory: string): PackageNotes {
+  const pathOf = (app: string) => join(directory, `${app}.json`);
+  return {
+    read(app) {
+      try {
+        return { ok: true, result: JSON.parse(readIfThere(pathOf(app)) ?? '{}') as PackageNote };
+      } catch (error) {
+        return failedFile(error, 'read', pathOf(app));
+      }
+    },
+    write(app, note) {
+      try {
+        writePrivately(pathOf(app), JSON.stringify(note));
+        return { ok: true, result: null };
+      } catch (error) {
+        return failedFile(error, 'written', pathOf(app));
+      }
+    },
+  };
 }
 
 function openSeals(directory: string): FileSeals {

@@ -22,7 +22,7 @@ import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from
 import type { Environment } from './scrubbed-environment.ts';
 import { type SignatureRefusal, verifySignedApp } from './ssh-signatures.ts';
 import { templateProblem } from './template.ts';
-import { anchorTemplates, templateFileDoubts } from './template-files.ts';
+import { anchorTemplates, templateFileDoubts, withKeysInside } from './template-files.ts';
 
 export interface SignableApp {
   /** The file with its templates inside, and with line feeds whatever the editor or git wrote. */
@@ -37,8 +37,8 @@ export interface SignableApp {
 // i[impl signing.signable]
 /** Throws an `Error` that names the file and says what to change. */
 export function readSignableApp(path: string): SignableApp {
-  const source = readTextFile(path, definitionFileBytesMax).replace(/\n?$/, '\n');
   const directory = dirname(resolve(path));
+  const source = withKeysInside(readTextFile(path, definitionFileBytesMax).replace(/\n?$/, '\n'), directory);
   const written = parse(anchorTemplates(source, directory), path);
   const { render, params } = written.definition;
   const document = parseDocument(source);

@@ -1,12 +1,14 @@
-/** The `template_file` fields of a definition: changes their paths in its text, keeping comments and lines, and warns of their content. */
-import { constants, existsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+/** The templates and keys that a definition names: rewrites those fields in its text, keeping comments and lines, and warns of the templates' content. */
+import { constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { join, resolve, sep } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import { readTextFile } from '../files/index.ts';
+import { readBytes, readTextFile } from '../files/index.ts';
 import {
   type AppDefinition,
   type AppRender,
   definitionFileBytesMax,
+  publicKeysIn,
+  repositoryKeyBytesMax,
   templateFileBytesMax,
 } from './rules/index.ts';
 import { namesIn } from './template.ts';
@@ -15,18 +17,44 @@ import { readTemplate } from './template-syntax.ts';
 
 // i[impl app.template-beside]
 /** A relative path is one in `directory`, where the definition lies. */
-export function anchorTemplates(text: string, directory: string): string {
-  return rewriteTemplateFiles(text, (path) => (/^[/~]/.test(path) ? path : resolve(directory, path)));
+export function anchorTemplates(
+  text: string,
+  directory: string,
+  isTrusted?: (key: string) => boolean,
+): string {
+  return rewriteTemplateFiles(withKeysInside(text, directory, isTrusted), (path) =>
+    /^[/~]/.test(path) ? path : resolve(directory, path),
+  );
 }
 
-/** A text with mistakes comes back unchanged: its parser reports them. */
+// i[impl app.repositories]
+/** Puts each repository's key in place of the name of its file. A name that leads to no public key stays, and the parser reports its line. */
+export function withKeysInside(text: string, directory: string, isTrusted = (_key: string) => true): string {
+  return rewriteFields(text, 'repositories', 'key', (name) => {
+    try {
+      const path = realpathSync(resolve(directory, name));
+      if (!path.startsWith(join(realpathSync(directory), sep)) || !isTrusted(resolve(directory, name)))
+        return name;
+      const bytes = readBytes(path, repositoryKeyBytesMax);
+      return publicKeysIn(bytes.toString('base64')) ?? publicKeysIn(bytes.toString()) ?? name;
+    } catch {
+      return name;
+    }
+  });
+}
+
 export function rewriteTemplateFiles(text: string, rewrite: (path: string) => string): string {
-  if (!text.includes('template_file') || text.length > definitionFileBytesMax) return text;
+  return rewriteFields(text, 'render', 'template_file', rewrite);
+}
+
+/** Rewrites one field in each entry of a list. A text with mistakes comes back unchanged: its parser reports them. */
+function rewriteFields(text: string, list: string, name: string, rewrite: (path: string) => string): string {
+  if (!text.includes(list) || !text.includes(name) || text.length > definitionFileBytesMax) return text;
   const document = parseDocument(text, { uniqueKeys: false });
-  const files = document.errors.length === 0 && isMap(document.contents) ? document.get('render') : null;
+  const files = document.errors.length === 0 && isMap(document.contents) ? document.get(list) : null;
   let rewritten = text;
   for (const file of isSeq(files) ? files.items.toReversed() : []) {
-    const field = isMap(file) ? file.get('template_file', true) : null;
+    const field = isMap(file) ? file.get(name, true) : null;
     if (!isScalar(field) || typeof field.value !== 'string' || field.value === '' || !field.range) continue;
     const path = rewrite(field.value);
     const [from, to] = field.range;

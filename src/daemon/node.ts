@@ -311,6 +311,7 @@ function assemble(
     name: hostname,
     addresses: () => transport.addresses(),
     helperState: (): HelperState => apps.system.helperState(),
+    brokenPackages: (): readonly string[] => apps.system.dpkg.broken,
     diagnoseSelf: (): SelfDiagnosis =>
       diagnoseSelf({
         ...options,
@@ -357,6 +358,9 @@ function assemble(
     ...withoutIpv4,
     ...networkDisk,
     ...(isHelperSilent() ? [problemOf('helper-silent', null)] : []),
+    ...(host.brokenPackages().length > 0
+      ? [problemOf('dpkg-broken', { packages: host.brokenPackages() })]
+      : []),
     ...portProblems(endpoint),
     ...addressFile.problems(),
     ...definitions.problems(),
@@ -447,6 +451,7 @@ function assemble(
   system.supervisor.on('grove.retry-asked', ({ param }) => {
     if (param === null) definitions.retry(control.apps);
   });
+  if (options.helper !== undefined) apps.system.dpkg.start(() => system.reportFacts());
   apps.system.helperChanged = () => {
     system.reportFacts();
     if (!isHelperSilent()) definitions.retry(control.apps);

@@ -26,6 +26,7 @@ import { type AppsControl, type NodeControl, packageRoot } from '../operator/ind
 import type { AppChanges, DefinitionVerifier, HelperState, Offer } from '../ports/index.ts';
 import type { Refusal } from '../protocol/types.ts';
 import { createDefinitionVerifier } from './definition-verifier.ts';
+import { DpkgWatch } from './dpkg-watch.ts';
 import { inSandbox, isSandboxed, sandboxDoubts } from './sandbox.ts';
 import { systemClock } from './system-ports.ts';
 
@@ -52,6 +53,8 @@ export class SystemApps {
   appsDir: string | null = null;
   /** Called when the helper has fallen silent, or answers again. */
   helperChanged: () => void = () => {};
+  /** Started only on a node with a helper. */
+  readonly dpkg = new DpkgWatch(systemClock);
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
   readonly #users: UserChanges;
@@ -119,6 +122,7 @@ export class SystemApps {
   }
 
   async close(): Promise<void> {
+    this.dpkg.stop();
     this.#helper?.close();
     await Promise.all([this.#signed.close(), this.#users.close()]);
   }

@@ -70,8 +70,12 @@ export class InstalledAppsReader {
       return (error as Error).message;
     }
     const known = this.#parsed.get(path);
+    const isTrusted = (key: string) => this.#trustsEveryFile || pathProblem(key, ownUsers()) === null;
+    // A key's file may have changed, and the text not.
     const file =
-      known?.text === text ? known.file : parseDefinitionFile(anchorTemplates(text, this.directory));
+      known?.text === text && !text.includes('repositories')
+        ? known.file
+        : parseDefinitionFile(anchorTemplates(text, this.directory, isTrusted));
     this.#parsed.set(path, { text, file });
     if (file.ok) return file.definition.user === undefined ? null : file.definition;
     return namesUser.test(text) ? describeProblems(file.problems, null, '; ') : null;

@@ -108,7 +108,7 @@ export function nodeRequestSchema() {
     }),
     z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
     z.strictObject({ method: z.literal('diagnose'), ...task, values }),
-    z.strictObject({ method: z.literal('prepare'), ...task, digest }),
+    z.strictObject({ method: z.literal('prepare'), ...task, digest, isGoodPrepare: z.boolean().optional() }),
     z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
   ]);
 }
@@ -191,7 +191,7 @@ export function requestOf(call: Call): AppRequest {
     case 'diagnose':
       return { method: 'diagnose', ...task, values: call.request.values };
     case 'prepare':
-      return { method: 'prepare', ...task, ...earlier };
+      return { method: 'prepare', ...task, ...earlier, isGoodPrepare: call.request.isGoodPrepare };
     default:
       return { method: call.method, ...task };
   }
@@ -204,6 +204,8 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   const { id, knownSecrets, filesOfOthers, keepsObjects } = request;
   const others = request.signed !== undefined && filesOfOthers !== undefined ? { filesOfOthers } : {};
   const task = { id, definition, knownSecrets, ...others, ...earlier, ...(keepsObjects && { keepsObjects }) };
+  if (request.method === 'prepare' && request.isGoodPrepare)
+    return { method: 'prepare', request: { ...task, isGoodPrepare: true } };
   if (!('values' in request)) return { method: request.method, request: task };
   const given = request.values ?? {};
   const values = Object.fromEntries(

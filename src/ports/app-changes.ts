@@ -27,6 +27,8 @@ export interface AppTask {
   readonly definition: AppDefinition;
   /** `definition` is the last good one, which a newer one has replaced. */
   readonly isEarlierDefinition?: boolean;
+  /** For `prepare`: it is that of the last good state, so it undoes what an unconfirmed change has done to packages. */
+  readonly isGoodPrepare?: boolean;
   /** Hidden in the output of commands and in copies of files, besides the secrets among the values of the task. */
   readonly knownSecrets?: readonly string[];
   /** For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that they have rewritten. */
@@ -110,6 +112,10 @@ export interface ChangeOutcome {
   readonly checks?: readonly CheckResult[];
   /** The last good values gave other files than the last good ones, so a template has changed. */
   readonly hasNewFiles?: boolean;
+  /** A package of this change has failed to unpack or to configure. */
+  readonly isPackageBroken?: boolean;
+  /** Words for the packages that an undo could not bring back. */
+  readonly notUndone?: string;
   /** Of a signed app's change or undo that succeeded: as in `Comparison`. */
   readonly leftFiles?: readonly string[];
   /** Of a change or an undo. Absent without any. */
@@ -229,6 +235,36 @@ export interface AppJournal {
   read(app: string): ActionOutcome<JournalEntry | null>;
   /** Null deletes the entry. The entry of an app with a secret param is encrypted. */
   write(definition: AppDefinition, entry: JournalEntry | null): ActionOutcome<null>;
+}
+
+/** A package as it was before a change. */
+export interface EarlierPackage {
+  readonly name: string;
+  /** Null: it was absent. */
+  readonly version: string | null;
+  readonly role: 'listed' | 'removed' | 'dependency';
+  /** Stands for the `prepare` that has changed it last. */
+  readonly mark: string;
+}
+
+/** What the unconfirmed changes of an app have done with apt. */
+export interface PackageChange {
+  readonly earlier: readonly EarlierPackage[];
+  readonly earlierSourceList?: string | undefined;
+  /** All packages of the newest definition were installed. */
+  readonly isInstalled?: boolean;
+}
+
+export interface PackageNote {
+  /** The last text of the app's list of sources that apt has accepted. Empty: none, but an untested file may be there. */
+  readonly sourceList?: string | undefined;
+  readonly change?: PackageChange | undefined;
+}
+
+/** One note for each app, with the promises of `AppJournal`. */
+export interface PackageNotes {
+  read(app: string): ActionOutcome<PackageNote>;
+  write(app: string, note: PackageNote): ActionOutcome<null>;
 }
 
 /** Tells the files that were written for an app from those that somebody else wrote. A lost row costs one needless copy. */

@@ -14,6 +14,8 @@ export interface Host {
   architecture?(): string;
   /** Default: `answering`, as on a machine without a root helper. */
   helperState?(): HelperState;
+  /** The packages that dpkg has left unfinished for some time. Default: none. */
+  brokenPackages?(): readonly string[];
   /** For `diagnose` without an app. Default: null, and the node refuses that. */
   diagnoseSelf?(): SelfDiagnosis | null;
 }

@@ -77,6 +77,7 @@ export function completePorts(ports: GrovePorts): NodePorts {
         addresses: (): readonly string[] => [],
         architecture: () => debianArchitecture(process.arch),
         helperState: (): HelperState => 'answering',
+        brokenPackages: (): readonly string[] => [],
         diagnoseSelf: (): SelfDiagnosis | null => null,
         timeZone: () => (_atMs: number) => 0,
         namedZone: (name: string) => (isTimeZone(name) ? (atMs: number) => utcOffsetMs(atMs, name) : null),

@@ -3,6 +3,7 @@
 import {
   type AppDefinition,
   type AppPhase,
+  fieldsWith,
   type LastGoodCopy,
   needsPrepare,
   type PhaseChange,
@@ -47,10 +48,11 @@ export function safetyTable({
 }: Connections): Pick<AppStore, 'changeSafety' | 'safety' | 'noteInherited'> {
   const write = safetyWriter(durable);
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
+  const preparing = fieldsWith('role', 'prepare').map((field) => `definition_json -> '${field}'`);
   const rows = durable.prepare<SafetyColumns>(
     `SELECT name AS app, phase_json, hold_json,
        json_extract(definition_json, '$.restart', '$.rest_ms', '$.spread_ms', '$.confirm', '$.check') AS times_json,
-       iif(coalesce(definition_json -> 'packages', definition_json -> 'prepare') IS NULL, NULL, definition_json) AS preparing_json, prepared,
+       iif(coalesce(${preparing.join(', ')}) IS NULL, NULL, definition_json) AS preparing_json, prepared,
        is_retry_due OR EXISTS (SELECT 1 FROM grove_mapping_progress WHERE app_name = name AND pending_seq IS NOT NULL) AS isPending
      FROM apps WHERE phase_json ->> 'is' != 'settled' OR hold_json IS NOT NULL
        OR preparing_json IS NOT NULL OR times_json != '[null,null,null,null,null]' ORDER BY name`,

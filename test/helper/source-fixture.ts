@@ -61,11 +61,12 @@ export function sourceTasks(port: () => AppChanges, sign = (text: string) => tex
         signed: { value: sign(`${JSON.stringify(written)}\n`), digest: '', signer: '' },
       };
     },
-    prepare: (app: AppDefinition) => ended((handler) => port().prepare?.(task(app), handler)),
-    change: (app: AppDefinition) =>
+    prepare: (app: AppDefinition, more = {}) =>
+      ended((handler) => port().prepare?.({ ...task(app), ...more }, handler)),
+    change: (app: AppDefinition, more = {}) =>
       ended((handler) =>
         port().change(
-          { ...task(app), reason: 'definition', operation: 'on_change', isAfterFailure: false },
+          { ...task(app), reason: 'definition', operation: 'on_change', isAfterFailure: false, ...more },
           handler,
         ),
       ),

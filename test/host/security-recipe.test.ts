@@ -75,6 +75,13 @@ describe.runIf(process.platform === 'linux')('a round of security updates', () =
     expect([round('1'), round('1')]).toMatchObject([failed, failed]);
   });
 
+  it('installs what it can when a source is gone, and then names that source', () => {
+    const { round, write } = machine(9);
+    write('etc/apt/sources.list.d/vendor.list', 'deb file:/no-such-vendor stable main\n');
+    const stdout = expect.stringMatching(/failed: file:\/no-such-vendor\n$/);
+    expect(round('1')).toMatchObject({ ...done, status: 1, stdout });
+  });
+
   it('neither installs nor reboots until the window is open', () => {
     const { round } = machine(10);
     expect(round('1', { WINDOW: 'closed' })).toMatchObject({ status: 75, did: [] });

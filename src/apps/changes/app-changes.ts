@@ -64,7 +64,7 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
   }
 
   return {
-    prepare: (task, handler) => enqueue(task, handler, prepare),
+    prepare: (task, handler) => enqueue(task, handler, (run) => prepare(run, task.isGoodPrepare)),
     change: (request, handler) => enqueue(request, handler, (run) => change(run, request)),
     undo: (request, handler) => enqueue(request, handler, (run) => undo(run, request)),
     confirm: (request, handler) => enqueue(request, handler, (run) => confirm(run, request)),

@@ -27,6 +27,7 @@ import {
   operationSteps,
   runningUnit,
   type StepProgress,
+  usesApt,
 } from '../rules/index.ts';
 import {
   type Drafted,
@@ -48,7 +49,13 @@ import {
   takenAway,
 } from './dropped-files.ts';
 import { checkApp, checkCandidates, checkFiles, isCheckedBlindly } from './file-checks.ts';
-import { installPackages } from './package-steps.ts';
+import {
+  afterUndoSteps,
+  forgetPackages,
+  installMissing,
+  keepPackages,
+  setUpPackages,
+} from './package-changes.ts';
 import { placedLinkAbove, refusalBehind } from './placed-links.ts';
 import { forgetKept, placeAll, placeKept, remarkedFilesMax, removeAll, restoreAll } from './placing.ts';
 import { noticesOf } from './site-content.ts';
@@ -61,12 +68,12 @@ import { enableUnit, findUnit, needsEnabling, restoreUnits } from './unit-enable
 type Ending = Steps<ChangeFailure | null>;
 
 // g[impl apps.prepare]
-export function* prepare(run: TaskRun): Ending {
-  const { packages, prepare: command } = run.definition;
+export function* prepare(run: TaskRun, isLastGood = false): Ending {
+  const { prepare: command } = run.definition;
   yield* collect(run, 'tried', () => readEntry(run));
-  const failure = yield* installPackages(run);
+  const failure = yield* setUpPackages(run, isLastGood);
   if (failure !== null) return failure;
-  if (command === undefined) return packages === undefined ? null : yield* run.flush('prepare', 'apt');
+  if (command === undefined) return usesApt(run.definition) ? yield* run.flush('prepare', 'apt') : null;
   const news = { app: run.app, groveSeq: null, values: {}, changes: [] };
   return yield* run.changeMachine('prepare', command, {
     ...news,
@@ -78,11 +85,12 @@ export function* prepare(run: TaskRun): Ending {
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
   if (request.skipsSteps === true) return yield* skipSteps(run);
   yield* collect(run, 'tried', () => readEntry(run));
+  if (request.isAfterFailure) yield* installMissing(run);
   const failure = (yield* listCopies(run)) ?? (yield* putInForce(run, request));
-  if (failure === null && run.definition.confirm === undefined)
-    yield* collect(run, 'good', () => readEntry(run));
+  const isGood = failure === null && run.definition.confirm === undefined;
+  if (isGood) yield* collect(run, 'good', () => readEntry(run));
   run.notices = noticesOf(run);
-  return failure;
+  return isGood ? yield* keepPackages(run) : failure;
 }
 
 // i[impl app.all-or-none] i[impl app.journal]
@@ -249,7 +257,8 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (request.skipsSteps === true) return yield* skipSteps(run);
   const failure = yield* bringBack(run, request);
   run.notices = noticesOf(run);
-  return failure;
+  const ofPackages = yield* afterUndoSteps(run, request.values !== null, request.reason === 'undo');
+  return failure ?? ofPackages;
 }
 
 function* bringBack(run: TaskRun, request: UndoRequest): Ending {
@@ -417,7 +426,7 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
     // Newer values that gave the same files are not in the journal yet.
     const unclosed = closeJournal(run, open?.placed === undefined ? open?.good : { ...open.placed, values });
     if (unclosed === null) yield* collect(run, 'good', () => readEntry(run));
-    return unclosed;
+    return unclosed ?? (yield* keepPackages(run));
   }
   const { command = null, http } = definition.confirm ?? {};
   const news = {
@@ -452,7 +461,7 @@ export function* recover(run: TaskRun): Ending {
 
 export function* forget(run: TaskRun): Ending {
   forgetKept(run);
-  return writeJournal(run, null) ?? (yield* keepOnly(run, new Set()));
+  return writeJournal(run, null) ?? (yield* keepOnly(run, new Set())) ?? (yield* forgetPackages(run));
 }
 
 /** `mayRemember`: false once a change of the app has begun, whose seals are newer. */

@@ -2,7 +2,7 @@
 
 import type { ChangeFailure, DiagnoseRequest } from '../../ports/index.ts';
 import { diagnoseTimeoutMsMax, isCarriedPackage, readPackage } from '../rules/index.ts';
-import { queryCommand } from './package-steps.ts';
+import { queryCommand } from './apt-programs.ts';
 import { recordOf } from './source-store.ts';
 import type { Steps, TaskRun } from './task-run.ts';
 

@@ -2,67 +2,73 @@
  * Installs an app's `packages` with apt, on a machine that nobody attends.
  *
  * apt's exit code proves little: it is 0 after skipping a package, and 100 when an unrelated one is broken. So dpkg's database says
- * what is to do, and afterwards whether it was done. Every attempt begins by reading that database and keeps no state of its own,
+ * what is to do, and afterwards whether it was done. Every attempt begins by reading that database,
  * so the same steps serve after a wait for a lock, with fresh lists, and after a power cut.
  */
 
 import type { ChangeFailure, HookEnd, StagedCopy } from '../../ports/index.ts';
 import { blocksOfSource, printable } from '../../protocol/index.ts';
 import {
+  contentDigest,
   findPackage,
   isCarriedPackage,
   type KnownPackage,
   ownPackage,
-  type PinnedSource,
   packageDifference,
-  packageLockWaitMsMax,
   packageProblem,
   pinnedSource,
+  prepareMark,
   readPackage,
   type WantedPackage,
   withoutArchitecture,
 } from '../rules/index.ts';
+import {
+  type Attempt,
+  act,
+  ask,
+  errorCharactersMax,
+  knownPackages,
+  type Obstacle,
+  unfinishedPackages,
+  updateLists,
+  whenUnlocked,
+} from './apt-programs.ts';
+import { amendNote, openChange, readNote } from './package-note.ts';
 import { gather, manifestOf, noteInRecord, recordOf, withStaged } from './source-store.ts';
-import { problemOf, type Steps, type TaskRun } from './task-run.ts';
+import type { Steps, TaskRun } from './task-run.ts';
 
-interface Obstacle {
-  /** `locked` passes by waiting, and `failed` perhaps with fresh lists. Neither helps against `final`. */
-  readonly kind: 'locked' | 'failed' | 'final';
-  readonly message: string;
-  readonly end?: HookEnd;
+type Ending = Steps<ChangeFailure | null>;
+/** `source`: of a carried package, the hash of its manifest. */
+type Listed = WantedPackage & { readonly source?: string };
+
+interface Installation {
+  readonly run: TaskRun;
+  readonly wanted: readonly WantedPackage[];
+  /** It may be undone, so the app's note gets the earlier versions. */
+  readonly isChange?: boolean;
+  /** dpkg's first error about a package of that change. Later tries only show its consequences. */
+  fault?: string | undefined;
 }
-type Attempt = Steps<Obstacle | null>;
 
-/** For one program. apt resumes a download at the next try. */
-const timeoutMs = 3_600_000;
-const lockPauseSeconds = 3;
-const errorCharactersMax = 240;
-const lockedPattern = /^(?:E: Could not get lock|dpkg: .* locked by).*/m;
-
-const environment = {
-  LC_ALL: 'C.UTF-8',
-  DEBIAN_FRONTEND: 'noninteractive',
-  APT_LISTCHANGES_FRONTEND: 'none',
-  UCF_FORCE_CONFFOLD: '1',
-  // needrestart may otherwise restart any service, the node too.
-  NEEDRESTART_MODE: 'l',
-};
 const keepEdits = ['--force-confdef', '--force-confold'];
 const configurePending = ['dpkg', '--configure', '-a', ...keepEdits];
 const installOptions = [
   ...keepEdits.map((option) => `Dpkg::Options::=${option}`),
   'Dpkg::Use-Pty=false',
   'APT::Get::AutomaticRemove=false',
+  'APT::Get::Purge=false',
   // Otherwise an unknown name with a dot or a plus is read as a regular expression.
   'APT::Cmd::Pattern-Only=true',
 ].flatMap((option) => ['-o', option]);
-const updateLists = ['apt-get', 'update', '-q', '-o', 'APT::Update::Error-Mode=any'];
+/** A failed script or a failed unpacking. dpkg's other errors follow from one of these, or from a power cut. */
+const faultPattern =
+  /^dpkg: error processing (?:archive .*|package ([^\s:]+).*(?=\n .*subprocess))\n (?!.*Terminated).*/gm;
 
-// i[impl app.packages]
-export function* installPackages(run: TaskRun): Steps<ChangeFailure | null> {
+/** Gives `use` the app's list. A carried package counts as `name=version`, and its file exists until `use` ends. */
+export function* withListed(run: TaskRun, use: (listed: readonly Listed[]) => Ending): Ending {
   const entries = [...new Set(run.definition.packages)];
   const named = entries.filter((entry) => !isCarriedPackage(entry)).map(readPackage);
-  if (named.length === entries.length) return named.length === 0 ? null : yield* installAll(run, named);
+  if (named.length === entries.length) return yield* use(named);
   const sources = entries
     .filter(isCarriedPackage)
     .flatMap((path) => pinnedSource(run.definition, path) ?? []);
@@ -75,26 +81,37 @@ export function* installPackages(run: TaskRun): Steps<ChangeFailure | null> {
     for (const file of manifest.files)
       files.push({ path: `${files.length}.deb`, content: { ...file, mode: 0o600 } });
   }
-  const failure = yield* withStaged(run, files, (directory) =>
-    installCarried(run, named, sources, directory),
-  );
+  const failure = yield* withStaged(run, files, function* (directory) {
+    const listed: Listed[] = [...named];
+    for (const [index, { path, sha256 }] of sources.entries()) {
+      const found = yield* readCarried(run, `${directory}/${index}.deb`, listed);
+      if (typeof found === 'string') return { step: 'prepare', message: `packages: ${path} ${found}` };
+      listed.push({ ...found, source: sha256 });
+    }
+    return yield* use(listed);
+  });
   return failure && { ...failure, step: 'prepare' };
 }
 
+// i[impl app.packages] i[impl app.packages-repaired]
+export function* installListed(run: TaskRun, listed: readonly Listed[], isChange: boolean): Ending {
+  const failure =
+    listed.length === 0 ? null : yield* installBuilds({ run, wanted: listed, isChange }, listed);
+  if (failure !== null) return failure;
+  // `autoremove` would take away a package that first came as a dependency.
+  const names = listed.flatMap(({ name, isRemoval }) => (isRemoval ? [] : name));
+  const marked = names.length === 0 ? null : yield* ask(run, ['apt-mark', 'manual', ...names]);
+  if (marked !== null && 'kind' in marked) run.remarks.push(marked.message);
+  const { change } = readNote(run);
+  return isChange && change ? amendNote(run, { change: { ...change, isInstalled: true } }) : null;
+}
+
 // g[impl copies.packages]
-/** A carried package counts as `name=version`. A new build may have the same version, so the app's record says which file was installed. */
-function* installCarried(
-  run: TaskRun,
-  named: readonly WantedPackage[],
-  sources: readonly PinnedSource[],
-  directory: string,
-): Steps<ChangeFailure | null> {
-  const carried: (WantedPackage & { readonly source: string })[] = [];
-  for (const [index, { path, sha256 }] of sources.entries()) {
-    const found = yield* readCarried(run, `${directory}/${index}.deb`, [...named, ...carried]);
-    if (typeof found === 'string') return { step: 'prepare', message: `packages: ${path} ${found}` };
-    carried.push({ ...found, source: sha256 });
-  }
+/** A new build of a carried package may have the same version, so the app's record says which file was installed. */
+function* installBuilds(job: Installation, listed: readonly Listed[]): Ending {
+  const { run } = job;
+  const carried = listed.flatMap(({ source, ...one }) => (source === undefined ? [] : { ...one, source }));
+  if (carried.length === 0) return yield* installAll(job);
   const before = recordOf(run)?.packages ?? [];
   const rebuilt = carried.filter((one) =>
     before.some(
@@ -107,7 +124,7 @@ function* installCarried(
   );
   return (
     noteInRecord(run, { packages: begun }) ??
-    (yield* installAll(run, [...named, ...carried], rebuilt)) ??
+    (yield* installAll(job, rebuilt)) ??
     noteInRecord(run, { packages })
   );
 }
@@ -129,15 +146,15 @@ function* readCarried(
 }
 
 /** `rebuilt` are installed again although dpkg has their version. */
-function* installAll(
-  run: TaskRun,
-  wanted: readonly WantedPackage[],
+export function* installAll(
+  job: Installation,
   rebuilt: readonly WantedPackage[] = [],
 ): Steps<ChangeFailure | null> {
+  const { run } = job;
   function* steps(): Attempt {
-    const first = yield* attempt(run, wanted);
+    const first = yield* attempt(job);
     if (rebuilt.length === 0 || (first !== null && first.kind !== 'failed')) return first;
-    return (yield* install(run, wanted, rebuilt, ['--reinstall'])) ?? (yield* attempt(run, wanted));
+    return (yield* install(job, rebuilt, ['--reinstall'])) ?? (yield* attempt(job));
   }
   let obstacle = yield* whenUnlocked(run, steps);
   let stale: Obstacle | null = null;
@@ -148,29 +165,15 @@ function* installAll(
   }
   run.noteExit(obstacle === null ? { exitCode: 0, signal: null } : obstacle.end);
   if (obstacle === null) return null;
+  run.isPackageBroken = job.fault !== undefined;
+  if (job.fault !== undefined) return { step: 'prepare', message: `packages: ${job.fault}` };
   const cause = stale?.kind === 'failed' ? `; before that, ${stale.message}` : '';
   return { step: 'prepare', message: `packages: ${obstacle.message}${cause}` };
 }
 
-/** apt's own time-out covers only one of the locks that unattended-upgrades takes. */
-function* whenUnlocked(run: TaskRun, steps: () => Attempt): Attempt {
-  for (let waitedMs = 0; ; waitedMs += lockPauseSeconds * 1_000) {
-    const obstacle = yield* steps();
-    if (obstacle?.kind !== 'locked') return obstacle;
-    if (waitedMs === 0) run.print(`waiting for a lock: ${obstacle.message}\n`);
-    if (waitedMs >= packageLockWaitMsMax)
-      return {
-        kind: 'final',
-        message: `still locked after ${waitedMs / 60_000} minutes: ${obstacle.message}`,
-      };
-    // As a program, the pause ends with the task like any other step.
-    const paused = yield* ask(run, ['sleep', String(lockPauseSeconds)]);
-    if ('kind' in paused) return paused;
-  }
-}
-
 // i[impl app.packages-judged]
-function* attempt(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
+function* attempt(job: Installation): Attempt {
+  const { run, wanted } = job;
   const before = yield* survey(run, wanted);
   if ('kind' in before) return before;
   const unfinished = yield* unfinishedPackages(run);
@@ -180,9 +183,9 @@ function* attempt(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
     // A power cut may have left only triggers to run.
     obstacle = unfinished.length === 0 ? null : yield* act(run, configurePending);
   } else {
-    obstacle = yield* finishInterrupted(run, wanted, unfinished);
+    obstacle = yield* finishInterrupted(job, unfinished);
     // A package whose script fails may be the very one that is to be replaced.
-    if (obstacle === null || obstacle.kind === 'failed') obstacle = yield* installDue(run, wanted);
+    if (obstacle === null || obstacle.kind === 'failed') obstacle = yield* installDue(job);
     if (obstacle !== null && obstacle.kind !== 'failed') return obstacle;
     const after = yield* survey(run, wanted);
     if ('kind' in after) return after;
@@ -196,13 +199,10 @@ function* attempt(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
 }
 
 /** A power cut leaves packages unconfigured or half installed, although their programs may be there. */
-function* finishInterrupted(
-  run: TaskRun,
-  wanted: readonly WantedPackage[],
-  unfinished: readonly string[],
-): Attempt {
+function* finishInterrupted(job: Installation, unfinished: readonly string[]): Attempt {
+  const { run, wanted } = job;
   // Also without unfinished packages: apt refuses to work while dpkg's journal has entries.
-  const unconfigured = yield* act(run, configurePending);
+  const unconfigured = yield* runDpkg(job, configurePending);
   if (unfinished.length === 0 || (unconfigured !== null && unconfigured.kind !== 'failed'))
     return unconfigured;
   const known = yield* knownPackages(run, unfinished);
@@ -213,10 +213,11 @@ function* finishInterrupted(
     return [wanted.find((one) => found.names.includes(one.name)) ?? readPackage(name)];
   });
   if (broken.length === 0 && unconfigured === null) return null;
-  return yield* install(run, wanted, broken, ['--fix-broken', '--reinstall']);
+  return yield* install(job, broken, ['--fix-broken', '--reinstall']);
 }
 
-function* installDue(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
+function* installDue(job: Installation): Attempt {
+  const { run, wanted } = job;
   const found = yield* survey(run, wanted);
   if ('kind' in found) return found;
   const { due, known } = found;
@@ -230,8 +231,7 @@ function* installDue(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
   // Naming an installed package would upgrade it. Naming its version keeps a dependency from doing so.
   const kept = wanted.filter((one) => one.version !== null && !due.includes(one) && !isHeld(one));
   return yield* install(
-    run,
-    wanted,
+    job,
     due,
     kept.map(({ entry }) => entry),
   );
@@ -239,30 +239,66 @@ function* installDue(run: TaskRun, wanted: readonly WantedPackage[]): Attempt {
 
 // i[impl app.packages-removal]
 /** Removes nothing before the download is complete, so that a site without its mirror keeps what it has. */
-function* install(
-  run: TaskRun,
-  wanted: readonly WantedPackage[],
-  due: readonly WantedPackage[],
-  further: readonly string[],
-): Attempt {
+function* install(job: Installation, due: readonly WantedPackage[], further: readonly string[]): Attempt {
+  const { run, wanted } = job;
   const command = (...options: readonly string[]) => [
     ...['apt-get', 'install', '-y', '-q', ...installOptions, ...options],
     ...(due.some(({ version }) => version !== null) ? ['--allow-downgrades'] : []),
     ...further,
     ...due.map(({ entry }) => entry),
   ];
+  let planned = '';
   function* simulate(): Attempt {
     const plan = yield* ask(run, command('--simulate'));
     if ('kind' in plan) return plan;
+    planned = plan.output;
     const message = planProblem(plan, wanted, due);
     if (message !== null) run.print(plan.output);
     return message === null ? null : { kind: 'failed', message };
   }
-  const obstacle = (yield* simulate()) ?? (yield* act(run, command('--download-only')));
+  const obstacle =
+    (yield* simulate()) ?? (yield* act(run, command('--download-only'))) ?? notePlan(job, planned);
   if (obstacle !== null) return obstacle;
-  if (!due.some(({ isRemoval }) => isRemoval)) return yield* act(run, command('--no-remove'));
+  if (!due.some(({ isRemoval }) => isRemoval)) return yield* runDpkg(job, command('--no-remove'));
   // `--no-remove` would forbid the named removal too, and the machine may have changed during a long download.
-  return (yield* simulate()) ?? (yield* act(run, command()));
+  return (yield* simulate()) ?? (yield* runDpkg(job, command()));
+}
+
+// i[impl app.packages-undone]
+/** As with files, an unconfirmed change before this one has the versions that count. */
+function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstacle | null {
+  if (isChange !== true) return null;
+  const open = openChange(run);
+  const earlier = new Map(open.earlier.map((one) => [one.name, one]));
+  const mark = markOf(run);
+  for (const [, verb, name = '', found = null] of plan.matchAll(/^(Inst|Remv) (\S+)(?: \[(\d\S*)\])?/gm)) {
+    const isListed = wanted.some((one) => withoutArchitecture(one.name) === withoutArchitecture(name));
+    const role =
+      verb === 'Remv' ? 'removed' : isListed ? 'listed' : (earlier.get(name)?.role ?? 'dependency');
+    earlier.set(name, { name, version: found, ...earlier.get(name), role, mark });
+  }
+  const change = { ...open, earlier: [...earlier.values()], isInstalled: false };
+  const failure = amendNote(run, { change });
+  return failure && { kind: 'final', message: failure.message };
+}
+
+// i[impl app.packages-bad]
+/** Runs a program that unpacks or configures. A package that was broken before the change is not its fault. */
+function* runDpkg(job: Installation, command: readonly string[]): Attempt {
+  const { run, isChange } = job;
+  const obstacle = yield* act(run, command);
+  if (obstacle?.kind !== 'failed' || !isChange) return obstacle;
+  const mark = markOf(run);
+  const own = openChange(run).earlier.filter((one) => one.mark === mark);
+  const fault = [...(obstacle.end?.output ?? '').matchAll(faultPattern)].find(([, name]) =>
+    own.some((one) => name === undefined || withoutArchitecture(one.name) === name),
+  );
+  job.fault ??= fault && printable(fault[0].replace(/(?<=archive )\S*\/|\n/g, ''), errorCharactersMax);
+  return obstacle;
+}
+
+function markOf({ definition }: TaskRun): string {
+  return contentDigest(new TextEncoder().encode(prepareMark(definition)));
 }
 
 /** Why the steps that apt has simulated must not run; null when they may. */
@@ -304,78 +340,4 @@ function* survey(
   return 'kind' in known
     ? known
     : { known, due: wanted.filter((one) => packageDifference(one, known) !== null) };
-}
-
-function* knownPackages(run: TaskRun, names: readonly string[]): Steps<readonly KnownPackage[] | Obstacle> {
-  const native = yield* ask(run, ['dpkg', '--print-architecture']);
-  if ('kind' in native) return native;
-  // dpkg-query exits with 1 when it does not know one of the names.
-  const listed = yield* ask(run, queryCommand(names), 1);
-  if ('kind' in listed) return listed;
-  return [...listed.output.matchAll(/^(\S+)\t(\S*)\t(\S*)\t(\S+) (\S+) (\S+)$/gm)].map(
-    ([, name = '', architecture = '', version = '', selection, flag, state = '']) => ({
-      names: [
-        `${name}:${architecture}`,
-        ...(['', 'all', native.output.trim()].includes(architecture) ? [name] : []),
-      ],
-      version,
-      state: flag === 'reinstreq' ? 'half-installed' : state,
-      isHeld: selection === 'hold',
-    }),
-  );
-}
-
-/** Prints a line for each of these packages that dpkg knows. */
-export function queryCommand(names: readonly string[]): readonly string[] {
-  const fields = ['Package', 'Architecture', 'Version', 'Status'].map((field) => `\${${field}}`);
-  return ['dpkg-query', '-W', '-f', `${fields.join('\\t')}\\n`, ...names];
-}
-
-/** A list of all packages could be longer than the output that a run keeps. */
-function* unfinishedPackages(run: TaskRun): Steps<readonly string[] | Obstacle> {
-  const audit = yield* ask(run, ['dpkg', '--audit'], 1);
-  if ('kind' in audit) return audit;
-  return [...new Set([...audit.output.matchAll(/^ ([a-z0-9]\S+)/gm)].map(([, name = '']) => name))];
-}
-
-/** Runs a program that changes nothing, and whose output is parsed. */
-function* ask(run: TaskRun, command: readonly string[], exitCodeMax = 0): Steps<HookEnd | Obstacle> {
-  const end = yield* start(run, command, { isVerbatim: true });
-  if ('kind' in end || (!end.timedOut && end.exitCode !== null && end.exitCode <= exitCodeMax)) return end;
-  run.print(end.output);
-  return obstacleOf(command, end) ?? end;
-}
-
-/** Runs a program whose output is for people. */
-function* act(run: TaskRun, command: readonly string[]): Attempt {
-  const end = yield* start(run, command, { usesProxy: true });
-  if ('kind' in end) return end;
-  const obstacle = obstacleOf(command, end);
-  if (obstacle?.kind !== 'locked') run.print(end.output);
-  return obstacle;
-}
-
-function* start(
-  run: TaskRun,
-  command: readonly string[],
-  options: { readonly isVerbatim: true } | { readonly usesProxy: true },
-): Steps<HookEnd | Obstacle> {
-  const end = yield* run.execute({ command, environment, timeoutMs, ...options });
-  if (!('kind' in end)) return end;
-  const lacksApt = `this machine has no apt (${command[0]} is missing): install the programs in \`prepare\` instead`;
-  return { kind: 'final', message: end.kind === 'not_found' ? lacksApt : end.message };
-}
-
-function obstacleOf([program, verb]: readonly string[], end: HookEnd): Obstacle | null {
-  const problem = problemOf(end, timeoutMs);
-  if (problem === null) return null;
-  const lineOf = (pattern: RegExp) => pattern.exec(end.output)?.[0].trim();
-  const lock = lineOf(lockedPattern);
-  if (lock !== undefined) return { kind: 'locked', message: printable(lock, errorCharactersMax) };
-  // apt's own last line names neither the package whose script failed nor the dependency that it cannot meet.
-  const error =
-    lineOf(/^(?:dpkg: error.*[^:\n]| \S+ : (?:\w*Depends|Conflicts|Breaks): .*)/m) ?? lineOf(/^E: .*/m);
-  const cause = error === undefined ? '' : `: ${printable(error, errorCharactersMax)}`;
-  const kind = end.timedOut || end.exitCode === null ? 'final' : 'failed';
-  return { kind, message: `${program} ${verb} ${problem}${cause}`, end };
 }

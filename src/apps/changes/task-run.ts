@@ -23,6 +23,7 @@ import type {
   HookRunner,
   HookStartFailure,
   InspectRequest,
+  PackageNotes,
   UnitRunState,
 } from '../../ports/index.ts';
 import { assert, errorText, type FileNotice } from '../../protocol/index.ts';
@@ -63,6 +64,8 @@ export interface AppChangesParts {
   readonly seals: FileSeals;
   /** Without it, the files that a signed definition drops are neither deleted nor named. */
   readonly ledger?: FileLedger;
+  /** Without it, an undo leaves packages as they are. */
+  readonly packageNotes?: PackageNotes;
   /** Without it, an app with sources fails. */
   readonly copiesOf?: (app: string) => AppCopies;
   readonly warn: (message: string, details: { readonly [key: string]: unknown }) => void;
@@ -136,6 +139,8 @@ export class TaskRun {
   leftFiles: readonly string[] | null = null;
   isTouched = false;
   hasNewFiles = false;
+  isPackageBroken = false;
+  notUndone: string | null = null;
   /** An earlier process of the node has run the command, so only the steps after it are left. */
   isCommandDone = false;
   /** The start of the app's unit that already runs the state of this task. */
@@ -273,6 +278,8 @@ export class TaskRun {
       ...this.#exit,
       ...this.#probed,
       ...(this.#checks.size === 0 ? {} : { checks: [...this.#checks.values()] }),
+      ...(this.isPackageBroken && { isPackageBroken: true }),
+      ...(this.notUndone !== null && { notUndone: this.notUndone }),
       ...(this.hasNewFiles ? { hasNewFiles: true } : {}),
       ...(this.notices.length === 0 ? {} : { notices: this.notices }),
       ...(this.leftFiles === null ? {} : { leftFiles: this.leftFiles }),

@@ -77,6 +77,8 @@ const rows: Rows = {
   follow: { role: 'setting', needs: null, byDefault: {} },
   on_drift: { role: 'setting', needs: null, byDefault: 'repair' },
   user: { role: 'step', needs: null },
+  repositories: { role: 'prepare', needs: 'deploy' },
+  debconf: { role: 'prepare', needs: 'deploy' },
   packages: { role: 'prepare', needs: 'declare' },
   prepare: { role: 'prepare', needs: null, commands: itself },
   on_first_undo: { role: 'setting', needs: null, commands: itself },
@@ -115,6 +117,9 @@ export function fieldsWith<Column extends 'role' | 'needs' | 'owes'>(
 ): readonly AppField[] {
   return appFields.filter((field) => rows[field][column] === value);
 }
+
+/** The fields that Grove carries out with apt. */
+export const aptFields = fieldsWith('role', 'prepare').filter((field) => field !== 'prepare');
 
 /** A file gives a time with its unit, so the name there has none. */
 export type WrittenName<Field extends string> = Field extends `${infer Name}_ms` ? Name : Field;

@@ -33,6 +33,7 @@ import {
 } from './app-phase.ts';
 import { endingsAfterStart, isPartOfChange, withinEndings } from './node-endings.ts';
 import { hasHealthCheck } from './operation-steps.ts';
+import { isCarriedPackage, readPackage } from './packages.ts';
 
 /** Why nothing more is run for an app whose operation an operator ended. */
 export const cancelledDetail = 'cancelled by an operator';
@@ -109,14 +110,37 @@ export interface RunEnding {
   readonly isLinkDown?: boolean;
   /** The last good values gave other files than the last good ones, so a template file has changed. */
   readonly hasNewFiles?: boolean;
+  /** A package of this change has failed to unpack or to configure. */
+  readonly isPackageBroken?: boolean;
+  /** Words for the packages that an undo could not bring back. */
+  readonly notUndone?: string;
 }
 
 /** An operation has ended. */
 export function afterRun(app: AppFacts, ending: RunEnding): PhaseChange {
   const after = { prepare: afterPrepare, install: afterChange, change: afterChange, undo: afterUndo };
-  const next = after[ending.run](app, ending);
+  const next = {
+    ...after[ending.run](withNotUndone(app, ending), ending),
+    ...(ending.run === 'undo' && undoesOwnPrepare(app) && { prepared: null }),
+  };
   const beginsUndo = isFirstRollback(next.phase) && !isRollingBack(app.phase);
   return ending.isCancelled && !beginsUndo ? thenStopped(next, 'run.cancelled', cancelledDetail) : next;
+}
+
+/** What an undo has left becomes part of its cause, which the app goes on reporting. */
+function withNotUndone(app: AppFacts, { notUndone }: RunEnding): AppFacts {
+  const { phase } = app;
+  if (notUndone === undefined || phase.is !== 'undoing' || phase.cause.isPartlyUndone) return app;
+  const message = printable(`${phase.cause.message}; ${notUndone}`, failureCharactersMax);
+  return { ...app, phase: { ...phase, cause: { ...phase.cause, message, isPartlyUndone: true } } };
+}
+
+/** The undo of a first change takes back repositories and versions, so the next try has to install them again. */
+function undoesOwnPrepare({ hasGoodValues, definition: { repositories, packages = [] } }: AppFacts): boolean {
+  const namesVersion = packages.some(
+    (entry) => isCarriedPackage(entry) || readPackage(entry).version !== null,
+  );
+  return !hasGoodValues && (repositories !== undefined || namesVersion);
 }
 
 // g[impl change.verdict] g[impl change.repair] g[impl change.undo-judged]
@@ -191,8 +215,7 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
   const isJudged = app.definition.confirm !== undefined && ending.run === 'change';
   // A change that only waits for the link is neither a repair, which does not wait, nor bad.
   const isWaiting = failure?.step === 'link';
-  const isTouched =
-    ending.isTouched || (isJudged && app.hasGoodValues && lacksGoodPrepare(app) && !isWaiting);
+  const isTouched = ending.isTouched || (isJudged && lacksGoodPrepare(app) && !isWaiting);
   const isRepair = phase.is === 'repairing' && isAbout(phase.change, app) && !isWaiting && !hasNewFiles;
   const change = changeOf(app);
   // What is tried again stays a problem until it passes.
@@ -268,7 +291,10 @@ function afterUndo(app: AppFacts, { failure, isTouched, isLinkDown = false }: Ru
 }
 
 // g[impl apps.prepare] g[impl change.undo-prepare]
-function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEnding): PhaseChange {
+function afterPrepare(
+  app: AppFacts,
+  { failure, attempt, isSuperseded, isPackageBroken = false }: RunEnding,
+): PhaseChange {
   const { phase } = app;
   if (failure === null) {
     const prepared = {
@@ -283,10 +309,12 @@ function afterPrepare(app: AppFacts, { failure, attempt, isSuperseded }: RunEndi
   // An unconfirmed change must not stay in force unwatched.
   const isAborted = phase.is === 'baking' && app.triedParams.length === 0;
   const isUnwatched = phase.is === 'probation' || phase.is === 'changing' || isAborted;
-  if (!isUnwatched) return { phase, failure };
+  // i[impl app.packages-bad]
+  const isBad = isPackageBroken && app.definition.confirm !== undefined && app.installed;
+  if (!isUnwatched && !isBad) return { phase, failure };
   return {
     events: [{ type: 'change.failed', needsUndo: true }],
-    phase: undoing(app, failure, false),
+    phase: undoing(app, failure, isBad),
     failure,
   };
 }

@@ -1,6 +1,6 @@
 /** The stored state of an app. `app-decisions.ts` explains the phases. The arrows between them are in `machines/apps/phase-machine.ts`. */
 
-import { fieldsWith } from './app-fields.ts';
+import { aptFields, fieldsWith } from './app-fields.ts';
 import { packageLockWaitMsMax } from './app-limits.ts';
 import type { AppDefinition, AppStepName, AppValues, PendingRunReason } from './app-types.ts';
 import { isCarriedPackage } from './packages.ts';
@@ -203,6 +203,8 @@ export interface AppFailure {
   readonly isFinal?: true;
   /** The command saw a closed window, and asked for another try. */
   readonly isPutOff?: true;
+  /** The message ends with what the undo has left. */
+  readonly isPartlyUndone?: true;
 }
 
 /** `EX_TEMPFAIL` of `sysexits.h`. */
@@ -341,9 +343,29 @@ export function targetDefinition(app: AppFacts): AppDefinition {
   return isRollingBack(resumed(app.phase)) ? lastGoodDefinition(app) : app.definition;
 }
 
-/** The machine does not have what the `prepare` of the last good state installs. */
+/** The `prepare` of the last good state has to run: the machine may lack what it installs, or have the packages of another state. */
 export function lacksGoodPrepare(app: AppFacts): boolean {
-  return needsPrepare({ definition: lastGoodDefinition(app), prepared: app.prepared });
+  if (!app.hasGoodValues || mendsBesidePrepare(app)) return false;
+  const good = lastGoodDefinition(app);
+  return (hasPrepare(good) || usesApt(app.definition)) && prepareMark(good) !== app.prepared;
+}
+
+/** The state that the app is putting in force has the `prepare` of its last good one. */
+export function isGoodPrepare(app: AppFacts): boolean {
+  return app.hasGoodValues && prepareMark(targetDefinition(app)) === prepareMark(lastGoodDefinition(app));
+}
+
+// g[impl change.beside-prepare]
+/** The last good state runs on while the `prepare` of a newer definition is retried. */
+export function runsBesidePrepare(app: AppFacts): boolean {
+  const phase = app.phase.is === 'mending' ? app.phase.resumes : app.phase;
+  // A restored app owes a run, and its machine may have nothing installed.
+  const hasRun = app.hasGoodValues && app.owed !== 'run';
+  return phase.is === 'settled' && hasRun && app.failedStep === 'prepare' && needsPrepare(app);
+}
+
+export function mendsBesidePrepare(app: AppFacts): boolean {
+  return app.phase.is === 'mending' && runsBesidePrepare(app);
 }
 
 /** After a failure the last good definition is in force. */
@@ -360,13 +382,32 @@ export function hasPrepare(definition: AppDefinition): boolean {
   return fieldsWith('role', 'prepare').some((field) => definition[field] !== undefined);
 }
 
+export function usesApt(definition: AppDefinition): boolean {
+  return aptFields.some((field) => definition[field] !== undefined);
+}
+
 /** How long others should wait for that run. */
-export function prepareTakesMs({ packages, prepare }: AppDefinition): number {
-  return (packages === undefined ? 0 : packageLockWaitMsMax) + (prepare?.timeout_ms ?? 0);
+export function prepareTakesMs(definition: AppDefinition): number {
+  return (usesApt(definition) ? packageLockWaitMsMax : 0) + (definition.prepare?.timeout_ms ?? 0);
 }
 
 /** Stored, so its form must stay. Differs when `prepare` would do something else. Its time-out is no part of that. */
-export function prepareMark({ packages = [], prepare, user, sources }: AppDefinition): string {
+export function prepareMark({
+  packages = [],
+  prepare,
+  user,
+  sources,
+  repositories,
+  debconf,
+}: AppDefinition): string {
   const entries = packages.map((entry) => (isCarriedPackage(entry) ? sources?.[entry]?.sha256 : entry));
-  return JSON.stringify([prepare?.command, prepare?.working_directory, user, ...entries.toSorted()]);
+  const lists = repositories?.map(({ url, suite, components, key }) => [url, suite, components, key]);
+  const before = lists || debconf ? [{ lists, debconf }] : [];
+  return JSON.stringify([
+    prepare?.command,
+    prepare?.working_directory,
+    user,
+    ...entries.toSorted(),
+    ...before,
+  ]);
 }

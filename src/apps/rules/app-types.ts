@@ -94,6 +94,16 @@ export interface AppConfirm {
   readonly every_ms?: number;
 }
 
+export interface AppRepository {
+  readonly url: string;
+  /** Absent: the machine's codename. That of a flat repository ends with `/`. */
+  readonly suite?: string;
+  /** Empty for a flat repository. */
+  readonly components: readonly string[];
+  /** OpenPGP public keys in base64. Whoever reads a definition's file puts them in place of the name of their file. */
+  readonly key: string;
+}
+
 export interface AppDefinition {
   readonly name: string;
   /** Ascending by name. */
@@ -110,6 +120,9 @@ export interface AppDefinition {
   readonly on_drift?: DriftPolicy;
   /** Makes it a system app, whose files and commands are this user's. */
   readonly user?: string;
+  /** Sources for apt, and lines for `debconf-set-selections`. Both come before `packages`, and are never empty. */
+  readonly repositories?: readonly AppRepository[];
+  readonly debconf?: readonly string[];
   /** Entries for `readPackage`; never empty. They are installed as the first part of `prepare`. */
   readonly packages?: readonly string[];
   /** Sets the machine up. It runs when it is new or has changed, before the files are written, without values. */

@@ -24,6 +24,7 @@ export * from './operation-steps.ts';
 export * from './outdated-backup.ts';
 export * from './packages.ts';
 export * from './read-hours.ts';
+export * from './repositories.ts';
 export * from './shared-targets.ts';
 export * from './state-fields.ts';
 export * from './template-helpers.ts';

@@ -36,8 +36,15 @@ export function operationSteps(
 }
 
 /** The run `prepare` as a dry run lists it. */
-export function prepareWords({ packages, prepare }: AppDefinition): readonly string[] {
+export function prepareWords({
+  repositories = [],
+  debconf,
+  packages,
+  prepare,
+}: AppDefinition): readonly string[] {
   return [
+    ...repositories.map(({ url }) => `add the repository ${url}`),
+    ...(debconf === undefined ? [] : ['debconf-set-selections']),
     ...(packages === undefined ? [] : [`apt-get install ${packages.join(' ')}`]),
     ...(prepare === undefined ? [] : [prepare.command.join(' ')]),
   ];

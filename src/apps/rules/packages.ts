@@ -61,13 +61,20 @@ export function findPackage(known: readonly KnownPackage[], name: string): Known
   return known.find(({ names }) => names.includes(name));
 }
 
+export function isAbsent(found: KnownPackage | undefined): boolean {
+  return found === undefined || ['not-installed', 'config-files'].includes(found.state);
+}
+
+export function isBroken(found: KnownPackage | undefined): boolean {
+  return ['half-installed', 'unpacked', 'half-configured'].includes(found?.state ?? '');
+}
+
 // i[impl app.packages-judged]
 /** How the machine differs from the entry; null when it does not. */
 export function packageDifference(wanted: WantedPackage, known: readonly KnownPackage[]): string | null {
   const { name } = wanted;
   const found = findPackage(known, name);
-  if (found === undefined || ['not-installed', 'config-files'].includes(found.state))
-    return wanted.isRemoval ? null : `${name} is not installed`;
+  if (found === undefined || isAbsent(found)) return wanted.isRemoval ? null : `${name} is not installed`;
   if (wanted.isRemoval) return `${name} is still installed`;
   if (found.state !== 'installed') return `${name} is ${found.state}`;
   return wanted.version === null || wanted.version === found.version

@@ -81,9 +81,20 @@ function isDefinition(text: string): boolean {
   const fields = Object.keys(new YamlValues(new YamlFile(text, definitionFileBytesMax)).value ?? {});
   const has = (...names: readonly string[]) => names.some((name) => fields.includes(name));
   // These names are also common in flat maps, which have further ones.
-  const common = ['app', 'user', 'packages', 'restart', 'check', 'diagnose', 'tell_leader', 'window'];
+  const common = [
+    'app',
+    'user',
+    'repositories',
+    'packages',
+    'restart',
+    'check',
+    'diagnose',
+    'tell_leader',
+    'window',
+  ];
   const onlyInstalls = has('packages') && has('user') && fields.every((name) => common.includes(name));
-  const hasSteps = onlyInstalls || has('params', 'render', 'follow', 'on_change', 'prepare', 'confirm');
+  const hasSteps =
+    onlyInstalls || has('params', 'debconf', 'render', 'follow', 'on_change', 'prepare', 'confirm');
   return has('app') && hasSteps && !has('set');
 }
 

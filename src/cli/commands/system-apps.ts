@@ -7,6 +7,7 @@ import {
   type AppRender,
   type AppValues,
   type DiffLine,
+  fieldsWith,
   lineDiff,
   prepareWords,
   renderedBytesMax,
@@ -153,7 +154,7 @@ async function withPreview(
   ]);
   const compared = await compareFiles(definition, values);
   const differs = compared.some(({ state }) => state === 'differs');
-  const prepares = created || changed.some((field) => field === 'packages' || field === 'prepare');
+  const prepares = created || fieldsWith('role', 'prepare').some((field) => changed.includes(field));
   const steps = [...(prepares ? prepareWords(definition) : []), ...stepsOf(definition)];
   return { ...answer, files: compared, runs: differs ? steps : runs };
 }

@@ -27,6 +27,7 @@ export function reportedProblems(parts: ControlSources): readonly Problem[] {
   const ofOthers = parts.system.standing?.role === 'leader' ? missingElsewhere(parts, labelOf) : [];
   return [
     silentHelpers(parts, labelOf),
+    brokenDpkgs(parts, labelOf),
     missingHere(parts),
     ofOthers,
     identityConflicts(parts, labelOf),
@@ -89,6 +90,12 @@ function valueLookup(payload: Payload): (fingerprint: string, name: string) => b
 function silentHelpers(parts: ControlSources, labelOf: (fingerprint: string) => string): readonly Problem[] {
   const labels = othersReporting(parts, 'helper-silent').map(labelOf);
   return labels.length === 0 ? [] : [problemOf('helper-silent', someOf(labels))];
+}
+
+// i[impl app.dpkg-broken]
+function brokenDpkgs(parts: ControlSources, labelOf: (fingerprint: string) => string): readonly Problem[] {
+  const labels = othersReporting(parts, 'dpkg-broken').map(labelOf);
+  return labels.length === 0 ? [] : [problemOf('dpkg-broken', { members: someOf(labels) })];
 }
 
 /** On the leader: the fingerprints of the other members that report this problem. */

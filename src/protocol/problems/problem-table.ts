@@ -766,6 +766,14 @@ export const problemTable = {
         : plain;
     },
   },
+  'dpkg-broken': {
+    gravity: 'warning',
+    title: 'dpkg has unfinished packages',
+    words: (where: { readonly members: string } | { readonly packages: readonly string[] }) =>
+      'members' in where
+        ? say`dpkg has unfinished packages on ${where.members}, so security updates and upgrades fail there. \`diagnose --on MEMBER\` names them: list a version that works, or NAME-, in the packages of an app`
+        : say`dpkg has left ${where.packages.slice(0, 10).join(', ')} unfinished, so security updates and upgrades fail: \`dpkg --configure -a\` shows the cause`,
+  },
   'hub-full': {
     gravity: 'warning',
     title: 'A hub takes no more members',

@@ -231,6 +231,42 @@ describe('the last good prepare', () => {
   });
 });
 
+// g[verify change.beside-prepare]
+describe('while a newer prepare fails', () => {
+  const others = () => machine.ran.filter((command) => command !== 'fetch');
+  beforeEach(async () => {
+    await begin({ confirm: { ...confirm, every_ms: minuteMs } });
+    machine.manners.fetch = { exitCode: 100 };
+    await apply({ prepare: commandOf('fetch'), on_change: commandOf('restart', 'new') }, 3 * minuteMs);
+  });
+
+  it('the last good state is repaired without any prepare, and the newer one comes later', () => {
+    expect(others()).toEqual([]);
+    member.hooks.files.write(target, 'by hand');
+    grove.advance(2 * minuteMs);
+    expect([machine.ran.at(-1), phase(), problems()]).toEqual(['one good', 'settled', ['app-failing']]);
+    machine.manners = {};
+    grove.advance(6 * minuteMs);
+    expect([others(), problems()]).toEqual([['one good', 'one good'], []]);
+  });
+
+  it('a repair that fails too does not keep the newer definition out', () => {
+    machine.manners.restart = { exitCode: 1 };
+    member.hooks.files.write(target, 'by hand');
+    grove.advance(30 * minuteMs);
+    expect(others()).toEqual(['one good', 'one good', 'one good']);
+    machine.manners.fetch = { exitCode: 0 };
+    grove.advance(6 * minuteMs);
+    expect(problems()).toEqual([]);
+  });
+
+  it('the health check goes on', () => {
+    machine.isUp = () => false;
+    grove.advance(10 * minuteMs);
+    expect(health()).toBe('unhealthy');
+  });
+});
+
 // g[verify apps.prepare] g[verify retry.unhealthy]
 describe.each([
   ['the leader', () => retryFromLeader()],
