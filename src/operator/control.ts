@@ -31,6 +31,7 @@ import type { AppsControl } from './app-control.ts';
 import type { ChangeControl } from './change-control.ts';
 import type { FleetControl, FleetTroubles } from './fleet-control.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
+import type { SharedFailure } from './shared-failure.ts';
 import type { SignersControl } from './signers-control.ts';
 import type { TrialControl, TrialState } from './trial-control.ts';
 
@@ -240,23 +241,7 @@ export interface RolloutSentence extends NextSteps {
   readonly fingerprint: string | null;
 }
 
-/** One app's failure on all members where it has the same cause. `next` is for the first of them. */
-export interface SharedFailure extends NextSteps {
-  readonly app: string;
-  readonly code: string;
-  /** Such as `menu failed on shop-04 and 2 more, and was undone`. */
-  readonly text: string;
-  readonly cause: string;
-  /** The version to undo. */
-  readonly cause_seq?: number;
-  /** The trial that this failure has aborted. */
-  readonly trial?: number;
-  /** The answering node is one of the members, and its problem with this code says the same. */
-  readonly is_own?: true;
-  readonly members_count: number;
-  /** The first 50, by label. */
-  readonly members: readonly NamedMember[];
-}
+export type { SharedFailure };
 
 /** The progress of the newest version: which members and apps have it, which are behind, since when and why. */
 export interface Rollout {

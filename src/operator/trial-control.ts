@@ -12,7 +12,7 @@ import type {
   Wave,
   Widening,
 } from '../protocol/types.ts';
-import type { SharedFailure } from './control.ts';
+import type { SharedFailure } from './shared-failure.ts';
 
 /** These words are stable. */
 export type TrialState =

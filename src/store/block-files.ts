@@ -11,9 +11,8 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { diskOf, fileReason, isCode } from '../files/index.ts';
 import type { BlockStore } from '../ports/index.ts';
 import { isHex, manifestBytesMax, type ObjectRef } from '../protocol/index.ts';
@@ -55,9 +54,8 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
   const renames = { made: 1, flushed: 0 };
   // g[impl blocks.flushed]
   async function flush(objects: readonly ObjectRef[]): Promise<void> {
-    // A caller that goes through many flushed objects must still let links and timers run.
-    await nextTurn();
-    const due = objects.filter(({ sha256 }) => (statSync(pathOf(sha256)).mode & flushedMark) === 0);
+    const stats = await Promise.all(objects.map(({ sha256 }) => stat(pathOf(sha256))));
+    const due = objects.filter((_, index) => ((stats[index]?.mode ?? 0) & flushedMark) === 0);
     while (due.length > 0)
       await Promise.all(due.splice(0, flushBatchMax).map(({ sha256 }) => flushObject(pathOf(sha256))));
     const { made } = renames;
@@ -105,10 +103,7 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
         return stats === undefined ? [] : [{ sha256, size: stats.size, storedMs: stats.mtimeMs }];
       }),
     remove,
-    freeBytes: () =>
-      orElse(0, () => {
-        return diskOf(existsSync(directory) ? directory : dataDirectory).freeBytes;
-      }),
+    freeBytes: () => orElse(0, () => diskOf(existsSync(directory) ? directory : dataDirectory).freeBytes),
     isPinned,
   };
 }

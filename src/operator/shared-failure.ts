@@ -1,0 +1,21 @@
+/** A failure as the rollout and a trial tell it to people. */
+import type { NextSteps } from '../protocol/index.ts';
+import type { NamedMember } from '../protocol/types.ts';
+
+/** One app's failure on all members where it has the same cause. `next` is for the first of them. */
+export interface SharedFailure extends NextSteps {
+  readonly app: string;
+  readonly code: string;
+  /** Such as `menu failed on shop-04 and 2 more, and was undone`. */
+  readonly text: string;
+  readonly cause: string;
+  /** The version to undo. */
+  readonly cause_seq?: number;
+  /** The trial that this failure has aborted. */
+  readonly trial?: number;
+  /** The answering node is one of the members, and its problem with this code says the same. */
+  readonly is_own?: true;
+  readonly members_count: number;
+  /** The first 50, by label. */
+  readonly members: readonly NamedMember[];
+}
