@@ -1,8 +1,8 @@
 /** A failure, once for all members with its cause. The members' own words and outputs are fetched on demand. */
 import { useState } from 'preact/hooks';
+import { ctlStep } from '../../../protocol/index.ts';
 import type { MemberName, SharedFailure } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
-import { Undo } from '../app/strip.tsx';
 import { query } from '../data/query.ts';
 import { Advice } from '../grove/advice.tsx';
 import { Loaded } from '../parts/loaded.tsx';
@@ -28,18 +28,27 @@ export function Failure({
         <dt>Cause</dt>
         <dd>{cause}</dd>
         <dt>Next</dt>
-        <dd class="failure-steps">
-          {next !== null && (
-            <span>
-              <Advice text={capitalised(next)} actions={actions} member={first} />
-            </span>
-          )}
-          {cause_seq !== undefined && <Undo target={{ seq: cause_seq }} text={`Undo version ${cause_seq}`} />}
+        <dd>
+          <Advice text={capitalised(next ?? 'wait')} actions={actions} member={first} />
         </dd>
+        {cause_seq !== undefined && (
+          <>
+            <dt>Or</dt>
+            <dd>
+              <Advice {...ctlStep('undo', String(cause_seq))} />
+            </dd>
+          </>
+        )}
       </dl>
       {hasDetails && (
         <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
           <summary>Details</summary>
+
+          {trial !== undefined ? (
+            <a href={addressOf('params')}>Show trial {trial}</a>
+          ) : (
+            isOpen && first && <Reported app={app} member={first} />
+          )}
           <p class="failure-members">
             {members.map(({ fingerprint, label }) => (
               <a
@@ -55,11 +64,6 @@ export function Failure({
               </a>
             )}
           </p>
-          {trial !== undefined ? (
-            <a href={addressOf('params')}>Show trial {trial}</a>
-          ) : (
-            isOpen && first && <Reported app={app} member={first} />
-          )}
         </details>
       )}
     </li>
