@@ -1,6 +1,6 @@
 /** A failure as the rollout and a trial tell it to people. */
 import type { NextSteps } from '../protocol/index.ts';
-import type { NamedMember } from '../protocol/types.ts';
+import type { NamedMember } from './settings/types.ts';
 
 /** One app's failure on all members where it has the same cause. `next` is for the first of them. */
 export interface SharedFailure extends NextSteps {
