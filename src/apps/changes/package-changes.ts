@@ -81,9 +81,11 @@ export function* undoPackages(
   if (stop !== null) return stop;
   if (left.length === 0)
     return failure ?? (yield* run.flush('prepare', 'apt')) ?? amendNote(run, { change: undefined });
+  // A failed undo is tried again, so what it has left is not final.
+  if (failure !== null) return { ...failure, message: `${left.join(', ')}; ${failure.message}` };
   run.notUndone = left.join(', ');
   run.remarks.push(run.notUndone);
-  return failure;
+  return null;
 }
 
 function* bringBack(run: TaskRun, change: PackageChange): Steps<void> {
