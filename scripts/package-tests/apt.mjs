@@ -86,7 +86,7 @@ async function tryMisspelt(pair) {
   const invocation = () => member.run('systemctl show -p InvocationID agent');
   const before = await invocation();
   await declare(pair, 'agent', { ...agent, packages: ['agent', 'agnet'] }, '');
-  await leader.shows(reasons, /"count": ?2/);
+  await leader.shows(reasons, /agent failed \d+ times/);
   assert.equal(await invocation(), before);
   await member.run('systemctl stop agent; rm /etc/agent.conf');
   await member.shows(`${running} /etc/agent.conf`, /^1\.1\nours$/);

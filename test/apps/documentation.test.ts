@@ -7,7 +7,10 @@ import { effectiveValues } from '../../src/apps/rules/index.ts';
 const page = ['signed-apps', 'apps', 'reference/apps']
   .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('');
-const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text = '']) => text);
+/** Without the excerpts, which have no name. */
+const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
+  .map(([, text = '']) => text)
+  .filter((text) => /^app: /m.test(text));
 
 function definitionOf(app: string) {
   const text = examples.find((example) => example.includes(`app: ${app}\n`));
