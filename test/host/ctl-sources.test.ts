@@ -174,6 +174,15 @@ describe('apps sign', () => {
     expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
+  it('doubts a directory in which only a placeholder of git is left', async () => {
+    await sign();
+    remove('web/site');
+    write('web/site/.gitkeep', '');
+    expect(await sign()).toMatchObject(refused('web/site/ has become empty', 0));
+    write('web/site/logs/.gitkeep', '');
+    expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
   it('doubts a directory that has become empty, also without the list', async () => {
     await sign();
     remove('kiosk.yaml.signed.files');
@@ -198,6 +207,7 @@ describe('publishing sources', () => {
   let node: OperatorNode;
   let blocks: SimulatedBlocks;
   const run = (...words: string[]) => ctl(['--data-dir', node.directory, ...words]);
+  const deploy = () => run('apps', 'deploy', at('kiosk.yaml'), '--key', key.file, '--on-all');
   const apply = (...more: string[]) => run('apply', at('../settings.yaml'), ...more);
 
   beforeEach(async () => {
@@ -219,6 +229,26 @@ describe('publishing sources', () => {
     expect(blocks.read(logoStart)).not.toBeNull();
     blocks.remove(logoStart);
     expect(await apply('--dry-run', '--exit-code')).toMatchObject(refused('1 source would be uploaded', 5));
+  });
+
+  // i[verify deploy.guard]
+  it('stops the deploy of an empty build from a clone without the signed file', async () => {
+    await apply();
+    for (const path of ['kiosk.yaml.signed', 'kiosk.yaml.signed.files', 'web/site']) remove(path);
+    mkdirSync(at('web/site'));
+    expect(await deploy()).toMatchObject(refused('web/site/ has become empty'));
+  });
+
+  it('keeps the earlier signature when a guard of the leader stops a deploy', async () => {
+    const held = node.control.version();
+    const older = { fingerprint: held.ok ? held.value.leader_fp : '', label: 'office' };
+    vi.spyOn(node.control, 'olderMembers').mockResolvedValue([older]);
+    const signed = readFileSync(at('kiosk.yaml.signed'), 'utf8');
+    remove('kiosk.yaml.signed.files');
+    symlinkSync('empty', at('web/site/link'));
+    expect(await deploy()).toMatchObject(refused('older-apps'));
+    expect(readFileSync(at('kiosk.yaml.signed'), 'utf8')).toBe(signed);
+    expect(existsSync(at('kiosk.yaml.signed.files'))).toBe(false);
   });
 
   it('goes on in the middle of a block after a refused request', async () => {

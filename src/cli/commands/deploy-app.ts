@@ -1,11 +1,13 @@
 /** `apps deploy`: `check`, `apps sign` and `set --wait` for one definition. */
+import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { type Command, Option } from 'commander';
+import { replaceFileDurably } from '../../files/index.ts';
 import { refuseBelow } from '../../operator/index.ts';
 import { guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
 import { acceptParams } from '../accept-options.ts';
-import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
+import type { RolloutAnswer, TrialAnswer, ValueAnswer } from '../answer-types.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
@@ -13,7 +15,8 @@ import { type Run, withExamples } from '../help.ts';
 import { count, labelList, named, safe, showNotes } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readInput } from '../read-input.ts';
-import { refusal, refusing, sourceOf } from '../signed-files.ts';
+import { refusal, refusing, signedSuffix, sourceOf } from '../signed-files.ts';
+import { listSuffix } from '../sources/file-list.ts';
 import { withSignedPins } from '../sources/local-sources.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
 import { offerDiagnosis } from './diagnose.ts';
@@ -52,9 +55,12 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   const file = sourceOf(io, given);
   const app = await checkedName(context, file);
   const param = paramOfApp(app);
-  const { on, text: place } = await placeOf(context, param, options);
+  // An empty value exempts its members from the app.
+  const values = ((await allValues(context.request, param)) ?? []).filter(({ value }) => value !== '');
+  const { on, text: place } = placeOf(values, param, options);
   await checkOptions(context, on, options);
-  const { signing, sources, isChanged } = await sign(context, file, options);
+  const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
+  const { signing, sources, isChanged } = await sign(context, file, values, options);
   // The leader previews only a signed definition.
   if (options.dryRun === true && isChanged) {
     const uploads = await uploadBeforePublish(context, sources, options);
@@ -76,6 +82,10 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
       wait: true,
     });
   } catch (error) {
+    if (isChanged && isStop(error)) {
+      unsign();
+      showNotes(output, [`the new signature of ${file} is discarded, because nothing was published`]);
+    }
     // i[impl deploy.diagnosis]
     // A service's log must not end up in the log of a job, which more people can read.
     const isWatched = output.style.terminal !== undefined && !output.json && io.signal?.aborted !== true;
@@ -100,14 +110,12 @@ async function checkedName({ io, output }: CommandContext, file: string): Promis
 
 // i[impl deploy.place]
 /** Without `on`, the place is the whole grove. */
-async function placeOf(
-  { request }: CommandContext,
+function placeOf(
+  values: readonly ValueAnswer[],
   param: string,
   { on, onAll }: DeployOptions,
-): Promise<{ readonly on: string | undefined; readonly text: string }> {
+): { readonly on: string | undefined; readonly text: string } {
   if (on !== undefined || onAll) return { on, text: on === undefined ? 'the grove' : named(on) };
-  // An empty value exempts its members from the app.
-  const values = ((await allValues(request, param)) ?? []).filter(({ value }) => value !== '');
   const places = new Map(values.map((one) => [one.member?.fingerprint ?? one.group, levelText(one)]));
   const [only, ...others] = places;
   if (only !== undefined && others.length === 0) return { on: only[0], text: only[1] };
@@ -130,13 +138,22 @@ async function checkOptions(context: CommandContext, on: string | undefined, opt
 }
 
 // i[impl deploy.guard]
-async function sign(context: CommandContext, file: string, options: DeployOptions) {
-  const { sourceModeNotes } = await import('../../apps/index.ts');
+async function sign(
+  context: CommandContext,
+  file: string,
+  [held]: readonly ValueAnswer[],
+  options: DeployOptions,
+) {
+  const { assignedDefinition, sourceModeNotes } = await import('../../apps/index.ts');
+  const parsed = held && assignedDefinition(held.value);
+  const published = parsed?.ok ? parsed.definition : null;
   const stopAt = (doubts: readonly string[]) => {
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
     if (refused !== null) throw refusedError(refused);
   };
-  const { apps, result } = await refusing(() => signDefinitions(context, [file], options, stopAt));
+  const { apps, result } = await refusing(() =>
+    signDefinitions(context, [file], options, { published, stopAt }),
+  );
   for (const { definition, sources } of apps)
     for (const { path, here } of sources)
       if (here !== null) showNotes(context.output, sourceModeNotes(definition, path, here.manifest));
@@ -144,6 +161,23 @@ async function sign(context: CommandContext, file: string, options: DeployOption
     signing: result,
     sources: apps.flatMap(({ sources, definition }) => withSignedPins(sources, definition)),
     isChanged: apps.some(({ changed }) => changed),
+  };
+}
+
+/** A guard of the leader, or a leader that is too old. Both show only once the definition is signed. */
+function isStop(error: unknown): boolean {
+  return (
+    error instanceof CtlError && (error.details?.guards !== undefined || error.code === 'unknown_method')
+  );
+}
+
+/** Returns a function that puts these files back as they are now. */
+function rememberFiles(paths: readonly string[]): () => void {
+  const isFile = (path: string) => lstatSync(path, { throwIfNoEntry: false })?.isFile();
+  const contents = new Map(paths.filter(isFile).map((path) => [path, readFileSync(path)]));
+  return () => {
+    for (const path of paths.filter(isFile)) if (!contents.has(path)) rmSync(path);
+    for (const [path, content] of contents) replaceFileDurably(path, content, 0o644);
   };
 }
 

@@ -47,6 +47,13 @@ export interface SignOptions {
   readonly accept?: readonly string[];
 }
 
+interface Deploying {
+  /** The leader's definition, which stands in for a missing signed file when sources are doubted. */
+  readonly published: AppDefinition | null;
+  /** Gets the doubts before anything is written, and may throw. */
+  stopAt(doubts: readonly string[]): void;
+}
+
 type Signable = SignableApp & {
   readonly path: string;
   readonly sources: readonly LocalSource[];
@@ -83,12 +90,12 @@ export function addSignCommand(apps: Command, run: Run): void {
 }
 
 // i[impl signing.sign]
-/** `stopAt` gets the doubts before anything is written, and may throw. `apps` have the texts that are signed, or would be. */
+/** `apps` have the texts that are signed, or would be. */
 export async function signDefinitions(
   context: CommandContext,
   paths: readonly string[],
   options: SignOptions,
-  stopAt?: (doubts: readonly string[]) => void,
+  deploying?: Deploying,
 ) {
   const { io, output } = context;
   const { fingerprintOfKeyFile, isUnchangedSince, signAppText } = await import('../../apps/index.ts');
@@ -107,7 +114,7 @@ export async function signDefinitions(
     const definitions = signables.map(({ definition }) => definition);
     const earlier = await earlierDefinition(context, reviewed.file);
     for (const source of signable.sources)
-      for (const doubt of sourceDoubts(context, source, earlier))
+      for (const doubt of sourceDoubts(context, source, earlier ?? deploying?.published ?? null))
         doubts.push(`${signable.path}: the source ${source.path} ${doubt}`);
     const dropped = tellDroppedFiles(context, earlier, signable.definition, definitions);
     // i[impl signing.effect]
@@ -124,7 +131,7 @@ export async function signDefinitions(
   }
   const warnings = signables.flatMap((signable) => signable.warnings);
   showWarnings(output, warnings);
-  if (doubts.length > 0) stopAt?.(doubts);
+  if (doubts.length > 0) deploying?.stopAt(doubts);
   showWarnings(output, doubts);
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
   if (due.length > 0 && options.yes !== true) await confirm(context, due.length);

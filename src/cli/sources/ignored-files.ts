@@ -6,8 +6,11 @@ import type { CtlIo } from '../context.ts';
 
 const gitTimeoutMs = 60_000;
 const outputBytesMax = 64 * 1_048_576;
-/** These only keep a wholly ignored directory in the repository. */
-const placeholders = ['.gitignore', '.gitkeep', '.keep'];
+
+/** Such a file only keeps a wholly ignored directory in the repository. */
+export function isPlaceholder(path: string): boolean {
+  return ['.gitignore', '.gitkeep', '.keep'].includes(basename(path));
+}
 
 /** Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails otherwise. */
 export function ignoredBesideTracked(
@@ -16,7 +19,7 @@ export function ignoredBesideTracked(
   env: CtlIo['env'],
 ): readonly string[] {
   if (paths.length === 0) return [];
-  const tracked = git(root, env, ['ls-files', '-z']).filter((path) => !placeholders.includes(basename(path)));
+  const tracked = git(root, env, ['ls-files', '-z']).filter((path) => !isPlaceholder(path));
   const directories = new Set(tracked.map((path) => dirname(path)));
   // With `./`, a name that begins with a colon means nothing special.
   const asked = paths.filter((path) => directories.has(dirname(path))).map((path) => `./${path}\0`);

@@ -2,10 +2,11 @@
 import { basename } from 'node:path';
 import { pathMatcher } from '../../apps/patterns/index.ts';
 import { type AppDefinition, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
+import type { Manifest } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { showWarnings } from '../output.ts';
 import { filesByPath, firstNames, namedFilesMax } from './file-changes.ts';
-import { ignoredBesideTracked } from './ignored-files.ts';
+import { ignoredBesideTracked, isPlaceholder } from './ignored-files.ts';
 import type { LocalSource } from './local-sources.ts';
 
 type Asking = Pick<CommandContext, 'io' | 'output'>;
@@ -19,7 +20,7 @@ export function sourceDoubts(
 ): readonly string[] {
   const { here, signedFiles, renders } = source;
   if (here === null) return ['does not exist here, and stays as it was last signed'];
-  if (here.manifest.files.length === 0 && earlier !== null && differsFrom(earlier, source))
+  if (isEmpty(here.manifest) && !isEmpty(signedFiles) && earlier !== null && differsFrom(earlier, source))
     return ['has become empty, so members would delete its files: build it again, and check `exclude`'];
   const isDirectory = here.manifest.kind === 'directory';
   const known = filesByPath(signedFiles);
@@ -52,6 +53,11 @@ export function sourceDoubts(
       `which git ignores, so no clone matches the signature: add ${field('exclude', ignored)}, or commit it`,
     ),
   ];
+}
+
+/** A clone has the placeholders of a directory that was never built. */
+function isEmpty(manifest: Manifest | null): boolean {
+  return manifest?.kind === 'directory' && manifest.files.every(({ path }) => isPlaceholder(path));
 }
 
 /** Also compares with a source of another path that had the same target. */
