@@ -76,6 +76,32 @@ it('places a kept file once, and again only after the app has been removed', asy
   expect(tree()).toEqual({ db: '644 0', 'install.php': '644 1' });
 });
 
+// g[verify copies.keep]
+it('the undo of a release that forgot to keep a single file brings back what the service had stored', async () => {
+  const { at, define, change, accept, undo, tree } = carriedApp();
+  const shop = (entry = {}) =>
+    define({ render: [{ source: 'db', target: at('db'), ...entry }] }, { db: Buffer.from('empty') });
+  const good = shop({ keep: ['db'] });
+  await change(good);
+  await accept(good);
+  writeFileSync(at('db'), 'orders');
+  await change(shop());
+  await undo(good);
+  expect(tree()).toEqual({ db: '644 orders' });
+});
+
+// g[verify copies.keep]
+it('a repair after an undo leaves the kept file that the undo has brought back', async () => {
+  const { at, site, release, change, undo, tree } = carriedApp();
+  const good = await release({ db: 'empty' }, { keep: ['db'] });
+  writeFileSync(at('db'), 'orders');
+  await change(site({ db: 'empty' }));
+  await undo(good);
+  appendFileSync(at('db'), ' and more');
+  await undo(good);
+  expect(tree()).toEqual({ db: '644 orders and more' });
+});
+
 // g[verify copies.edited]
 it('with on_drift: report, a release and its undo leave an edit unless the release changes that file', async () => {
   const { at, site, release, change, undo, tree, setAside } = carriedApp();

@@ -175,6 +175,52 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
     },
   );
 
+  // g[verify copies.keep]
+  it('does not fail the undo of the release that began to keep it', async () => {
+    const { at, sources } = machine();
+    const site = (index: string, entry = {}) =>
+      sources.define(
+        { render: [{ source: 'site/', target: at('app/'), ...entry }] },
+        { 'site/': { 'data/.gitkeep': '', index } },
+      );
+    const good = site('1');
+    await sources.change(good);
+    await sources.accept(good);
+    chownSync(at('app/data'), 472, 0);
+    expect(await sources.change(site('2', { keep: ['data/'] }))).toMatchObject({ failure: null });
+    expect([(await sources.undo(good)).failure, readFileSync(at('app/index'), 'utf8')]).toEqual([null, '1']);
+  });
+
+  // g[verify copies.work]
+  it('loses the owner and group that an undone release gave it', async () => {
+    const { at, sources } = machine();
+    const site = (changed: string, entry = {}) =>
+      sources.define(
+        { render: [{ source: 'site/', target: at('app/'), ...entry }] },
+        { 'site/': { changed, same: '1' } },
+      );
+    const owners = () => ['changed', 'same'].map((name) => statSync(at(`app/${name}`)));
+    const good = site('1');
+    await sources.change(good);
+    await sources.accept(good);
+    await sources.change(site('2', { owner: 'nobody', group: 'daemon' }));
+    expect(owners()).toMatchObject(Array(2).fill({ uid: nobody }));
+    await sources.undo(good);
+    expect(owners()).toMatchObject(Array(2).fill({ uid: 0, gid: 0 }));
+  });
+
+  // g[verify copies.directory-owner]
+  it("gets a group that its owner is not in, inside that owner's source", async () => {
+    const { at, sources } = machine();
+    const render = [
+      { source: 'site/', target: at('app/'), owner: 'nobody' },
+      { template: '1', target: at('app/local.ini'), owner: 'nobody', group: 'root' },
+    ];
+    const app = sources.define({ render }, { 'site/': { 'data/a': '1' } });
+    expect(await sources.change(app)).toMatchObject({ failure: null });
+    expect([statSync(at('app/local.ini')).gid, statSync(at('app/data')).uid]).toEqual([0, nobody]);
+  });
+
   it('is written once it names that owner, as the refusal advises, and is compared and dropped', async () => {
     const { at, change, compare, found } = machine();
     expect(await change('1', {})).toMatchObject(failing('give the file `owner: nobody`'));

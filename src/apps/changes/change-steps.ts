@@ -60,7 +60,14 @@ import { placedLinkAbove, refusalBehind } from './placed-links.ts';
 import { forgetKept, placeAll, placeKept, remarkedFilesMax, removeAll, restoreAll } from './placing.ts';
 import { noticesOf } from './site-content.ts';
 import { earlierDirectories } from './source-directories.ts';
-import { compareCopies, type DraftOptions, draftCopies, listCopies, outdatedCopies } from './source-files.ts';
+import {
+  compareCopies,
+  type DraftOptions,
+  draftCopies,
+  listCopies,
+  omitClosedKept,
+  outdatedCopies,
+} from './source-files.ts';
 import { collect, keepOnly, recordOf, removeStaged, saveOriginals } from './source-store.ts';
 import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 import { enableUnit, findUnit, needsEnabling, restoreUnits } from './unit-enablement.ts';
@@ -268,11 +275,12 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
   run.lacksJournal = !read.ok || open?.wasUnreadable === true;
   const unlisted = yield* listCopies(run);
   if (unlisted !== null && values !== null) return unlisted;
+  yield* omitClosedKept(run);
   // Copies that have been accepted here need no check. Without a journal, the ledger still knows the files that the change has added.
   const hasGoodCopies = values !== null && isGoodFor(open, values);
   const added = open === null && values !== null ? (yield* droppedFiles(run)).removable : [];
   const saved = [
-    ...(hasGoodCopies ? yield* outdatedCopies(run) : []),
+    ...(hasGoodCopies ? yield* outdatedCopies(run, open?.earlier) : []),
     ...savedFiles(run, open, values),
     ...added.map((file) => ({
       target: file.target,
@@ -397,6 +405,7 @@ function savedFiles(
 ): readonly EarlierFile[] {
   if (open === null || values === null) return open?.earlier ?? [];
   const targets = new Set(run.targets);
+  for (const { target } of run.kept) targets.delete(target);
   const isOwn = ({ target }: EarlierFile) => targets.has(target);
   const own =
     open.good === undefined

@@ -105,11 +105,16 @@ function directoryOwners(run: TaskRun, source: AppRender): (directory: string) =
     return () => ({});
   }
   if (source.owner === undefined || source.owner === definition.user) return () => owner.result;
+  const ofOwner = definition.render.filter(
+    (render) =>
+      render.owner === source.owner && (render.group === source.group || copies.canOwnDirectories(render)),
+  );
   const ofOthers = directoriesAboveAll(
     [
       ...definition.render.map((render) => ({ render, target: render.target })),
       ...(run.copied?.values() ?? []),
-    ].flatMap(({ render, target }) => (render.owner === source.owner ? [] : target)),
+      ...run.kept,
+    ].flatMap(({ render, target }) => (ofOwner.includes(render) ? [] : target)),
   );
   const ofCommands = directoriesAboveAll(copies.commandPaths(definition).map((path) => `${path}/`));
   return (path) => (ofOthers.has(path) || ofCommands.has(copies.withoutLinks(path)) ? {} : owner.result);

@@ -5,6 +5,7 @@ import type {
   Comparison,
   EarlierFile,
   FileComparison,
+  FileOwner,
 } from '../../ports/index.ts';
 import { blocksOfFile } from '../../protocol/index.ts';
 import { pathMatcher } from '../patterns/index.ts';
@@ -143,11 +144,23 @@ export function* draftCopies(
   return drafts.with(drafts.indexOf(first), { ...first, render: { ...first.render, check }, ...directory });
 }
 
+// g[impl copies.keep]
+/** For an undo to a definition without `keep`: a directory that the service has taken over must not hold back the other files. */
+export function* omitClosedKept(run: TaskRun): Steps<void> {
+  if (run.copied === null) return;
+  const copied = new Map(run.copied);
+  for (const target of copied.keys())
+    if (run.ledger.entryOf(target)?.isKept && !(yield* inspect(run, target)).ok) copied.delete(target);
+  run.copied = copied;
+}
+
 // g[impl copies.work]
 /** The copies that an undo has to write. One that cannot be read is among them, so that its failure stops no other. */
-export function* outdatedCopies(run: TaskRun): Steps<EarlierFile[]> {
+export function* outdatedCopies(run: TaskRun, earlier: readonly EarlierFile[] = []): Steps<EarlierFile[]> {
   const outdated: EarlierFile[] = [];
-  for (const { target, content } of run.copied?.values() ?? []) {
+  const replaced = new Map(earlier.map(({ target, content }) => [target, content]));
+  for (const { target, content: good } of run.copied?.values() ?? []) {
+    const content = { ...ownerToRestore(replaced.get(target), run.ledger.entryOf(target)?.copy), ...good };
     const inspected = yield* inspect(run, target);
     const found = inspected.ok ? inspected.result : null;
     if (found !== null && differenceOfCopy(found.content, content) === null)
@@ -156,6 +169,15 @@ export function* outdatedCopies(run: TaskRun): Steps<EarlierFile[]> {
       outdated.push({ target, content, isLost: false });
   }
   return outdated;
+}
+
+/** A copy without `owner` or `group` keeps the one that it has, which may be that of the undone change. */
+function ownerToRestore(replaced: FileOwner | null | undefined, placed: FileOwner = {}): FileOwner {
+  const { uid, gid } = replaced ?? {};
+  return {
+    ...(uid !== undefined && placed.uid !== undefined && { uid }),
+    ...(gid !== undefined && placed.gid !== undefined && { gid }),
+  };
 }
 
 function noteRight(run: TaskRun, target: string, seal: string, content: Copy['content']): void {
