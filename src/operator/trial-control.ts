@@ -90,6 +90,8 @@ export interface TrialControl {
   ): FirstWave;
   /** Those of the places that are the first own values of new members, and so skip a trial. */
   firstOwnValues?(held: Payload, wanted: readonly WantedPlace[]): readonly Place[];
+  /** The params among these places whose own values never skip a trial. */
+  namesToTry?(held: Payload, wanted: readonly WantedPlace[]): readonly string[];
   /** False: its trials have one wave. */
   readonly canWiden?: boolean;
   /** The members that `wave` adds to the running trial, or else its next planned wave; null when that is nobody. */

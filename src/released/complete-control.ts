@@ -47,6 +47,7 @@ export function completeControl(control: NodeControl): CompleteControl {
       };
     },
     firstOwnValues: () => [],
+    namesToTry: () => [],
     canWiden: control.nextWave !== undefined,
     nextWave: () => null,
     displacedTrial: () => null,

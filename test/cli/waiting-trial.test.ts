@@ -194,6 +194,17 @@ describe('the own value of an absent member', () => {
   });
 });
 
+// i[verify ctl.apply-groups-first] g[verify trial.first-values]
+it("a group's new member keeps only its followed values when the trial fails", async () => {
+  await run(`invite ${'ab'.repeat(32)} picton`);
+  const levels = {
+    groups: { north: { members: ['picton'] } },
+    members: { picton: { set: { port: '7', phone: '8' } } },
+  };
+  expect((await commit({ motto: 'bad' }, `${job} --force`, levels)).stderr).toContain('was aborted');
+  expect(node.own.store.inForce()?.payload.values).toMatchObject([{ name: 'port', value: '7' }]);
+});
+
 // g[verify trial.message]
 it('a promotion has the message of its trial', async () => {
   await commit({ motto: '2' }, `${job} --message Tuesday`);

@@ -210,6 +210,25 @@ describe('on the leader', () => {
     );
   });
 
+  // i[verify ctl.apply-groups-first]
+  it("a group's new member gets the values for the group's app at once, and its own definition on trial", async () => {
+    write('apps/shop.yaml', `${definition}follow: {port: port}\n`);
+    await sign();
+    await run(`invite ${'ab'.repeat(32)} shop-04`);
+    const set = { 'app-shop': { kind: 'app', file: 'apps/shop.yaml' } };
+    write('before.json', JSON.stringify({ groups: { web: { members: [], set } } }));
+    write(
+      'after.json',
+      JSON.stringify({
+        groups: { web: { members: ['shop-04'] } },
+        members: { 'shop-04': { set: { ...set, port: '80' } } },
+      }),
+    );
+    expect(await run(`apply ${at('before.json')}`)).toMatchObject({ exitCode: 0 });
+    expect(await run(`apply ${at('after.json')} --try-on 1`)).toMatchObject({ exitCode: 0 });
+    expect(node.own.store.inForce()?.payload.trial?.set).toMatchObject([{ name: 'app-shop' }]);
+  });
+
   // i[verify signing.invite]
   it('an invite trusts the named keys, and warns without them in a grove with signed apps', async () => {
     const invite = `invite ${'ab'.repeat(32)} shop-04`;

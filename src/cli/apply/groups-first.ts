@@ -9,7 +9,9 @@ import type { PublishedAnswer } from '../answer-types.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import type { RequestOptions } from '../released.ts';
 
-type Changed = Pick<PublishedAnswer, 'notes'> & { readonly changes: readonly { readonly change: string }[] };
+type Changed = Pick<PublishedAnswer, 'notes' | 'own_to_try'> & {
+  readonly changes: readonly { readonly change: string }[];
+};
 
 const untriedNote = 'A trial cannot change groups, so that change goes out first, untried.';
 
@@ -27,15 +29,21 @@ export async function sendGroupsFirst<Answer extends Changed>(
   // A file that the leader refuses must not be published in part.
   const whole = await send(request, { ...options, dry_run: true });
   if (whole.changes.some(({ change }) => change === 'group-removed')) return null;
-  const answer = untried.dry_run === true ? whole : await send(first, options);
+  const answer = untried.dry_run === true ? whole : await send(first(whole.own_to_try ?? []), options);
   return {
     answer: { ...answer, notes: [...(answer.notes ?? []), untriedNote] },
     isAll: answer.changes.length === whole.changes.length,
   };
 }
 
-/** The groups, and the new own values of the members that join one: the group's apps must not start without those. */
-function groupsRequest(payload: Payload, { groups = [], set }: PlannedRequest): PlannedRequest | null {
+/**
+ * The groups, and the new own values of the members that join one: the group's apps must not start without those. Values of the
+ * params `toTry` are left to the trial, unless they exempt the member from an app, or replace what it loses with its former group.
+ */
+function groupsRequest(
+  payload: Payload,
+  { groups = [], set }: PlannedRequest,
+): ((toTry: readonly string[]) => PlannedRequest) | null {
   const before = new Map(payload.groups?.map(({ name, members }) => [name, new Set(members)]));
   const after = new Map(groups.map(({ name, members }) => [name, new Set(members)]));
   const joining = new Set(
@@ -54,5 +62,12 @@ function groupsRequest(payload: Payload, { groups = [], set }: PlannedRequest): 
     const message = `a member that changes groups would lack ${describePlaces(payload, late)} until the trial ends: publish that value first, and then move the member`;
     throw new CtlError(exitCodes.refused, 'requirements_invalid', message);
   }
-  return { groups, set: added.filter(({ on = '' }) => joining.has(on)), unset: [] };
+  return (toTry) => ({
+    groups,
+    set: added.filter(
+      ({ name, value, on = '' }) =>
+        joining.has(on) && (!toTry.includes(name) || value === '' || loses(on, name)),
+    ),
+    unset: [],
+  });
 }

@@ -12,6 +12,7 @@ import {
   isUnbegun,
   judgeTesters,
   type KeptPlan,
+  namesToTry,
   needsWindow,
   nextWave,
   planOf,
@@ -37,6 +38,7 @@ export function createTrialControl(parts: ControlSources): Required<TrialControl
       return firstWave({ members: members(), payload: before, changed, earlier, failed }, wanted);
     },
     firstOwnValues: (held, wanted) => firstOwnValues(held, wanted, members(), followedBy),
+    namesToTry: (held, wanted) => namesToTry(held, wanted, members(), followedBy),
     canWiden: true,
     nextWave: (wave) => {
       const payload = currentPayload(parts);

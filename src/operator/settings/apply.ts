@@ -21,7 +21,7 @@ import type { SetRequest, SettingsRequest, UnsetRequest } from '../contract/para
 import { refuse } from '../errors.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { publishBesideTrial } from './beside-trial.ts';
-import { publishWithFirstValues } from './first-values.ts';
+import { ownToTry, publishWithFirstValues } from './first-values.ts';
 import { editGroups } from './groups.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
 import { Names } from './names.ts';
@@ -73,7 +73,8 @@ export async function applySettings(
     ...(published.value.notes ?? []),
     ...(after.ok ? overriddenNotes(after.value, published.value) : []),
   ];
-  return { ok: true, value: { ...published.value, ...(notes.length === 0 ? {} : { notes }) } };
+  const toTry = request.dry_run === true && ownToTry(call, held.value, planned.value, published.value);
+  return { ok: true, value: { ...published.value, ...toTry, ...(notes.length === 0 ? {} : { notes }) } };
 }
 
 export async function setParam(call: Caller, request: SetRequest): Promise<Result<ParamPublished, Refusal>> {

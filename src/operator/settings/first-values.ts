@@ -61,6 +61,18 @@ export async function publishWithFirstValues(
   };
 }
 
+/** The command line publishes groups before a trial, and only the leader knows which own values must not go with them. */
+export function ownToTry(
+  { control }: Caller,
+  held: Payload,
+  planned: PlannedEdit,
+  { changes }: Published,
+): Pick<Published, 'own_to_try'> {
+  const isRegrouped = changes.some(({ change }) => change.startsWith('group-'));
+  const own_to_try = isRegrouped ? control.namesToTry(held, valuesOf(planned)) : [];
+  return own_to_try.length === 0 ? {} : { own_to_try };
+}
+
 function valuesOf({ edit: { set = [], secrets = [] } }: PlannedEdit) {
   return [...set, ...secrets];
 }

@@ -69,6 +69,8 @@ export interface Published {
   readonly trial?: number;
   /** The version with the first own values of new members, which skip the trial. `changes` has those too. */
   readonly first_values_seq?: number;
+  /** In a dry run that changes groups: the params whose own values stay in a trial, also for a group's new member. */
+  readonly own_to_try?: readonly string[];
   /** The members that this change makes readers of existing secrets. */
   readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
   /** New params that no app is known to follow. Absent without any. */

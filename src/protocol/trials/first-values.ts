@@ -2,7 +2,7 @@
  * Which own values of a new member skip a trial. A trial protects services that run, and a new site has none yet. In a trial, its
  * values would wait for the windows of other sites, and be lost when somebody else's release fails.
  */
-import { assignedApps, type FollowedBy } from '../levels/assigned-apps.ts';
+import { appValues, assignedApps, type FollowedBy } from '../levels/assigned-apps.ts';
 import { allValues, byPlace, placeKey, withoutTrial } from '../levels/places.ts';
 import { appOfParam, paramOfApp } from '../payload/signed-app.ts';
 import { type ListedApp, listedAppsOf } from '../reports/report-apps.ts';
@@ -10,6 +10,7 @@ import type { JudgedMember } from '../rollouts/grove-verdicts.ts';
 import { mayFollow } from '../rollouts/window-waits.ts';
 import type { Payload, Place, Value } from '../types.ts';
 import { withAllTried } from './displaced-trial.ts';
+import { isOwnPlace } from './own-values.ts';
 
 export type WantedPlace = Place & Pick<Value, 'kind'>;
 
@@ -20,25 +21,14 @@ export function firstOwnValues(
   members: readonly JudgedMember[],
   followedBy: FollowedBy,
 ): readonly Place[] {
-  const inForce = withoutTrial(held);
+  const followers = followersIn(held, followedBy);
   const present = byPlace([...allValues(held), ...(withAllTried(held).trial?.set ?? [])]);
   const byFingerprint = new Map(members.map((member) => [member.fp, member]));
-  // A tester reports the params of its tried definitions, so signed apps are read from the payload.
-  const followers = (member: JudgedMember, name: string) => [
-    ...[...assignedApps(inForce, member.fp)].flatMap(
-      ([param, value]) => (followedBy(value).includes(name) && appOfParam(param)) || [],
-    ),
-    ...(listOf(member)?.apps ?? [])
-      .filter((listed) => mayFollow(listed, name) || listed.window?.param === name)
-      .flatMap(({ app }) => (assignedApps(held, member.fp).has(paramOfApp(app)) ? [] : [app])),
-  ];
-  const added = wanted.filter((place) => place.kind !== 'app' && !present.has(placeKey(place)));
-  const followed = [...new Set(added.map(({ name }) => name))].filter((name) =>
-    members.some((member) => followers(member, name).length > 0),
-  );
+  const added = wanted.filter((place) => !present.has(placeKey(place)));
+  const tried = namesToTry(held, added, members, followedBy);
   return added.filter(({ name, on = '' }) => {
     const member = byFingerprint.get(on);
-    if (member === undefined || !followed.includes(name)) return false;
+    if (member === undefined || tried.includes(name)) return false;
     if (member.verdict.state === 'invited') return true;
     const [apps, list] = [followers(member, name), listOf(member)];
     return (
@@ -47,6 +37,35 @@ export function firstOwnValues(
       !list.apps.some((listed) => apps.includes(listed.app) && hasRun(listed))
     );
   });
+}
+
+/** Definitions, and params that no app in force follows: no site needs those to open, so they never skip a trial. */
+export function namesToTry(
+  held: Payload,
+  wanted: readonly WantedPlace[],
+  members: readonly JudgedMember[],
+  followedBy: FollowedBy,
+): readonly string[] {
+  const followers = followersIn(held, followedBy);
+  // The app of a group may have no member yet.
+  const ofSigned = new Set(appValues(withoutTrial(held)).flatMap(({ value }) => followedBy(value)));
+  const isFollowed = (name: string) =>
+    ofSigned.has(name) || members.some((member) => followers(member, name).length > 0);
+  const kinds = new Map(wanted.filter(isOwnPlace).map(({ name, kind }) => [name, kind]));
+  return [...kinds].flatMap(([name, kind]) => (kind === 'app' || !isFollowed(name) ? [name] : []));
+}
+
+/** A tester reports the params of its tried definitions, so signed apps are read from the payload. */
+function followersIn(held: Payload, followedBy: FollowedBy) {
+  const inForce = withoutTrial(held);
+  return (member: JudgedMember, name: string) => [
+    ...[...assignedApps(inForce, member.fp)].flatMap(
+      ([param, value]) => (followedBy(value).includes(name) && appOfParam(param)) || [],
+    ),
+    ...(listOf(member)?.apps ?? [])
+      .filter((listed) => mayFollow(listed, name) || listed.window?.param === name)
+      .flatMap(({ app }) => (assignedApps(held, member.fp).has(paramOfApp(app)) ? [] : [app])),
+  ];
 }
 
 function listOf({ evidence: { heard } }: JudgedMember) {
