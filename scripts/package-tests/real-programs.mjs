@@ -35,7 +35,7 @@ packages: [php-cli, php-xml]
 render:
   - {source: wiki/usr/share/dokuwiki/, target: /usr/share/dokuwiki/}
   - {source: wiki/etc/dokuwiki/, target: /etc/dokuwiki/, exclude: ["*.dist", "*.example"]}
-  - {source: wiki/var/lib/dokuwiki/, target: /var/lib/dokuwiki/, owner: www-data, keep: [/data/]}
+  - {source: wiki/var/lib/dokuwiki/, target: /var/lib/dokuwiki/, owner: www-data, exclude: [_test/], keep: [/data/]}
 ${service('wiki', wikiPage, ['ExecStart=/usr/bin/php -S 127.0.0.1:8001 -t /usr/share/dokuwiki', `StateDirectory=${wikiDirectories}`])}`,
   code: '/usr/share/dokuwiki',
   build: `dpkg-deb --extract /var/www/html/dokuwiki_*.deb wiki
