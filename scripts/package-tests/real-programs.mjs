@@ -126,6 +126,6 @@ export async function tryReleases({ leader, type }, site, program) {
   await type(`${program.spoil}\n${deploy}`, 4);
   await site.shows(ask, /release-2.*stored-on-site/s);
   assert.equal(await listing(), good);
-  await type(`seedling-ctl undo ${(await leader.ask('grove status')).seq} --wait`);
+  await type(`seedling-ctl undo ${(await leader.ask('rollout')).seq} --wait`);
   assert.match(await site.run(ask), /release-2.*stored-on-site/s);
 }
