@@ -31,14 +31,17 @@ export const wiki = {
   app: 'wiki',
   definition: `app: wiki
 user: root
-packages: [php-cli, php-xml]
+packages: [php-cli, LIBRARIES]
 render:
   - {source: wiki/usr/share/dokuwiki/, target: /usr/share/dokuwiki/}
   - {source: wiki/etc/dokuwiki/, target: /etc/dokuwiki/, exclude: ["*.dist", "*.example"]}
   - {source: wiki/var/lib/dokuwiki/, target: /var/lib/dokuwiki/, owner: www-data, exclude: [_test/], keep: [/data/]}
 ${service('wiki', wikiPage, ['ExecStart=/usr/bin/php -S 127.0.0.1:8001 -t /usr/share/dokuwiki', `StateDirectory=${wikiDirectories}`])}`,
   code: '/usr/share/dokuwiki',
+  // Debian takes some libraries out of DokuWiki, and other ones in each release.
   build: `dpkg-deb --extract /var/www/html/dokuwiki_*.deb wiki
+    libraries=$(dpkg-deb --field /var/www/html/dokuwiki_*.deb Depends | grep -oE '(lib)?php-[a-z0-9-]+' | paste -sd,)
+    sed -i "s/LIBRARIES/$libraries/" wiki.yaml
     echo '<?php $conf["title"] = "release-1";' >wiki/etc/dokuwiki/local.php`,
   write: `curl -fsS '${wikiPage}' -d do=save -d wikitext=stored-on-site`,
   ask: `curl -fsS '${wikiPage}'`,
