@@ -72,7 +72,9 @@ function listOf({ evidence: { heard } }: JudgedMember) {
   return heard && listedAppsOf(heard.report);
 }
 
-/** An app that has run with its default values alone may name no version. */
+/** An app that has run with its default values alone may name no version. One that never ran is `unchecked` if it has `confirm.every`. */
 function hasRun({ seq, state, health, awaitsWindow }: ListedApp): boolean {
-  return seq !== null || state === 'running' || health !== 'unwatched' || awaitsWindow === true;
+  return (
+    seq !== null || state === 'running' || ['healthy', 'unhealthy'].includes(health) || awaitsWindow === true
+  );
 }

@@ -4,6 +4,7 @@ import { paramOf } from '../apps/app-fixture.ts';
 import {
   apply,
   bakeMs,
+  confirm,
   formGrove,
   grove,
   install,
@@ -81,10 +82,14 @@ describe('the first own values of a member', () => {
 
   beforeEach(async () => {
     await apply({ set: [town('node-2')] });
-    await install({ ...menu(), params: [paramOf('release'), { ...paramOf('town'), required: true }] }, [
-      one,
-      other,
-    ]);
+    await install(
+      {
+        ...menu(),
+        confirm: { ...confirm, every_ms: 60_000 },
+        params: [paramOf('release'), { ...paramOf('town'), required: true }],
+      },
+      [one, other],
+    );
   });
 
   it('skip the trial if their apps have never run, and outlast its abort', async () => {
