@@ -47,7 +47,8 @@ ${service('wiki', wikiPage, ['ExecStart=/usr/bin/php -S 127.0.0.1:8001 -t /usr/s
   ask: `curl -fsS '${wikiPage}'`,
   update: `sed -i s/release-1/release-2/ wiki/etc/dokuwiki/local.php
     echo shipped >wiki/var/lib/dokuwiki/data/pages/playground/playground.txt`,
-  spoil: 'mv wiki/usr/share/dokuwiki/inc/Extension wiki/usr/share/dokuwiki/inc/Extensions',
+  // This fails before DokuWiki handles errors itself, so PHP answers with 500.
+  spoil: 'mv wiki/usr/share/dokuwiki/vendor/composer wiki/usr/share/dokuwiki/vendor/moved',
 };
 
 const notesProgram = `import sqlite3
