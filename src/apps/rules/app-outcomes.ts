@@ -314,7 +314,7 @@ function afterPrepare(
   if (!isUnwatched && !isBad) return { phase, failure };
   return {
     events: [{ type: 'change.failed', needsUndo: true }],
-    phase: undoing(app, failure, isBad),
+    phase: undoing({ ...app, phase: withTryCounted(app) }, failure, isBad),
     failure,
   };
 }
@@ -356,6 +356,13 @@ type FailedChange = { readonly change: JudgedChange; readonly cause: AppFailure 
 /** With the try that begins now. Only bounded tries count. */
 function countedTries(app: AppFacts, failed: FailedChange): number {
   return failed.change.unknowns + Number(Number.isFinite(triesMax(app, failed)));
+}
+
+/** For a further try that leaves its phase with a `prepare`, so that `changing` cannot count it. */
+export function withTryCounted(app: AppFacts): AppPhase {
+  const phase = resumed(app.phase);
+  if (phase.is !== 'undone' && !(phase.is === 'undoing' && isRetryBeforeUndo(app))) return phase;
+  return { ...phase, change: { ...phase.change, unknowns: countedTries(app, phase) } };
 }
 
 // g[impl restore.failed]
