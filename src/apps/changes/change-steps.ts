@@ -328,7 +328,7 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
   if (stop !== null) return stop;
   const hasFiles =
     entry.earlier.length > 0 || ((open !== null || values !== null) && Boolean(run.copied?.size));
-  if (!hasFiles && values === null && first === undefined)
+  if (!hasFiles && values === null && first === undefined && request.omitsCommand !== true)
     return writeJournal(run, run.lacksJournal ? { ...entry, phase: 'undone' } : null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
