@@ -19,6 +19,7 @@ import {
   keepsOutdatedPart,
   mappingsMax,
   nextAsk,
+  outdateAbsence,
   outdateBackup,
   type PendingWork,
   type PhaseChange,
@@ -124,13 +125,16 @@ export function consider(
 
 /** The step that comes before `consider` for a restored app whose backup turns out to be outdated. */
 export function considerBackup(parts: ChangeNeeds, row: AppRow): PhaseChange | null {
-  if (row.restored === undefined) return null;
+  if (row.restored === undefined && row.hasGoodValues) return null;
   const { ports, windows } = parts;
-  return outdateBackup(row, {
-    assignment: assignmentOf(ports.store.apps, row),
-    plan: planPendingValues(parts, row) ?? emptyPlan,
-    mayHaveRun: (seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(row.definition.name)),
-  });
+  const assignment = assignmentOf(ports.store.apps, row);
+  const mayHaveRun = (seq: number) =>
+    windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(row.definition.name));
+  if (row.restored !== undefined)
+    return outdateBackup(row, { assignment, plan: planPendingValues(parts, row) ?? emptyPlan, mayHaveRun });
+  if (assignment?.is !== 'taken') return null;
+  const { restore } = ports.store.notes();
+  return restore != null && mayHaveRun(assignment.seq) ? outdateAbsence(row, restore.seq) : null;
 }
 
 // g[impl restore.waits]

@@ -8,7 +8,7 @@
  * What must always hold: an outdated state runs only if the grove brings it back.
  */
 import { type AppFacts, type PhaseChange, resumed, settledPhase } from './app-phase.ts';
-import type { AppPlan } from './app-plan.ts';
+import { type AppPlan, isRunFor } from './app-plan.ts';
 import type { AssignmentState } from './change-intake.ts';
 import { hasSameSignedContent } from './definition-change.ts';
 
@@ -34,11 +34,22 @@ export function outdateBackup(app: AppFacts, news: GroveNews): PhaseChange | nul
     assignment?.is === 'withdrawn' ||
     isRejectedSince(restored.seq, assignment, news.plan.progress) ||
     changingSeqs(app, news).some((seq) => seq > restored.seq || mayHaveRun(seq));
-  if (!isOutdated) return null;
+  return isOutdated ? outdated(restored.seq) : null;
+}
+
+// g[impl restore.outdated]
+/** The same step for a signed app that the backup of version `seq` lacks. It looks new, but its service may have data. */
+export function outdateAbsence(app: AppFacts, seq: number): PhaseChange | null {
+  const { definition, hasGoodValues, attempts, phase } = app;
+  const isNew = !hasGoodValues && attempts === 0 && phase.is === 'settled';
+  return isNew && isRunFor(definition) && !definition.confirm?.link ? outdated(seq) : null;
+}
+
+function outdated(seq: number): PhaseChange {
   return {
     events: [{ type: 'backup.outdated' }],
     phase: settledPhase,
-    restored: { ...restored, isOutdated },
+    restored: { seq, isOutdated: true },
     triedParams: [],
     failure: null,
     attempts: 0,

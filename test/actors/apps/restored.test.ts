@@ -3,7 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { AppDefinition } from '../../../src/apps/rules/index.ts';
+import {
+  type AppDefinition,
+  type AppFacts,
+  afterRun,
+  afterWaitForRetry,
+  decide,
+} from '../../../src/apps/rules/index.ts';
 import { formatTimestamp, utf8Bytes } from '../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
 import {
@@ -269,6 +275,51 @@ describe('an app whose backup is outdated', () => {
       expect([files.text(signedFile), seen()?.state]).toEqual(['key good 1: none', 'up-to-date']);
     },
   );
+
+  it('restarts its unit in each undo, also without files', async () => {
+    const restart = { unit: 'shop', action: 'restart', timeout_ms: minute } as const;
+    await live(['wrong-3'], { ...anyTime, render: [], restart });
+    await restore({ forMs: 2 * minute });
+    expect(runs).toEqual(fourTimes('wrong-3'));
+    expect(site.hooks.restarted).toHaveLength(2 * runs.length);
+  });
+
+  it('may be a signed app that the backup lacks, but not one that is assigned after the restore', async () => {
+    backup = site.store.image();
+    await restore();
+    await assign('key wrong 2');
+    grove.advance(minute);
+    expect(runs.length).toBeGreaterThan(8);
+    await restore({ forMs: 2 * minute });
+    expect([runs.length, seen()?.problems]).toEqual([4, ['app-rolled-back']]);
+    await assign('key good 3');
+    expect([files.text(signedFile), seen()?.state]).toEqual(['key good 3: none', 'up-to-date']);
+  });
+
+  it.each(['succeeds', 'fails'])('installs a broken package four times if the undo %s', async (undo) => {
+    await live([]);
+    let app: AppFacts = {
+      ...(site.store.apps.app('shop') as AppFacts),
+      definition: { ...shop, packages: ['agent'] },
+      hasGoodValues: false,
+      restored: { seq: 1, isOutdated: true },
+    };
+    const plan = { map: null, values: [], generation: app.generation, told: false, progress: [], run: null };
+    const plain = { installAgain: false, isLastGood: false, isNewMachine: false, isTakenBack: false };
+    const broken = { step: 'prepare', message: 'postinst failed', exitCode: 100 } as const;
+    const ending = { attempt: 1, isTouched: true, isCancelled: false, isPackageBroken: true };
+    let installs = 0;
+    for (let turn = 0; turn < 20; turn += 1) {
+      if (app.phase.is === 'undone' && app.phase.retry !== 'never')
+        app = { ...app, phase: afterWaitForRetry(app).phase };
+      const { run, phase } = decide(app, { ...plain, ask: null, plan, triedParams: [] });
+      if (run === null) break;
+      if (run === 'prepare') installs += 1;
+      const failure = run === 'prepare' || undo === 'fails' ? broken : null;
+      app = { ...app, phase: afterRun({ ...app, phase }, { ...ending, run, failure }).phase };
+    }
+    expect(installs).toBe(4);
+  });
 
   it('takes the values that an abort brings back', async () => {
     await live([], anyTime);
