@@ -119,7 +119,7 @@ function earlierSeq(row: ListingRow | undefined, trouble: AppTrouble | undefined
 function otherDigest(apps: CompleteAppStore, assignment: Assignment | undefined): string | undefined {
   const row = assignment && apps.app(assignment.app);
   if (!assignment || !row) return undefined;
-  // A taken definition may still wait for its `prepare`, or for the next window.
+  // A definition that the app has stored may not run yet: it can wait for `prepare` or a maintenance window.
   const isDue = row.owed === 'definition' && row.phase.is === 'settled';
   const { signed } = isDue ? (row.lastGood ?? row).definition : runningDefinition(row);
   return assignment.is !== 'withdrawn' && signed?.value === assignment.value ? undefined : signed?.digest;

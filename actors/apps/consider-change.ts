@@ -336,7 +336,10 @@ function standInsFor(parts: ChangeNeeds, row: AppRow, { progress }: AppPlan) {
 }
 
 // g[impl change.tried]
-/** The params that have a trial's value after this change. A param that cannot take its new value keeps its old value and mark. */
+/**
+ * The params that have a trial's value after this change. A param that cannot take its new value keeps its old
+ * value, and stays marked as tried if it was.
+ */
 function triedParamsAfter(
   { ports, reporter }: ChangeNeeds,
   row: AppRow,

@@ -17,7 +17,7 @@ export interface AskedSlice {
 export type SliceOutcome =
   | 'unfinished'
   | 'stored'
-  /** The slices of two peers do not fit together, and nobody can tell whose were wrong. */
+  /** Slices from two peers do not form a valid object. Neither peer can be blamed. */
   | 'mixed'
   | 'base-lost'
   /** The peer answers out of order, or has changed the form halfway. An honest peer does so when it has lost a base. */

@@ -1,6 +1,6 @@
 /**
- * The sources that this node has held, as bases for deltas. The block store does not know which app a block belongs to, and a hub runs
- * no definition that would. So the list is a note in the database. Losing it costs only bytes.
+ * The sources that this node has held, as bases for deltas. The block store does not know which app a block belongs to, and a hub does
+ * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
  */
 import {
   type AppSource,
@@ -18,7 +18,7 @@ import type { NodeSources } from './node-sources.ts';
 const formerSourcesMax = 64;
 
 interface Pairing {
-  /** Of the new source, when the pairing was made. */
+  /** The new source's manifest at the time of pairing. */
   readonly manifest: Manifest | null;
   readonly basesOf: (sha256: string) => readonly ObjectRef[];
 }

@@ -23,12 +23,12 @@ export interface PartialObject {
   readonly senders: ReadonlySet<string>;
 }
 
-/** A holding as all but its owner see it. */
+/** The read-only view of a holding, for code outside `NodeSources`. */
 export type Holding = Readonly<
   Omit<OwnedHolding, 'scan' | 'noteStored' | 'prefer' | 'unwritten' | 'partials'>
 > & { readonly partials: ReadonlyMap<string, PartialObject> };
 
-/** Only `NodeSources` makes and changes one. */
+/** Only `NodeSources` creates and changes a holding. */
 export class OwnedHolding {
   readonly source: ObjectRef;
   /** Null until the node has it. */

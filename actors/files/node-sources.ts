@@ -35,7 +35,7 @@ export interface SourceState {
 
 /** An uploaded source is kept this long for the version that will name it. */
 const uploadKeptMs = 7 * 24 * 3_600_000;
-/** A relay stops when nobody has asked for this long. */
+/** Relaying a source stops after this time without a peer's request. */
 const relayLeaseMs = 30_000;
 
 export class NodeSources {
@@ -97,7 +97,7 @@ export class NodeSources {
   }
 
   // g[impl blocks.collected]
-  /** Drops the other holdings, whose fetches must have ended. The objects that only they had begin to age now. */
+  /** Drops the holdings outside `kept`, whose fetches must have ended. For eviction, an object that becomes unused ages from now. */
   keepOnly(kept: ReadonlySet<string>): void {
     for (const [sha256, { objects, wasNamed }] of this.#holdings) {
       if (kept.has(sha256)) continue;
@@ -228,13 +228,13 @@ export class NodeSources {
     const holding = hops > 0 && this.#named.has(source) ? this.#holdings.get(source) : undefined;
     if (holding === undefined) return null;
     const isComing = !isHeld && (holding.lacks(object) || holding.lacks(source));
-    // A request with fewer hops prolongs nothing. Otherwise relays in a circle would keep each other going.
+    // A request with fewer hops does not renew the lease, or a cycle of relays would renew its leases for ever.
     if (holding.relaying === null ? isComing : hops > holding.relaying.hops) {
       if (holding.relaying === null) this.needsChanged.tell();
       holding.relaying = { hops: hops - 1, untilMs: this.#clock.monotonicMs() + relayLeaseMs };
     }
     if (!isComing) return null;
-    // An asker that is told `later` polls for the first object that it lacks.
+    // After the answer `later`, the peer polls for its first missing object, so fetch that object first.
     if (length === 0) holding.prefer(object);
     return holding.via;
   }

@@ -1,8 +1,8 @@
 /**
  * Receives the lacking objects of a source from one peer, slice by slice, until the peer lacks one or something fails.
  *
- * Only the first answer for an object says how long it is on the line. Further objects are begun meanwhile, so that the line stays busy,
- * but the rest of a begun object is always asked for first.
+ * An object's packed size is unknown until its first slice arrives. Other objects are requested meanwhile to keep the line busy,
+ * but the remaining slices of a started object always have priority.
  */
 import type { EventObject } from 'xstate';
 import type { PeerInput } from '../../machines/files/fetch-machine.ts';
@@ -61,7 +61,7 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
     /** The hashes of the objects whose delta met a damaged base. */
     const withoutBases = new Set<string>();
     const sizes = new PackedSizes();
-    /** Set when no further object is begun. The chart hears it when the claimed ones have ended. */
+    /** Once set, no further object is claimed. The statechart gets this event when all claimed objects are finished. */
     let ending: FetchEvent | null = null;
     let told = { atMs: Number.NEGATIVE_INFINITY, lackingBytes: holding.lackingBytes };
 

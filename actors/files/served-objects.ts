@@ -1,4 +1,7 @@
-/** The objects that a node is serving. Each is verified and packed once for all its slices, and for all peers with the same bases. */
+/**
+ * The objects that a node is serving. An object is verified and packed once. All its slices, and all peers with
+ * the same bases, share the result.
+ */
 import {
   type Compressor,
   type FileRequest,
@@ -22,7 +25,7 @@ export class ServedObjects {
   readonly #compressor: Compressor;
   readonly #worked: (bytes: number) => void;
 
-  /** `worked` hears how many bytes each packing has gone through. */
+  /** `worked` is called with the number of bytes that each packing has processed. */
   constructor(sources: NodeSources, compressor: Compressor, worked: (bytes: number) => void) {
     this.#sources = sources;
     this.#compressor = compressor;

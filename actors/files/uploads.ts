@@ -36,7 +36,7 @@ export class Uploads implements SourceUploads {
 
   async begin(source: ObjectRef, from: number): Promise<Result<UploadPage, Refusal>> {
     const { sources } = this.#needs;
-    // Only the first page looks for all objects in the store.
+    // Only the request for the first page scans the block store. Later pages reuse the holding.
     const holding = (from > 0 && sources.holdings.get(source.sha256)) || sources.beginUpload(source);
     if (holding.obstacle?.kind === 'bad-manifest')
       return refuse('requirements_invalid', `the source ${holding.obstacle.detail}`);

@@ -30,7 +30,7 @@ export async function measureManyChanged(_machine, { files }) {
   return figures;
 }
 
-/** The first release of a source and of one with a tenth of its files, and the refusal of one file above the limit. */
+/** Measures a first release with `files` files and with a tenth as many, and the refusal of a source one file above the limit. */
 export async function measureManyFiles(_machine, { files }) {
   const costs = [];
   for (const count of [files / 10, files]) {

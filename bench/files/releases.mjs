@@ -1,4 +1,4 @@
-/** Two neighbouring releases of real software. They are made before a part loses the network, and kept for later runs. */
+/** Two consecutive releases of real software, built while the benchmark still has a network, and cached for later runs. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -64,7 +64,10 @@ export function releasesOf(kind) {
   });
 }
 
-/** Never kept, because it is of this checkout. All files after Node get new times, so their compressed bytes differ as in a new release. */
+/**
+ * Builds Grove's package from this checkout, so the result is not cached. All files after Node get new times, so
+ * their compressed bytes differ as in a new release.
+ */
 function ownPackage(revision) {
   const out = newFolder();
   run(root, [

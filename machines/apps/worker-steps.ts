@@ -221,7 +221,10 @@ export function noteRemoveFailed(
 }
 
 // g[impl change.beside-prepare]
-/** A failing `prepare` keeps its back-off after a repair. It may be what stops the service, and the two must not chase each other. */
+/**
+ * A failing `prepare` keeps its back-off after a repair. If `prepare` itself stops the service, an immediate retry
+ * would cause a loop of repairs.
+ */
 function awaitsPrepare(timedPhase: TimedPhase | null): boolean {
   return activePhase(timedPhase) === 'settled' && timedPhase?.isRetried === true;
 }

@@ -22,7 +22,7 @@ export class PageBlocks {
     return this.#takeAfter(`# ${comment}\n`);
   }
 
-  /** Takes the first block that is a program for Node. */
+  /** Takes the first code block with a Node shebang. */
   takeScript() {
     return this.#takeAfter('#!/usr/bin/env node\n');
   }

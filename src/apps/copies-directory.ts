@@ -187,7 +187,7 @@ function withoutLinks(path: string): string {
   try {
     return realpathSync.native(path);
   } catch {
-    // The end of the path does not exist yet.
+    // The path does not exist yet, so resolve its parent directory.
     return path === dirname(path) ? path : join(withoutLinks(dirname(path)), basename(path));
   }
 }
@@ -345,7 +345,7 @@ async function stage({ directory, candidates }: CopiesOptions, files: readonly S
     const file = await open(join(candidates, path), 'wx', 0o600 | (content.mode & 0o100));
     await writeBlocks(file, content.size, blocksFrom(directory, content)).finally(() => file.close());
   }
-  // Links come last, so that no file is written through one.
+  // Create links last, so that no file is written through a link.
   for (const { path, content } of files)
     if (content.link !== undefined) await symlink(content.link, join(candidates, path));
 }

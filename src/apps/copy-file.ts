@@ -198,8 +198,8 @@ async function flushDirectory(path: string): Promise<ActionOutcome<null>> {
 
 // g[impl copies.paths]
 /**
- * Returns false when there is anything else below `directory`. Only the way to a target
- * has been judged, so nothing is deleted inside a directory in which another user could swap a name for a link.
+ * Returns false when there is anything else below `directory`. Only a target's parent directories
+ * were checked for safety, so nothing is deleted inside a directory in which another user could swap a name for a link.
  */
 async function removeIfEmpty(directory: string): Promise<boolean> {
   const { uid, mode } = await lstat(directory);

@@ -52,7 +52,7 @@ export async function readSignedFile(
   if (read !== null && !isUnchangedSince(checked.value.text, read))
     throw refusal(`${source} or a template of it has changed since it was signed: ${remedy}`);
   const sources = withSignedPins(
-    // A new key is a change of its source, and is refused as such below.
+    // Accept private keys here: a key added after signing changes the source's hash, which is refused below.
     await refusing(() =>
       readLocalSources(output, source, definition, { signed: definition, acceptsKeys: true }),
     ),

@@ -32,7 +32,7 @@ export function accountOf(user: string): Account | null {
   return remembered.get(user) ?? null;
 }
 
-/** Called before each task, because the task before it may have made a user. */
+/** Clears the cache before each task, because the previous task may have created a user. */
 export function forgetAccounts(): void {
   remembered.clear();
 }

@@ -26,7 +26,7 @@ export interface SignedDefinition {
   readonly digest: string;
   /** The fingerprint of the signing key, as `ssh-keygen -l` prints it. */
   readonly signer: string;
-  /** Of the version that first published it, if this node published that version and still has it. */
+  /** The message of the version that first published the definition, if this node published and still stores that version. */
   readonly message?: string;
 }
 
@@ -128,6 +128,6 @@ export interface FleetControl {
   apps(wanted: FleetWanted, showsOutput: boolean): Promise<Result<Fleet, Refusal>>;
   /** Null for a fingerprint that is no member's. */
   member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
-  /** The fingerprints of the members through which the reports of others come. */
+  /** The fingerprints of the members that forward other members' reports. */
   forwarders?(): readonly string[];
 }

@@ -1,8 +1,8 @@
-/** A failure as the rollout and a trial tell it to people. */
+/** A failure as operators see it in the status of a rollout or a trial. */
 import type { NextSteps } from '../protocol/index.ts';
 import type { NamedMember } from './settings/types.ts';
 
-/** One app's failure on all members where it has the same cause. `next` is for the first of them. */
+/** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
 export interface SharedFailure extends NextSteps {
   readonly app: string;
   readonly code: string;
@@ -13,7 +13,7 @@ export interface SharedFailure extends NextSteps {
   readonly cause_seq?: number;
   /** The trial that this failure has aborted. */
   readonly trial?: number;
-  /** The answering node is one of the members, and its problem with this code says the same. */
+  /** The answering node is affected too, so its own problem with this code duplicates this failure. */
   readonly is_own?: true;
   readonly members_count: number;
   /** The first 50, by label. */

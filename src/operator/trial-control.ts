@@ -81,14 +81,17 @@ export interface TrialControl {
   /** The running trial, or else the last one in the stored history. Only the leader answers for a running trial. */
   trial(id?: number): Promise<Result<TrialStatus | null, Refusal>>;
   trialOutputs?(trial: TrialStatus): NonNullable<TrialStatus['outputs']>;
-  /** Who would try the change from `before` to `after`. `wanted`: fingerprints, or a number for each changed place. `earlier`: the members of a trial that the change joins. */
+  /**
+   * Chooses the members that would try the change from `before` to `after`. `wanted`: fingerprints, or a number for
+   * each changed place. `earlier`: the members of a trial that the change joins.
+   */
   firstWave?(
     before: Payload,
     after: Payload,
     wanted: readonly string[] | number,
     earlier?: readonly string[],
   ): FirstWave;
-  /** Those of the places that are the first own values of new members, and so skip a trial. */
+  /** The places in `wanted` that skip a trial, because they set a new member's first own values. */
   firstOwnValues?(held: Payload, wanted: readonly WantedPlace[]): readonly Place[];
   /** The params among these places whose own values never skip a trial. */
   namesToTry?(held: Payload, wanted: readonly WantedPlace[]): readonly string[];

@@ -190,7 +190,7 @@ export interface EarlierFile {
   readonly isForeign?: boolean;
 }
 
-/** A directory of a source that was there before a change. */
+/** A source's directory with its mode and owner before a change, for the undo. */
 export interface EarlierDirectory extends FileRights {
   readonly path: string;
 }
@@ -217,7 +217,7 @@ export interface JournalEntry {
   readonly earlier: readonly EarlierFile[];
   /** Those above `earlier`. */
   readonly earlierDirectories?: readonly EarlierDirectory[] | undefined;
-  /** An undo could not read the entry before this one. */
+  /** An undo found the previous journal entry unreadable. */
   readonly wasUnreadable?: boolean | undefined;
   readonly earlierUnits?: readonly EarlierUnit[] | undefined;
   /** The unconfirmed values that the app's commands may have received; null when they have the last good ones. */
@@ -286,7 +286,7 @@ export interface LedgerFile {
   readonly depth?: number;
   /** A source has placed a symbolic link here, or is about to. */
   readonly isLink?: true;
-  /** A release has brought the file, and `keep` has given it to the service. */
+  /** A release carried the file under `keep`, so the file belongs to the service. */
   readonly isKept?: true;
 }
 

@@ -22,7 +22,10 @@ export interface BlockStore {
   read(sha256: string): Uint8Array | null;
   /** Stores the bytes if they have the hash. Null: they are stored. */
   put(sha256: string, bytes: Uint8Array): PutRefusal | null;
-  /** Makes these objects survive a power cut. Resolves to the reason if it cannot. An object that is flushed already costs no write. */
+  /**
+   * Makes these objects survive a power cut. Resolves to an error message, or null on success. An object that is
+   * flushed already costs no write.
+   */
   flush(objects: readonly ObjectRef[]): Promise<string | null>;
   /** Sets `storedMs` of these objects. Absent: objects go in the order in which they were written. */
   touch?(objects: readonly ObjectRef[], nowMs: number): void;

@@ -1,7 +1,7 @@
 /**
  * `grove-node/simulation`: plays a plan of faults in a simulated grove, and returns plain data.
  *
- * Later releases keep all that is exported here. So the types stand alone, and name only a part of what the simulation can do.
+ * These exports are a stable public API. So the types do not depend on internal types, and cover only a part of the simulation.
  */
 import * as z from 'zod';
 import { membersMax } from '../protocol/index.ts';
@@ -35,7 +35,7 @@ export interface Simulation {
   readonly plan: readonly Step[];
 }
 
-/** What a node has on its disk. */
+/** The version and params that a node has stored. */
 export interface NodeHolding {
   /** The number of its newest version, or null without one. */
   readonly seq: number | null;
@@ -50,9 +50,9 @@ export interface SimulationResult {
     readonly at: number;
     readonly detail: string;
   }[];
-  /** By node, five seconds after the last step. The faults that the plan has not ended still last. */
+  /** By node, five seconds after the last step. Faults are still active unless the plan ended them. */
   readonly afterPlan: readonly NodeHolding[];
-  /** By node, after all faults have ended and the grove has come to rest. */
+  /** By node, after all faults have ended and the grove has settled. */
   readonly nodes: readonly NodeHolding[];
   /** The text of a trace file, which the inspector opens. */
   readonly trace: string;

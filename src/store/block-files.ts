@@ -19,7 +19,7 @@ import { isHex, manifestBytesMax, type ObjectRef } from '../protocol/index.ts';
 import type { StoreLog } from './log.ts';
 
 export const blocksDirectoryName = 'files';
-/** The sticky bit, which means nothing else on a file. It is set after the flush, so it outlives a restart and never comes too early. */
+/** The sticky bit, otherwise unused on files, marks a flushed block. The mark is set only after the flush, and survives a restart. */
 const flushedMark = 0o1000;
 /** Flushes that wait together share a commit of the file system's journal. */
 const flushBatchMax = 16;

@@ -27,7 +27,7 @@ export function isRetriable(state: string): boolean {
   return ['refused', 'failing', 'unhealthy', 'undone'].includes(state);
 }
 
-/** The node's problems without those that these failures of its own apps have told. */
+/** The node's problems, except duplicates of its own apps' entries in `failures`. */
 export function untoldProblems<Problem extends { readonly code: string }>(
   problems: readonly Problem[],
   failures: readonly { readonly code: string; readonly is_own?: true }[] = [],

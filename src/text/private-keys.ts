@@ -28,7 +28,10 @@ export function hasKeyMaterial(text: string): boolean {
   });
 }
 
-/** More than half of base64 is capitals and digits. A name in a program has few, and a placeholder has only one case. */
+/**
+ * More than half of base64 is capitals and digits. An identifier has few such characters, and a placeholder does
+ * not mix upper and lower case.
+ */
 function looksRandom(word: string): boolean {
   return /[a-z]/.test(word) && /[A-Z]/.test(word) && 4 * word.replace(/[^A-Z\d]/g, '').length >= word.length;
 }

@@ -131,7 +131,7 @@ it('an undo brings an emptied directory back with its mode, and leaves an empty 
 });
 
 // g[verify report.file-notices]
-it('an undo says that it could not read its journal, and goes by the ledger', async () => {
+it('an undo reports an unreadable journal, and uses the ledger instead', async () => {
   const { site, release, change, undo, tree, state } = carriedApp();
   const good = await release({ a: '1' });
   await change(site({ a: '2', 'new/bad': '2' }));

@@ -7,7 +7,7 @@ import { effectiveValues } from '../../src/apps/rules/index.ts';
 const page = ['signed-apps', 'apps', 'reference/apps']
   .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('');
-/** Without the excerpts, which have no name. */
+/** The complete definitions. Excerpts have no `app:` line. */
 const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
   .map(([, text = '']) => text)
   .filter((text) => /^app: /m.test(text));

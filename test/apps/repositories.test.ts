@@ -13,7 +13,7 @@ import {
 import { prepareMark } from '../../src/apps/rules/index.ts';
 import { temporaryDirectory } from './fixture.ts';
 
-/** A public key in the old format of packets, and a long signature in the new one. */
+/** Two OpenPGP packets: a public key in the old format, and a long signature in the new format. */
 const key = Buffer.from([0x99, 0, 1, 4, 0xc2, 192, 1, ...Buffer.alloc(193)]);
 const armoured = `\ufeff-----BEGIN PGP PUBLIC KEY BLOCK-----\r\nVersion: 1\r\n\r\n${key.toString('base64')}\r\n=abcd\r\n-----END PGP PUBLIC KEY BLOCK-----\r\n`;
 const vendor = 'repositories: [{url: "https://apt.vendor.example", key: vendor.asc}]';

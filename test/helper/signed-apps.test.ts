@@ -285,7 +285,7 @@ describe('a signed app', () => {
   beforeEach(() => trust(key));
 
   // g[verify copies.edited] g[verify report.file-notices]
-  it('tells the leader what it has set aside or left alone, and confirms the release all the same', async () => {
+  it('reports set-aside and untouched files to the leader, and still confirms the release', async () => {
     const { run } = await start();
     const render = [{ source: 'site/', target: path('www/') }];
     writeFileSync(

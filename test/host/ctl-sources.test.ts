@@ -110,7 +110,7 @@ describe('apps sign', () => {
     expect(await sign()).toMatchObject(printed('changed 1 file: logo\n'));
   });
 
-  it('gives all refusals in one run, and looks at nothing that is excluded', async () => {
+  it('lists all refusals in one run, and does not check excluded files', async () => {
     for (const path of ['.git/HEAD', 'a.pem', 'img/b.pem']) write(`web/site/${path}`, readFileSync(key.file));
     remove('menu.json');
     expect((await sign()).stderr).toMatch(/\.git belongs.*menu.json does not exist.*a\.pem.*b\.pem/s);
@@ -120,7 +120,7 @@ describe('apps sign', () => {
   });
 
   // i[verify sources.keys]
-  it('accepts a key for as long as its file is unchanged, and only by the same signer', async () => {
+  it('keeps a private key accepted while its file and the signer are unchanged', async () => {
     write('web/site/test.key', readFileSync(key.file));
     expect(await sign()).toMatchObject(refused('--accept private-key'));
     expect(await sign('--accept', 'private-key')).toMatchObject(printed('accepted the private key in'));

@@ -162,7 +162,7 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
   });
 
   // i[verify app.packages-bad]
-  it('keep the first error, and a broken new one gives way to the one that it replaced', async () => {
+  it('report the first error, and an undo restores the package that a broken package replaced', async () => {
     const { offer, prepare, undo, listing, states, run, at } = machine();
     offer('till', 1);
     offer(

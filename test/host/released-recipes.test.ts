@@ -9,7 +9,7 @@ import { definitionText } from '../../src/apps/rules/definition-change.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { unpackReleased } from '../released/program.ts';
 
-/** What the recipes of 0.6.0 ask operators to put beside them. */
+/** The files that the recipes of 0.6.0 carry, and that operators must supply. */
 const carried = [
   'amd64/node_exporter',
   'arm64/node_exporter',

@@ -75,7 +75,7 @@ describe.runIf(process.platform === 'linux')('a round of security updates', () =
     expect([round('1'), round('1')]).toMatchObject([failed, failed]);
   });
 
-  it('installs what it can when a source is gone, and then names that source', () => {
+  it('installs the available updates when an apt source is missing, and names that source', () => {
     const { round, write } = machine(9);
     write('etc/apt/sources.list.d/vendor.list', 'deb file:/no-such-vendor stable main\n');
     const stdout = expect.stringMatching(/failed: file:\/no-such-vendor\n$/);

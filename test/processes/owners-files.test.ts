@@ -176,7 +176,7 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
   );
 
   // g[verify copies.keep]
-  it('does not fail the undo of the release that began to keep it', async () => {
+  it('does not fail the undo of the release that added `keep`', async () => {
     const { at, sources } = machine();
     const site = (index: string, entry = {}) =>
       sources.define(

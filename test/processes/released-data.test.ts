@@ -1,5 +1,5 @@
 /**
- * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In the first two, the app
+ * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In formats 24 and 27, the app
  * `vault` fails unless it gets the grove's secret.
  *
  * - Format 24, of 0.4.0: `shop` has undone a value, and `sign` is held.

@@ -74,7 +74,7 @@ export function queryCommand(names: readonly string[]): readonly string[] {
   return ['dpkg-query', '-W', '-f', `${fields.join('\\t')}\\n`, ...names];
 }
 
-/** A list of all packages could be longer than the output that a run keeps. */
+/** Uses `dpkg --audit`, because a list of all packages could exceed the limit on captured output. */
 export function* unfinishedPackages(run: TaskRun): Steps<readonly string[] | Obstacle> {
   const audit = yield* ask(run, ['dpkg', '--audit'], 1);
   if ('kind' in audit) return audit;

@@ -2,7 +2,7 @@
  * What comes before an app's packages: `repositories` and `debconf`.
  *
  * One bad source stops apt for the whole machine. So all repositories of an app are one file, with their keys inside, and a new text stays
- * only if apt can use it. The app's note has the last such text, so a power cut cannot make an untested one pass for it.
+ * only if apt can use it. The app's note has the last such text, so an untested text is recognised after a power cut.
  */
 import type { ActionOutcome, ChangeFailure, FoundFile, RenderResult } from '../../ports/index.ts';
 import { sourceListText } from '../rules/index.ts';

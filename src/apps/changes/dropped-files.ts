@@ -4,8 +4,8 @@
  * Nobody is on site to delete such a file, and it may grant access. But it may also be a file of the distribution that the app
  * only replaced, or hold somebody's edit. So a ledger notes for each written file whether a signed app created it, and a digest
  * of its content. A dropped file is deleted only if it was created and is unchanged. Every other one stays and is named, so
- * an entry that is lost or out of date never costs a file. A file that has moved to another app is not dropped, and neither is a kept one.
- * A dropped copy in the way of a new file goes in any case, and the site's content in it is set aside.
+ * an entry that is lost or out of date never costs a file. Files that moved to another app or match `keep` are not dropped.
+ * A dropped copy that blocks the path of a new file is always deleted, and the site's content in it is set aside.
  */
 import type {
   ActionOutcome,
@@ -155,7 +155,7 @@ function copyFields(
   };
 }
 
-/** Whether the ledger has all about a copy that was found right with this seal. */
+/** Whether the ledger's entry for a verified copy is complete and has this seal. */
 export function isNoted(run: TaskRun, { target, seal, madeFrom }: AppFileRow): boolean {
   const { copy, isKept } = run.ledger.entryOf(target) ?? {};
   return !isKept && copy?.seal === seal && copy.madeFrom === madeFrom && copy.mode !== undefined;

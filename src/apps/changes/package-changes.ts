@@ -45,9 +45,9 @@ export function setUpPackages(run: TaskRun, isLastGood: boolean): Ending {
   });
 }
 
-/** The state in force has become the last good one. */
+/** Closes the change in the package note, once the running state has become the last good state. */
 export function* keepPackages(run: TaskRun): Ending {
-  // A definition that has dropped all that it prepared has had no `prepare`.
+  // A definition with nothing left to prepare skips that step, so its old repositories are removed here.
   const left = run.definition.repositories === undefined ? yield* restoreSourceList(run, undefined) : null;
   if (left !== null) run.remarks.push(left.message);
   return readNote(run).change === undefined ? null : amendNote(run, { change: undefined });
@@ -69,7 +69,7 @@ export function* undoPackages(
   const { change } = readNote(run);
   if (change === undefined) return installGood === undefined ? null : yield* installGood();
   const fromMirror = { ...change, earlier: change.earlier.filter(({ name }) => !carried.includes(name)) };
-  // The earlier version may be in the repository of the change, or in the one that it has replaced.
+  // Try before and after restoring the source list: either list may offer a package's earlier version.
   if (readNote(run).sourceList !== change.earlierSourceList) yield* bringBack(run, fromMirror);
   const unlisted = yield* restoreSourceList(run, change.earlierSourceList);
   yield* bringBack(run, fromMirror);
@@ -81,7 +81,7 @@ export function* undoPackages(
   if (stop !== null) return stop;
   if (left.length === 0)
     return failure ?? (yield* run.flush('prepare', 'apt')) ?? amendNote(run, { change: undefined });
-  // A failed undo is tried again, so what it has left is not final.
+  // A failed undo is retried, so do not record the remaining packages in `notUndone` yet.
   if (failure !== null) return { ...failure, message: `${left.join(', ')}; ${failure.message}` };
   run.notUndone = left.join(', ');
   run.remarks.push(run.notUndone);
@@ -94,7 +94,8 @@ function* bringBack(run: TaskRun, change: PackageChange): Steps<void> {
   const due = altered.filter((one) => isDue(one, change));
   const present = altered.filter((one) => !isAbsent(one.now) || due.includes(one));
   const pinned = (some: readonly Altered[]) => some.map(({ name, version }) => `${name}=${version}`);
-  // A package may need its libraries at its own version, or at their earlier ones. One that is gone must not hold up the others.
+  // A package may need its libraries at its own version, or at their earlier versions. Finally try each package
+  // alone, so that an unavailable version blocks no other package.
   const tries = [
     pinned(due),
     pinned(present.filter(({ version }) => due.some((one) => one.version === version))),
@@ -132,7 +133,7 @@ function* dueIn(run: TaskRun, change: PackageChange): Steps<readonly Altered[]> 
   return (yield* alteredIn(run, change)).filter((one) => isDue(one, change));
 }
 
-/** Whether an undo has to do something about a package that the change has altered. */
+/** Whether an undo must restore or remove a package that the change has altered. */
 function isDue({ version, role, now }: Altered, { isInstalled }: PackageChange): boolean {
   if (isBroken(now)) return true;
   if (role === 'removed') return isAbsent(now) && isInstalled !== true;

@@ -1,4 +1,7 @@
-/** Reads and writes an app's `PackageNote`. It stands beside the journal, whose entries begin only with the first file of a change. */
+/**
+ * Reads and writes an app's `PackageNote`. The note is separate from the journal, which starts only when a change
+ * writes its first file.
+ */
 import type { ChangeFailure, PackageChange, PackageNote } from '../../ports/index.ts';
 import { failureOf, type TaskRun } from './task-run.ts';
 
@@ -14,7 +17,7 @@ export function amendNote(run: TaskRun, fields: PackageNote): ChangeFailure | nu
   return written === undefined ? null : failureOf('prepare', written);
 }
 
-/** The unconfirmed change, or else one that begins now. */
+/** Returns the note's unconfirmed change, or a new empty change. */
 export function openChange(run: TaskRun): PackageChange {
   const { change, sourceList } = readNote(run);
   return change ?? { earlier: [], earlierSourceList: sourceList };

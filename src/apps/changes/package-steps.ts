@@ -2,7 +2,7 @@
  * Installs an app's `packages` with apt, on a machine that nobody attends.
  *
  * apt's exit code proves little: it is 0 after skipping a package, and 100 when an unrelated one is broken. So dpkg's database says
- * what is to do, and afterwards whether it was done. Every attempt begins by reading that database,
+ * which packages need work, and afterwards whether apt succeeded. Every attempt begins by reading that database,
  * so the same steps serve after a wait for a lock, with fresh lists, and after a power cut.
  */
 
@@ -98,7 +98,7 @@ export function* installListed(run: TaskRun, listed: readonly Listed[], isChange
   const failure =
     listed.length === 0 ? null : yield* installBuilds({ run, wanted: listed, isChange }, listed);
   if (failure !== null) return failure;
-  // `autoremove` would take away a package that first came as a dependency.
+  // Mark the packages as manual, or `autoremove` would remove those first installed as dependencies.
   const names = listed.flatMap(({ name, isRemoval }) => (isRemoval ? [] : name));
   const marked = names.length === 0 ? null : yield* ask(run, ['apt-mark', 'manual', ...names]);
   if (marked !== null && 'kind' in marked) run.remarks.push(marked.message);

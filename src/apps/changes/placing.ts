@@ -93,7 +93,7 @@ export function* placeKept(run: TaskRun): Ending {
   return yield* flush(run);
 }
 
-/** An app that comes back after its removal is new to the machine, and gets its missing kept files again. */
+/** Clears the ledger's `keep` marks, so that a removed app that is assigned again places its missing kept files again. */
 export function forgetKept(run: TaskRun): void {
   const { ledger } = run.parts;
   run.withNotes(() => {
@@ -147,7 +147,7 @@ export function* restoreAll(
   // New files go first: an earlier file may need their room on the disk, or their name.
   for (const file of added) yield* restore(file);
   remark(run, yield* removeEmptied(run, emptied, needed));
-  // Now, because a link may take the name of a directory.
+  // Flush the deletions first, because a restored link may replace a directory that needs flushing.
   const undeleted = yield* flush(run);
   for (const { target, content } of replaced)
     if (
@@ -202,7 +202,7 @@ function* place(
   const isCopy = file.isCopy === true || isCopyAt(run, target) || (content !== null && 'blocks' in content);
   const { isCreated, seal } = yield* originOf(run, target, isCopy);
   const own = run.known(target);
-  // The site's content does not become a copy by being put back, so it is set aside again.
+  // Content of the site that an undo restored still belongs to the site. Clear the seal, so that the content is set aside again.
   const written = isCopy && own?.madeFrom === putBackForOthers ? { ...own, seal: '' } : own;
   const known = seal === undefined ? written : { target, madeFrom, ...own, seal };
   const entry = run.definition.render.find((one) => one.target === target);

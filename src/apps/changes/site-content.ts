@@ -20,7 +20,7 @@ export function staysEdited(run: TaskRun, target: string, wanted: CopyContent): 
 
 // g[impl copies.set-aside]
 /**
- * Gives a test whether a file stays because its content cannot be set aside. The files that pass it count against the later ones.
+ * Returns a predicate: whether a file stays because it is too large to set aside. Each file that fits reduces the room for later files.
  * A change stores the content twice, because it also needs the blocks for its undo.
  */
 export function sizeLimit(run: TaskRun, times: 1 | 2) {

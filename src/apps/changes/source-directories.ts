@@ -1,4 +1,7 @@
-/** The directories of sources. A manifest lists none: they are made for files, and go when the app's own deletions have emptied them. */
+/**
+ * The directories of sources. A manifest lists no directories. They are created for files, and removed when the
+ * app's own deletions have emptied them.
+ */
 import type {
   ActionOutcome,
   EarlierDirectory,
@@ -55,7 +58,7 @@ export function earlierDirectories(
 }
 
 // g[impl copies.emptied]
-/** Removes the empty ones among `paths`, apart from those on the way to a `needed` file. Returns why the first of them stays. */
+/** Removes the empty directories among `paths`, except ancestors of a `needed` file. Returns the first error message, or null. */
 export function* removeEmptied(
   run: TaskRun,
   paths: readonly string[],
@@ -74,7 +77,7 @@ export function* removeEmptied(
 
 export type MakeDirectories = (target: string) => Steps<ActionOutcome<null>>;
 
-/** Gives the step that makes the missing directories of sources above a file. The `earlier` ones come back as they were. */
+/** Returns the step that creates a source's missing directories above a file. Directories in `earlier` get their old mode and owner. */
 export function directoryMaker(run: TaskRun, earlier: readonly EarlierDirectory[] = []): MakeDirectories {
   const rightsBefore = new Map(earlier.map(({ path, ...rights }) => [path, rights]));
   const owners = new Map<AppRender, (directory: string) => FileOwner>();

@@ -30,7 +30,7 @@ import { type Copy, failedStep, type Steps, type TaskRun } from './task-run.ts';
 const madeFrom = 'source';
 
 // g[impl copies.directory]
-/** Fills `run.copied` and `run.kept`. Of two entries that have one file, the one with the longer target writes it. */
+/** Fills `run.copied` and `run.kept`. If two entries of `render` cover the same file, the entry with the longer target wins. */
 export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
   const [copied, kept] = [new Map<string, Copy>(), new Map<string, Copy>()];
   for (const render of run.definition.render.toSorted(
@@ -155,7 +155,7 @@ export function* omitClosedKept(run: TaskRun): Steps<void> {
 }
 
 // g[impl copies.work]
-/** The copies that an undo has to write. One that cannot be read is among them, so that its failure stops no other. */
+/** The copies that an undo has to write. An unreadable copy counts as outdated, so that a read error does not stop the whole undo. */
 export function* outdatedCopies(run: TaskRun, earlier: readonly EarlierFile[] = []): Steps<EarlierFile[]> {
   const outdated: EarlierFile[] = [];
   const replaced = new Map(earlier.map(({ target, content }) => [target, content]));
@@ -171,7 +171,10 @@ export function* outdatedCopies(run: TaskRun, earlier: readonly EarlierFile[] = 
   return outdated;
 }
 
-/** A copy without `owner` or `group` keeps the one that it has, which may be that of the undone change. */
+/**
+ * The earlier owner and group, where the undone change set them. A copy without `owner` or `group` would otherwise
+ * keep the changed ids.
+ */
 function ownerToRestore(replaced: FileOwner | null | undefined, placed: FileOwner = {}): FileOwner {
   const { uid, gid } = replaced ?? {};
   return {

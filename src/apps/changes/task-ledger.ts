@@ -49,7 +49,7 @@ export class TaskLedger {
       }
     }
     const namesakes = this.#byName?.get(fileNameOf(target)) ?? [];
-    // A link that this task has taken away may have given way to one of the machine.
+    // Skip links that this task has removed from the ledger: the path may now hold the machine's own link.
     return namesakes.filter((entry) => !entry.isLink || this.#changes.get(entry.target) !== null);
   }
 

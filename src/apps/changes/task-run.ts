@@ -122,7 +122,7 @@ export class TaskRun {
   copied: ReadonlyMap<string, Copy> | null = null;
   /** By target: what this task has found there, so that it hashes no file twice. */
   readonly seen = new Map<string, InspectRequest['seen']>();
-  /** The files of the sources that `keep` gives to the service. They are not in `copied`. */
+  /** The source files that match `keep`, and so belong to the service. They are not in `copied`. */
   kept: readonly Copy[] = [];
   /** By target: why this task leaves the site's content in place of a copy. */
   readonly staying = new Map<string, 'edited' | 'too-large'>();
@@ -191,7 +191,7 @@ export class TaskRun {
     return this.definition.signed !== undefined && this.parts.copiesOf !== undefined;
   }
 
-  /** Whether `keep` gives the path to the service. The path of a directory ends with `/`. */
+  /** Whether a `keep` pattern matches the path. Pass a directory with a trailing `/`. */
   isKept(path: string): boolean {
     this.#keeps ??= this.definition.render.map(({ target, keep }) => ({
       target,

@@ -121,7 +121,7 @@ export function fieldsWith<Column extends 'role' | 'needs' | 'owes'>(
 /** The fields that Grove carries out with apt. */
 export const aptFields = fieldsWith('role', 'prepare').filter((field) => field !== 'prepare');
 
-/** A file gives a time with its unit, so the name there has none. */
+/** A field's name in a definition file. It lacks `_ms`, because a written duration includes its unit. */
 export type WrittenName<Field extends string> = Field extends `${infer Name}_ms` ? Name : Field;
 
 export function writtenName<Field extends string>(field: Field): WrittenName<Field> {

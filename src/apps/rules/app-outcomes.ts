@@ -353,7 +353,7 @@ export function isRetryBeforeUndo(app: AppFacts): boolean {
 
 type FailedChange = { readonly change: JudgedChange; readonly cause: AppFailure };
 
-/** With the try that begins now. Only bounded tries count. */
+/** The number of tries, including the try that starts now. A try counts only if the retries have a limit. */
 function countedTries(app: AppFacts, failed: FailedChange): number {
   return failed.change.unknowns + Number(Number.isFinite(triesMax(app, failed)));
 }

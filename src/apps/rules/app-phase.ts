@@ -57,7 +57,7 @@ export type PhaseEvent =
   | { readonly type: 'change.superseded' }
   | { readonly type: 'trial.found' | 'trial.failed' | 'trial.promoted' | 'promotion.noted' }
   | { readonly type: 'files.drifted' | 'templates.changed' }
-  /** The grove has a newer state than the one that was restored. */
+  /** The grove has newer values or a newer definition than the restored backup. */
   | { readonly type: 'backup.outdated' }
   | { readonly type: 'rollback.asked' | 'run.cancelled' }
   | { readonly type: 'node.started-twice' | 'node.kept-ending' }
@@ -203,7 +203,7 @@ export interface AppFailure {
   readonly isFinal?: true;
   /** The command saw a closed window, and asked for another try. */
   readonly isPutOff?: true;
-  /** The message ends with what the undo has left. */
+  /** The undo was incomplete. The end of the message names the remaining changes. */
   readonly isPartlyUndone?: true;
 }
 

@@ -96,11 +96,11 @@ export interface AppConfirm {
 
 export interface AppRepository {
   readonly url: string;
-  /** Absent: the machine's codename. That of a flat repository ends with `/`. */
+  /** Absent: the machine's codename. A flat repository's suite ends with `/`. */
   readonly suite?: string;
   /** Empty for a flat repository. */
   readonly components: readonly string[];
-  /** OpenPGP public keys in base64. Whoever reads a definition's file puts them in place of the name of their file. */
+  /** OpenPGP public keys in base64. Reading a definition file replaces the key file's name by these keys. */
   readonly key: string;
 }
 
@@ -120,7 +120,7 @@ export interface AppDefinition {
   readonly on_drift?: DriftPolicy;
   /** Makes it a system app, whose files and commands are this user's. */
   readonly user?: string;
-  /** Sources for apt, and lines for `debconf-set-selections`. Both come before `packages`, and are never empty. */
+  /** Sources for apt, and lines for `debconf-set-selections`. Both lists are applied before `packages`, and are never empty. */
   readonly repositories?: readonly AppRepository[];
   readonly debconf?: readonly string[];
   /** Entries for `readPackage`; never empty. They are installed as the first part of `prepare`. */

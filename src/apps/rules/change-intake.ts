@@ -19,7 +19,7 @@ import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
 import type { WindowGate } from './window-gate.ts';
 
-/** How far the definition that the grove assigns has come. `seq`: the version that brought it. */
+/** The processing state of the definition that the grove assigns. `seq`: the version that assigned the definition. */
 export type AssignmentState =
   | { readonly is: 'offered' | 'equal' | 'taken'; readonly seq: number }
   | { readonly is: 'accepted'; readonly seq: number; readonly definition: AppDefinition }
@@ -42,7 +42,7 @@ export interface PendingWork {
 export interface Intake {
   /** The definition to store, from the grove or from an operator. Null: the app keeps its own. */
   readonly definition: AppDefinition | null;
-  /** That definition, if it is the grove's. */
+  /** Equals `definition` if the grove assigned it, and is null otherwise. */
   readonly assigned: AppDefinition | null;
   /** All values of the grove stay pending. */
   readonly withholdsValues: boolean;
@@ -64,7 +64,7 @@ export function nextAsk(
 }
 
 /**
- * The app's end, or the undo that comes before any other work. Null: neither is due.
+ * The step that precedes all pending work: ending a withdrawn app, or an undo. Null: neither is due.
  * `planValues` plans the pending values with the app's own definition. It decrypts secrets, so it is called only when needed.
  */
 export function stepBeforeWork(
@@ -119,7 +119,7 @@ export function keepsValuesWaiting(assignment: AssignmentState | null): boolean 
   return isAwaited(assignment) || (assignment?.is === 'refused' && assignment.refusal.isUnanswered === true);
 }
 
-/** An undone state is not tried again while its replacement is on the way. */
+/** An undone change is not retried while a newer definition is being verified or its files are being fetched. */
 function staysUndone({ phase, failedStep }: AppFacts, { ask, assignment, isFetching }: PendingWork): boolean {
   const isUndone = causeIn(phase) !== null || failedStep === 'undo';
   return isUndone && ask === null && (isFetching || assignment?.is === 'offered');

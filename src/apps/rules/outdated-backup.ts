@@ -2,7 +2,7 @@
  * The rule for an app on a node that was restored without its record.
  *
  * The service may have run any release since the backup, and may have migrated its data. The backup's release would then damage that
- * data. So as soon as the node knows of a newer state, the backup is outdated: the app gives up its last good state, and goes on like
+ * data. So as soon as the node knows of a newer state, the backup is outdated: the app discards its last good state, and behaves like
  * an app that has never worked. Only an app with `confirm.link` keeps that state, because a machine needs some firewall and address.
  *
  * What must always hold: an outdated state runs only if the grove brings it back.
@@ -12,7 +12,7 @@ import { type AppPlan, isRunFor } from './app-plan.ts';
 import type { AssignmentState } from './change-intake.ts';
 import { hasSameSignedContent } from './definition-change.ts';
 
-/** What the grove has for an app. */
+/** The grove's pending definition and values for an app. */
 export interface GroveNews {
   readonly assignment: AssignmentState | null;
   /** For all pending values. */
@@ -38,7 +38,7 @@ export function outdateBackup(app: AppFacts, news: GroveNews): PhaseChange | nul
 }
 
 // g[impl restore.outdated]
-/** The same step for a signed app that the backup of version `seq` lacks. It looks new, but its service may have data. */
+/** Marks a signed app as outdated that the backup of version `seq` lacks. The app looks new, but its service may have data. */
 export function outdateAbsence(app: AppFacts, seq: number): PhaseChange | null {
   const { definition, hasGoodValues, attempts, phase } = app;
   const isNew = !hasGoodValues && attempts === 0 && phase.is === 'settled';
@@ -76,7 +76,7 @@ function isRejectedSince(seq: number, assignment: AssignmentState | null, progre
 
 // g[impl restore.outdated]
 /**
- * Whether a run would still have a part of the outdated state, because the replacement is on its way or was rejected.
+ * Whether a run would still use an outdated value or definition, because the replacement is pending or was rejected.
  * `progress`: of each mapping, after the decision. Any phase but `settled` shows that a newer state has run already.
  */
 export function keepsOutdatedPart(

@@ -24,7 +24,7 @@ export function publicKeysIn(text: string): string | null {
   return tags[0] === publicKeyTag && !hasSecret ? btoa(bytes) : null;
 }
 
-/** Empty unless the bytes are whole packets, in the old or the new format. */
+/** The tags of OpenPGP packets in the old or new format. Empty unless `bytes` consists of complete packets. */
 function packetTags(bytes: string): readonly number[] {
   const tags: number[] = [];
   let at = 0;

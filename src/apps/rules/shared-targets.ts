@@ -61,7 +61,7 @@ export function fileNameOf(target: string): string {
   return target.slice(target.lastIndexOf('/') + 1);
 }
 
-/** Without a last `/`, so it is empty for a file in the root directory. */
+/** The parent directory without a trailing `/`. The root directory is the empty string. */
 export function directoryOf(target: string): string {
   return target.slice(0, Math.max(0, target.lastIndexOf('/')));
 }

@@ -164,14 +164,14 @@ async function sign(
   };
 }
 
-/** A guard of the leader, or a leader that is too old. Both show only once the definition is signed. */
+/** Whether the leader refused because of a guard or its older release. Both refusals arrive only after signing. */
 function isStop(error: unknown): boolean {
   return (
     error instanceof CtlError && (error.details?.guards !== undefined || error.code === 'unknown_method')
   );
 }
 
-/** Returns a function that puts these files back as they are now. */
+/** Takes a snapshot of the files, and returns a function that restores the snapshot. */
 function rememberFiles(paths: readonly string[]): () => void {
   const isFile = (path: string) => lstatSync(path, { throwIfNoEntry: false })?.isFile();
   const contents = new Map(paths.filter(isFile).map((path) => [path, readFileSync(path)]));

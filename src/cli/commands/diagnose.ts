@@ -85,7 +85,7 @@ async function diagnoseGroup(
   }
 }
 
-/** For a command that has failed already. A missing diagnosis is only a note, so that it does not hide that failure. */
+/** Shows a member's diagnosis after a command has failed. A missing diagnosis is only a note, so that it does not hide that failure. */
 export async function offerDiagnosis(context: CommandContext, app: string, member: Named): Promise<void> {
   const { output } = context;
   const answer = await ask(context, app, member.fingerprint).catch((error: unknown) => {

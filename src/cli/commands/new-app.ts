@@ -36,7 +36,7 @@ async function newApp({ io, output }: CommandContext, typed: string, options: Ne
   const text = from === undefined ? firstDefinition(app) : recipeFor(app, from);
   const file = at(`${app}.yaml`);
   if (isTaken(file)) throw refusal(`${file} exists already, and nothing was written: choose another name`);
-  // Each release has a schema of its own, so none is ever stale or overwritten.
+  // The file name includes Grove's release, so an existing schema never needs overwriting.
   const schema = `.grove/app-${packageVersion()}.schema.json`;
   const files = new Map<string, string>();
   if (!isTaken(at(schema))) files.set(at(schema), `${JSON.stringify(definitionJsonSchema(), null, 2)}\n`);

@@ -50,7 +50,7 @@ export interface SignOptions {
 interface Deploying {
   /** The leader's definition, which stands in for a missing signed file when sources are doubted. */
   readonly published: AppDefinition | null;
-  /** Gets the doubts before anything is written, and may throw. */
+  /** Called with the warnings about sources before any file is written. Throws to stop the signing. */
   stopAt(doubts: readonly string[]): void;
 }
 
@@ -90,7 +90,7 @@ export function addSignCommand(apps: Command, run: Run): void {
 }
 
 // i[impl signing.sign]
-/** `apps` have the texts that are signed, or would be. */
+/** The result's `apps` contain the texts to sign, even if no signature was written. */
 export async function signDefinitions(
   context: CommandContext,
   paths: readonly string[],

@@ -1,7 +1,7 @@
 /**
  * `FILE.signed.files`: the files of a definition's sources, one on each line, so that a pull request shows what a new hash stands for.
  *
- * Nobody signs the list. It has all that a manifest has, so a part of it counts only if its manifest has the signed hash.
+ * The list is not signed. Each source's section is trusted only if the manifest rebuilt from that section has the signed hash.
  */
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { isCode, replaceFileDurably } from '../../files/index.ts';
@@ -33,7 +33,7 @@ export function listedManifest(definitionPath: string, path: string, pin: Object
   return null;
 }
 
-/** `manifests`: by the path of the source. Without any, there is no list. */
+/** `manifests`: by the path of the source. A definition without sources has no list file. */
 export function writeFileList(definitionPath: string, manifests: ReadonlyMap<string, Manifest>): void {
   const parts = [...manifests].map(
     ([path, { kind, files }]) => `${kind} ${path}\n${files.map(lineOfFile).join('')}`,

@@ -38,7 +38,7 @@ export interface HashedSource {
 
 export interface Reading {
   onProgress(doneBytes: number, totalBytes: number): void;
-  /** Gets each reason why the source cannot be signed, with what to change. The reading goes on where it can. */
+  /** Gets each reason why the source cannot be signed, with what to change. Reading continues if possible, to find all reasons. */
   onRefusal(reason: string): void;
 }
 

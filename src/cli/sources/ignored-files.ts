@@ -21,7 +21,7 @@ export function ignoredBesideTracked(
   if (paths.length === 0) return [];
   const tracked = git(root, env, ['ls-files', '-z']).filter((path) => !isPlaceholder(path));
   const directories = new Set(tracked.map((path) => dirname(path)));
-  // With `./`, a name that begins with a colon means nothing special.
+  // The prefix `./` stops git from reading a leading colon as pathspec magic.
   const asked = paths.filter((path) => directories.has(dirname(path))).map((path) => `./${path}\0`);
   if (asked.length === 0) return [];
   return git(root, env, ['check-ignore', '-z', '--stdin'], asked.join('')).map((path) => path.slice(2));

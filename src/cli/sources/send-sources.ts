@@ -31,7 +31,10 @@ export async function uploadBeforePublish(
   return will_upload.length === 0 ? {} : { will_upload };
 }
 
-/** A new leader may have no room for a source that its version names already. That must not hold up the other changes of a file. */
+/**
+ * A new leader may have no room for a source that its version names already. A source in force must not block the
+ * other changes of a params file.
+ */
 async function sendForPublish(context: CommandContext, source: SignedSource, here: HashedSource) {
   try {
     await sendSource(context, source, here);
@@ -54,7 +57,7 @@ export async function askAbout({ request }: CommandContext, source: SignedSource
 }
 
 // i[impl sources.older]
-/** An older standby may have taken over a version with this source. That must not hold up the other changes of a file. */
+/** An older standby may have taken over a version with this source. A source in force must not block the other changes of a params file. */
 async function refuseUnlessInForce(
   request: CommandContext['request'],
   source: SignedSource,

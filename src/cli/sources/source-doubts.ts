@@ -1,4 +1,4 @@
-/** What a signer probably does not mean to sign. A file is doubted only while it is new, so an ordinary release raises no doubt. */
+/** Warnings about content that is probably signed by mistake. Only new files are checked, so an ordinary release causes no warning. */
 import { basename } from 'node:path';
 import { pathMatcher } from '../../apps/patterns/index.ts';
 import { type AppDefinition, pinnedSource, sourceUses } from '../../apps/rules/index.ts';

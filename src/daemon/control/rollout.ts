@@ -73,7 +73,7 @@ interface Scene extends MemberScene {
   readonly failedParams: readonly string[];
   opensLeft: number;
   readonly payload: Payload | null;
-  /** Of the members that have been put into words. */
+  /** Collects the failures of the members described so far. */
   readonly failures: Failure[];
 }
 

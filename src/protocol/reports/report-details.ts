@@ -31,7 +31,7 @@ const featureWords = [
 ] as const;
 export type ProgramFeature = (typeof featureWords)[number];
 
-/** The capabilities of this program that release 0.1.0 lacks. A word keeps its meaning for ever. */
+/** The capabilities of this program that release 0.1.0 lacks. Never change the meaning of a released word. */
 export const programFeatures: readonly string[] = featureWords;
 
 /** Why one app does not run with the grove's values. */

@@ -12,7 +12,7 @@ export type FetchProgress = {
   readonly obstacle?: string;
   /** With `no-room`: how much has to be freed. */
   readonly missing_bytes?: number;
-  /** All files are here, and the app is putting them in place. An older leader sees the last tenth of the fetch. */
+  /** All files are here, and the app is putting them in place. An older leader ignores this field, and shows the fetch as almost done. */
   readonly is_placing?: true;
 };
 

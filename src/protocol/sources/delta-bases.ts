@@ -53,14 +53,17 @@ function pairFiles(earlier: Manifest, next: Manifest): (file: SourceFile) => rea
   };
 }
 
-/** The block at the same place, and its neighbours. If the file's size has changed by more than a block, these are the two at the same distance from its end. */
+/**
+ * The old block at `index`, and its two neighbours. If the file's size changed by more than a block, the two
+ * blocks at the same distance from the file's end replace the neighbours.
+ */
 function blocksNear(old: SourceFile, index: number, grownBytes: number): readonly ObjectRef[] {
   const fromEnd = Math.floor(index - grownBytes / blockBytes);
   const others = Math.abs(grownBytes) > blockBytes ? [fromEnd, fromEnd + 1] : [index - 1, index + 1];
   return blocksOfFile(old).filter((_, place) => place === index || others.includes(place));
 }
 
-/** The directory and the extension. The end of `till-1.2` is no extension. */
+/** The directory and the extension. A numeric suffix, as in `till-1.2`, does not count as an extension. */
 function familyOf({ path }: SourceFile): string {
   return path.slice(0, path.lastIndexOf('/') + 1) + (/\.[a-z][a-z\d]*$/i.exec(path)?.[0] ?? '');
 }

@@ -43,7 +43,7 @@ export interface FileRequest {
   readonly takesPacked?: true;
 }
 
-/** Goes directly before the request with its id. It is a frame of its own because 0.6.0 refuses a longer request. */
+/** Sent directly before the request with the same id. The bases need a separate frame, because 0.6.0 refuses a longer request. */
 export interface FileBases {
   readonly type: 'bases';
   readonly id: number;
@@ -53,7 +53,7 @@ export interface FileBases {
 
 export type FileSlice =
   | { readonly type: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
-  /** `size` and `tag` are those of the whole packed form. Where that ends, there are fewer bytes than were asked for. */
+  /** `size` and `tag` describe the whole packed object. The last slice may be shorter than requested. */
   | {
       readonly type: 'packed';
       readonly id: number;

@@ -17,7 +17,10 @@ const sliceBytesMin = 4_096;
 const slicesPerWindow = 4;
 /** About what a request and the head of its answer add on the line. */
 const sliceOverheadBytes = 128;
-/** A first request reserves at least so much of the window. Its answer counts as much, or tiny deltas would never widen the window. */
+/**
+ * The minimum that an object's first request reserves in the window. The answer counts with the same minimum, or
+ * tiny deltas would never widen the window.
+ */
 const reservedBytesMin = 256;
 
 // g[impl transfer.paced]

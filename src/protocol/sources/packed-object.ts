@@ -1,6 +1,6 @@
 /**
  * The packed form in which an object travels: one byte with a bit for each of the asker's bases that was used, and then compressed
- * bytes. These are a delta against the used bases, one after the other, or without any the object itself.
+ * bytes. The bytes hold a delta against the concatenation of the used bases, or the object itself if no base was used.
  *
  * An object is packed whole, and requests ask for slices of the packed form. So the small slices of a slow line compress as well as large
  * ones, a request bounds the bytes on the line, and a hub packs once for all its sites.
@@ -32,7 +32,7 @@ interface Packing {
   readonly read: ReadObject;
 }
 
-/** Less does not pay for the longer frames. */
+/** Packing must save about 3 %, to outweigh the longer frame headers. */
 const isWorthwhile = (shorter: Uint8Array, object: Uint8Array) => shorter.length + 8 < 0.97 * object.length;
 
 // g[impl transfer.packed]

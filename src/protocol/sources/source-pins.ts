@@ -1,6 +1,6 @@
 /**
  * How a signed text names its sources: each by a pin, `grove-source:SHA256:SIZE`, which has the hash and the size of its manifest.
- * The pin of a manifest of form 2 ends with `:2`, so the text alone says which nodes are too old for it.
+ * The pin of a manifest of form 2 ends with `:2`, so the signed text alone shows that older releases cannot read the manifest.
  *
  * A hub carries the files of apps that it does not run, and whose signers it may not know. It finds their pins without parsing a
  * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.

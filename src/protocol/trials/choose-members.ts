@@ -235,7 +235,7 @@ function drawbacksOf(
     fp === payload.leader_fp,
     details?.troubles.some(awaitsOperator) === true,
     !places.some(({ name }) => listsName(details?.checked ?? '', name)),
-    // An own value that has failed would otherwise go out untried with the promotion.
+    // Prefer a member whose own value failed earlier, or the promotion would publish that value untried.
     !failed.some(({ on }) => on === fp),
     unsteady.some(({ app }) => tried.has(app)),
     // g[impl window.trial]

@@ -47,7 +47,7 @@ export function namesToTry(
   followedBy: FollowedBy,
 ): readonly string[] {
   const followers = followersIn(held, followedBy);
-  // The app of a group may have no member yet.
+  // Read the signed definitions too: an app may be assigned to a group without members.
   const ofSigned = new Set(appValues(withoutTrial(held)).flatMap(({ value }) => followedBy(value)));
   const isFollowed = (name: string) =>
     ofSigned.has(name) || members.some((member) => followers(member, name).length > 0);
@@ -72,7 +72,10 @@ function listOf({ evidence: { heard } }: JudgedMember) {
   return heard && listedAppsOf(heard.report);
 }
 
-/** An app that has run with its default values alone may name no version. One that never ran is `unchecked` if it has `confirm.every`. */
+/**
+ * An app that has run with its default values alone may name no version. The health `unchecked` proves no run: an
+ * app with `confirm.every` starts in that state.
+ */
 function hasRun({ seq, state, health, awaitsWindow }: ListedApp): boolean {
   return (
     seq !== null || state === 'running' || ['healthy', 'unhealthy'].includes(health) || awaitsWindow === true

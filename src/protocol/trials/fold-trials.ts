@@ -8,12 +8,12 @@ interface Entry {
 }
 
 export interface Folded<Version> {
-  /** Newest first. One for a version that is no step of a trial. */
+  /** Newest first. A version outside any trial is a single step. */
   readonly steps: readonly Version[];
   readonly newest: Version;
-  /** It has the operator's name and message. */
+  /** The version with the operator's name and message. */
   readonly oldest: Version;
-  /** Each change once, and of the trial's own steps only the last. */
+  /** The changes without repeats. Only the newest version contributes lines about the trial's progress. */
   readonly changes: readonly HistoryChange[];
 }
 

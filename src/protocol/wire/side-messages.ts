@@ -1,5 +1,5 @@
 /**
- * The messages beside gossip. Each goes from a wire straight to an actor of its own, as the event `TYPE.heard`.
+ * The messages beside gossip. A wire sends each message type directly to its own actor, as the event `TYPE.heard`.
  * A row gives a message its parser, its bound, its route, and its actor's place under the supervisor.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';

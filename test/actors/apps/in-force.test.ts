@@ -240,7 +240,7 @@ describe('while a newer prepare fails', () => {
     await apply({ prepare: commandOf('fetch'), on_change: commandOf('restart', 'new') }, 3 * minuteMs);
   });
 
-  it('the last good state is repaired without any prepare, and the newer one comes later', () => {
+  it('the last good state is repaired without any prepare, and the newer definition is applied later', () => {
     expect(others()).toEqual([]);
     member.hooks.files.write(target, 'by hand');
     grove.advance(2 * minuteMs);
@@ -250,7 +250,7 @@ describe('while a newer prepare fails', () => {
     expect([others(), problems()]).toEqual([['one good', 'one good'], []]);
   });
 
-  it('a repair that fails too does not keep the newer definition out', () => {
+  it('a failing repair does not block the newer definition', () => {
     machine.manners.restart = { exitCode: 1 };
     member.hooks.files.write(target, 'by hand');
     grove.advance(30 * minuteMs);

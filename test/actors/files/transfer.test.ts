@@ -326,7 +326,7 @@ it('a fetch loses no time when its link is renewed every second', async () => {
 });
 
 // g[verify transfer.packed] g[verify transfer.bases]
-describe('a release that resembles the one before', () => {
+describe('a release that resembles the previous release', () => {
   const [program, script] = [hexNoise('program', 400_000), hexNoise('script', 40_000)];
   const edited = (bytes: Uint8Array) => Buffer.concat([noise('inserted', 37), bytes]);
   const icons = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [index, noise(`${index}`, 9)]));
@@ -352,7 +352,7 @@ describe('a release that resembles the one before', () => {
     expect(relay.sentBytes).toBeLessThan(2_000);
   });
 
-  it('still does after a kill, when no version names the one before', async () => {
+  it('costs only its difference after a kill, when no version names the previous release', async () => {
     const options = { directory: grove.directory(), blocks: new SimulatedBlocks() };
     const [leader, { node }] = await sites('mesh', 2, (number) => (number === 2 ? options : {}));
     await release(old, leader, new Site(node, options.blocks));

@@ -1,4 +1,4 @@
-/** Members' own values in a trial: who tries them, and which of them skip it. */
+/** Members' own values in a trial: which members try the values, and which values skip the trial. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { paramOf } from '../apps/app-fixture.ts';
 import {
@@ -57,7 +57,7 @@ describe('the own values of one param', () => {
     expect(await testers()).toEqual(expected);
   });
 
-  it('get a member for each app, and the answer says why', async () => {
+  it('are tried on one member for each app, and a note explains the choice', async () => {
     await install(menu('till'), [two]);
     await install(menu('sign'), [other]);
     expect(await apply({ set: sites.map(town), ...job })).toMatchObject(
