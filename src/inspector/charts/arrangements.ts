@@ -154,7 +154,7 @@ const dialLoop: Arrangement = {
 const app: Arrangement = {
   mainWay: ['settled', 'changing', 'probation', 'settled'],
   states: {
-    '': [0, 0, 1030, 630],
+    '': [0, 0, 1030, 652],
     settled: [14, 40, 106, 550],
     changing: [330, 84, 130, 44],
     probation: [640, 40, 136, 88],
@@ -194,7 +194,7 @@ const app: Arrangement = {
     'any: → changing': '976,409 976,204 | 770,204 444,204 444,128',
     'any: → repairing': '976,409 976,204 | 976,156',
     'any: → stopped': '952,431 952,540',
-    'any: → settled': '1009,420 1022,420 1022,607 700,607 | 460,607 67,607 67,590',
+    'any: → settled': '1009,420 1022,420 1022,616 700,616 | 460,616 67,616 67,590',
     'stopped → resuming': '936,555 824,555',
     'initial: → resuming': '782,586 782,570',
     'resuming → any:': '782,540 782,420 943,420',
