@@ -7,7 +7,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import { fileReason, isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
 import type {
   AppFileRow,
   AppJournal,
@@ -48,6 +48,11 @@ export function openAppChanges({
   ...options
 }: OpenChangesOptions): ClosableChanges {
   const candidates = join(directory, 'candidates');
+  try {
+    options.kept.tidyAll();
+  } catch (error) {
+    warn('expired copies of overwritten files cannot be deleted', { directory, detail: fileReason(error) });
+  }
   return createAppChanges({
     runner: options.runner,
     actions: createAppActions({ ...options, candidates }),

@@ -107,6 +107,12 @@ export class KeptFiles {
     return [...recent.keys()];
   }
 
+  /** As `tidy`, for each app that has set content aside. A removed app has no task that would call that. */
+  tidyAll(): void {
+    for (const name of existsSync(this.#directory) ? readdirSync(this.#directory) : [])
+      if (name.startsWith('.')) this.tidy(name.slice(1));
+  }
+
   /** Newest first. */
   async list(app: string): Promise<readonly KeptFile[]> {
     return this.#copies(app).map((copy) => ({ ...copy, bytes: statSync(copy.path).size }));

@@ -40,6 +40,18 @@ it("keeps each path's first and newest content for 30 days, beside the newest 32
 });
 
 // g[verify copies.set-aside]
+it('lets the copies of a removed app expire', async () => {
+  const { at, release, forget, kept, time, start } = carriedApp();
+  for (const name of Object.keys(pages)) writeFileSync(at(name), 'of the site');
+  await forget(await release(pages));
+  for (const count of [40, 32]) {
+    time.ms += 15 * 86_400_000;
+    start();
+    expect(await kept.list('kiosk')).toHaveLength(count);
+  }
+});
+
+// g[verify copies.set-aside]
 it('sets a large file aside privately, leaves one above 2 GiB, and repairs the others', async () => {
   const { at, release, change, undo, kept, state } = carriedApp();
   const app = await release({ huge: '1', large: '1' });

@@ -42,15 +42,15 @@ export function carriedApp() {
     removeDirectory: (path) => ownCopies.removeDirectory(path).finally(lives),
   };
   const runner = createHookRunner({ clock: systemClock, environment: {}, node: `carried-${process.pid}` });
-  const tasks = sourceTasks(() =>
+  const start = () =>
     openAppChanges({
       directory,
       runner,
       kept,
       systemCopiesAt: () => mortal,
       warn: (message) => expect.unreachable(message),
-    }),
-  );
+    });
+  const tasks = sourceTasks(start);
   const site = (files: Files, entry: object = {}, fields: object = {}) =>
     tasks.define({ render: [{ source: 'site/', target: at('/'), ...entry }], ...fields }, { 'site/': files });
   return {
@@ -59,6 +59,7 @@ export function carriedApp() {
     site,
     kept,
     time,
+    start,
     state: (name: string) => join(directory, name),
     tree: () => treeOf(at('')),
     async release(...definition: Parameters<typeof site>) {
