@@ -9,8 +9,11 @@ import type { CtlRun } from '../../processes/support.ts';
 /** `doctor` judges the machine that the test runs on. */
 const dependsOnMachine = (step: string) => step.endsWith(': doctor');
 
-/** A peer has `reached_at` only after this node has dialled it, and a sentence has a `heading` only until the last member has reported. */
-const dependsOnMoment = /\.(?:reached_at|heading)\b/;
+/**
+ * A peer has `reached_at` only after this node has dialled it, and a sentence has a `heading` only until the last member has reported.
+ * When a wait ends, a member that was not awaited has an `outcome` only until it has reported.
+ */
+const dependsOnMoment = /\.(?:reached_at|heading|rollout\.members\[\]\.outcome)\b/;
 
 export function textFacts(step: string, { exitCode, stdout }: CtlRun, directory: string): readonly string[] {
   if (dependsOnMachine(step)) return [];
