@@ -191,7 +191,8 @@ export class HookProcess {
     this.#child.stdin?.destroy();
     this.#child.stdout?.resume();
     this.#child.stderr?.resume();
-    this.#after(hookDrainMs, () => this.#drained());
+    // On a busy node the timer can be due before the pipes were read once. Node reads them before it runs an immediate.
+    this.#after(hookDrainMs, () => setImmediate(() => this.#drained()));
   }
 
   /**
@@ -205,6 +206,7 @@ export class HookProcess {
   // i[impl app.left-behind]
   /** The program has exited and its output was read, so the run ends without waiting for background processes. */
   #drained(): void {
+    if (this.#isOver) return;
     this.#leftBehind = this.#signalGroup('SIGKILL') || !this.#isClosed || this.#leftBehind;
     this.#finish();
   }
