@@ -507,7 +507,8 @@ export function* compare(
   }
   const name = runningUnit(definition);
   const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
-  run.lacksJournal = readJournal(run)?.wasUnreadable === true;
+  // Only an app with `confirm` is ever undone.
+  run.lacksJournal = definition.confirm !== undefined && readJournal(run)?.wasUnreadable === true;
   const notices = noticesOf(run);
   const found = { files, unit, ...(notices.length > 0 && { notices }) };
   if (definition.signed === undefined) return found;
