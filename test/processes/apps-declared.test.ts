@@ -378,8 +378,9 @@ it('leaving the grove and joining again keeps what an app follows; a failed comm
     detail: 'on_change exited with 1',
     output: 'cannot hang the sign: first\n',
   });
+  // The node also retries by itself, and refuses `retry` during such a try.
+  await expect.poll(() => member.daemon.ask('apps', 'retry', 'sign')).toMatchObject({ schedule: 'accepted' });
   writeFileSync(flag, '');
-  expect(await member.daemon.ask('apps', 'retry', 'sign')).toMatchObject({ schedule: 'accepted' });
   await settled(member.watch, 'sign');
 
   await member.daemon.ask('grove', 'leave');

@@ -230,7 +230,7 @@ describe('a member whose database is gone', () => {
 
     it('gives a failing undo up at the third time, and leaves the file that another app has taken over', async () => {
       const { start, read, assign, isSettled } = await withdrawGate(
-        'grep -q open "$0" || echo gone >> "$1"; false',
+        'test -e "$0" || echo gone >> "$1"; false',
       );
       await assign('door', 'open');
       await start();
