@@ -1,6 +1,7 @@
 /** Guards and `--accept`, against real nodes. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { absentCode } from '../../src/cli/apply/absent-members.ts';
 import { guardCodes, guarded, guardsOf, unacceptedGuards } from '../../src/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
@@ -84,5 +85,5 @@ it('no message and no page but that on upgrading names --force, and each --accep
   const named = files.flatMap((path) =>
     [...textOf(path).matchAll(/--accept ([a-z][a-z-]+)/g)].map(([, code]) => code),
   );
-  expect(named.filter((code) => !guardCodes.some((known) => known === code))).toEqual([]);
+  expect(named.filter((code) => ![...guardCodes, absentCode].some((known) => known === code))).toEqual([]);
 });

@@ -7,7 +7,7 @@ import type { ChangeAnswer, RolloutAnswer } from '../answer-types.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { labelList } from '../output.ts';
 
-/** The command line decides this itself, and a node would refuse the code. `--force` does not include it. */
+/** The command line decides this itself, and a node would refuse the code. It is no guard, so it counts only when it is named. */
 export const absentCode = 'absent-members';
 
 type Member = RolloutAnswer['members'][number];

@@ -44,7 +44,7 @@ export function addDeployCommand(apps: Command, run: Run): void {
   withExamples(
     addPublishOptions(command),
     'shop.yaml --key ~/.ssh/grove-apps --on sites',
-    'shop.yaml --key ~/.ssh/grove-apps --try-on 1 --promote',
+    'shop.yaml --key ~/.ssh/grove-apps --try-on 1',
   ).action(run(deploy));
 }
 
