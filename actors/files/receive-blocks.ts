@@ -38,7 +38,7 @@ const progressEveryMs = 5_000;
 /** The remaining objects are being received for another source, whose fetch may end without them. */
 const claimedRetryMs = 1_000;
 /** One packet can bring the deltas of many blocks, which are all built in one turn of the event loop. */
-const claimedBytesMax = 6 * blockBytes;
+const claimedBytesMax = 3 * blockBytes;
 
 const endings: { readonly [outcome in SliceOutcome]?: FetchEvent } = {
   inconsistent: { type: 'peer.failed' },
