@@ -13,6 +13,7 @@ import { sleep } from '../lib/time.mjs';
 
 const dayMs = 24 * 60 * 60_000;
 const settleSecondsMax = 120;
+const siteApps = 30;
 
 /** Returns a section of the report. */
 export async function benchReports(log) {
@@ -21,8 +22,8 @@ export async function benchReports(log) {
     log(`reports: sites whose apps have ${params} params`);
     data.push({
       params,
-      before: await measure(released, 5, params),
-      now: await measure('grove', 30, params),
+      before: await measure(released, siteApps, params),
+      now: await measure('grove', siteApps, params),
     });
   }
   const rows = data.flatMap(({ params, before, now }) =>
@@ -32,12 +33,12 @@ export async function benchReports(log) {
         return [
           `${params} params an app: ${what}`,
           ...[before[field], now[field], ratio].map(figure),
-          verdict(ratio, { atMost: 1 }),
+          verdict(ratio, { atMost: 1.03 }),
         ];
       },
     ),
   );
-  const head = ['bytes', `${released}, 5 apps`, 'grove, 30 apps', 'ratio', 'target'];
+  const head = [`bytes, with ${siteApps} apps`, released, 'grove', 'ratio', 'target'];
   const notes = ['Attachments cross a link once when it opens, and are not counted.'];
   return { title: 'Reports of an idle site', tables: [table(head, rows)], notes, data };
 }

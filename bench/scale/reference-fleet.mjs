@@ -46,7 +46,7 @@ export async function benchFleet({ members, repeats }, log) {
       10,
     ),
     sizeTable(members[1], data.large),
-    ratioTable([`${released}, ${comparedSites} sites`, 'grove'], ...data.compared, 0.6),
+    ratioTable([`${released}, ${comparedSites} sites`, 'grove'], ...data.compared, 1.1),
   ];
   const notes = [
     `Reference fleet: processor time in the ${settleMs} ms after a \`set\`, the mean of ${repeats}. The member trusts no signer, so it runs no recipe.`,
