@@ -208,7 +208,7 @@ WantedBy=multi-user.target\n`,
   await leader.run(
     `cp -r /usr/share/doc/grove-node/docs/recipes .
     sed -i 's|KEY_FROM_THE_SAFE|${ana.split(' ')[1]}|; s|KEY_FOR_DAILY_USE|${ben.split(' ')[1]}|' recipes/app-signers.yaml
-    (cd recipes; mkdir site amd64 arm64; echo stand-in | tee site/index.html {amd64,arm64}/node_exporter grove-node_{amd64,arm64}.deb)
+    (cd recipes; mkdir site amd64 arm64; echo stand-in | tee site/index.html image.tar {amd64,arm64}/node_exporter grove-node_{amd64,arm64}.deb)
     seedling-ctl apps sign recipes --key ana`,
   );
   say('every recipe can be signed');
