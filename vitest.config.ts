@@ -39,6 +39,15 @@ const engineFlags = [
   '--max-inlined-bytecode-size-cumulative=200',
 ];
 
+/**
+ * npm adds `node_modules/.bin` of every directory above the project to the PATH. In a clone below /tmp, anybody can create one
+ * of those, so a node would rightly refuse every app of root that names a program without its path.
+ */
+const pathWithoutNpm = (process.env.PATH ?? '')
+  .split(':')
+  .filter((directory) => !directory.endsWith('/node_modules/.bin'))
+  .join(':');
+
 /** A worker lives only while files of its project follow each other. */
 const projectsInOrder = ['processes', 'computing-mocks', 'computing', 'host', 'quick'];
 /** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
@@ -68,7 +77,7 @@ function project({
       execArgv: [`--import=${new URL('test/support/load-typescript.mjs', import.meta.url)}`, ...execArgv],
       setupFiles: ['test/xstate-warnings.ts', setupFiles].flat(),
       // Node would read these certificates at each start of a program, and no test calls another host.
-      env: { NODE_EXTRA_CA_CERTS: '' },
+      env: { NODE_EXTRA_CA_CERTS: '', PATH: pathWithoutNpm },
       // Loading the sources takes two seconds of the processor, which nearly every file would need again.
       isolate: false,
       // Only tests that wait for time-outs are concurrent: all of a file wait together.

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
 import { formGrove } from './publishing.ts';
-import { createPlace } from './support.ts';
+import { confirmWithin, createPlace } from './support.ts';
 
 const refused = (exitCode: number, words: string) => ({ exitCode, stderr: expect.stringContaining(words) });
 
@@ -28,7 +28,7 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
     app: 'shop',
     user: 'root',
     render: [{ source: 'shop/', target: at('www/') }],
-    confirm: { command: ['grep', 'good', at('www/page')], within: '2s' },
+    confirm: { command: ['grep', 'good', at('www/page')], within: confirmWithin },
     diagnose: ['printf', 'the %s of the shop', 'log'],
   };
   mkdirSync(at('shop'));
@@ -44,7 +44,9 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   expect((await deploy('--on', 'sites', '--dry-run')).stdout).toContain('would upload shop/');
   expect(existsSync(at('shop.json.signed'))).toBe(false);
 
-  const first = JSON.parse((await deploy('--on', 'sites', '--json')).stdout);
+  const deployed = await deploy('--on', 'sites', '--json');
+  expect(deployed.exitCode, site.stderr.join('\n')).toBe(0);
+  const first = JSON.parse(deployed.stdout);
   expect(read('www/page')).toBe('good 1');
   expect(JSON.parse((await deploy('--json')).stdout)).toMatchObject({
     seq: first.seq,
@@ -75,4 +77,4 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   expect(await deploy('--on', 'site')).toMatchObject({ exitCode: 0 });
   expect(await deploy()).toMatchObject(refused(2, 'the group sites, the member site: add --on'));
   expect((await deploy('--on-all', '--dry-run')).stdout).toContain('+ app-shop:');
-}, 120_000);
+});

@@ -35,7 +35,6 @@ function definitionOf(app: string): string {
     params: options.map((name) => ({ name, required: true })),
     follow: Object.fromEntries(options.map((name) => [name, `${app}-${name}`])),
     render: [{ target, template: '{{opt29}}' }],
-    // In a clone below /tmp, npm's PATH has a directory that anybody can create, so a root app may not search for sh.
     on_change: ['/bin/sh', '-c', '! grep bad "$0"', target],
   };
   return key.sign(`${JSON.stringify(definition)}\n`);

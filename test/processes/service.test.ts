@@ -53,7 +53,7 @@ async function startHelper(env = {}) {
     STATE_DIRECTORY: place.directory('state'),
   };
   const argv = [socket, process.execPath, helperProgram];
-  // npm adds the folders above the project to the PATH, and the helper refuses one that other users could write.
+  // As under systemd. The helper refuses a PATH with a directory that other users can write.
   const PATH = '/usr/local/bin:/usr/bin:/bin';
   const { child } = await python(activation, argv, { LISTEN_FDS: '1', PATH, ...directories, ...env });
   return { socket, child };
