@@ -42,12 +42,14 @@ render:
       Nice=10
       TimeoutStartSec=20h
       # systemd forgets a failure at a reboot, so a file says whether the last backup succeeded.
+      # That file has the time of the backup's start, so a backup that began before a change does not count for it.
       StateDirectory=nightly-backup
       ExecStartPre=rm -f /var/lib/nightly-backup/succeeded
+      ExecStartPre=touch /var/lib/nightly-backup/begun
       ExecStart=/usr/local/sbin/backup-restic unlock
       ExecStart=/usr/local/sbin/backup-restic backup /etc /home /srv
       ExecStart=/usr/local/sbin/backup-restic forget --keep-daily 14 --keep-monthly 12 --prune
-      ExecStartPost=touch /var/lib/nightly-backup/succeeded
+      ExecStartPost=mv /var/lib/nightly-backup/begun /var/lib/nightly-backup/succeeded
   - target: /etc/systemd/system/nightly-backup.timer
     template: |
       [Timer]
