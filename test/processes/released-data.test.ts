@@ -117,7 +117,6 @@ it('a leader of 0.6.0 runs nothing for the upgrade, and repairs and undoes its c
     await answerOf(leader, command).toMatchObject(answer);
 
   rmSync(`${site}/www/style.css`);
-  await leader.ask('apps', 'run', 'menu');
   await expect.poll(pages).toEqual(['cake.html:cake', 'index.html:2', 'style.css:plain']);
   await leader.ask('undo', '--wait');
   expect(pages()).toEqual(['index.html:1', 'old/soup.html:soup', 'style.css:plain']);
