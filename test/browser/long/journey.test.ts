@@ -186,8 +186,10 @@ class Operator {
     await this.confirm('Start the trial');
   }
 
+  /** The version is a step of the newest trial. */
   async revertTo(seq: number): Promise<void> {
     await this.#open('History');
+    await this.#hands.press(this.#page.getByText('steps of this trial').first());
     await this.#hands.press(
       this.#page.locator(`[data-version="${seq}"]`).getByRole('button', { name: /^Revert to here/ }),
     );
