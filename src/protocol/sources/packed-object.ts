@@ -33,7 +33,7 @@ interface Packing {
 }
 
 /** Packing must save about 3 %, to outweigh the longer frame headers. */
-const isWorthwhile = (shorter: Uint8Array, object: Uint8Array) => shorter.length + 8 < 0.97 * object.length;
+const isWorthwhile = (length: number, object: Uint8Array) => length + 8 < 0.97 * object.length;
 
 // g[impl transfer.packed]
 /** Null when packing gains nothing. */
@@ -41,9 +41,11 @@ export function packObject(object: Uint8Array, { compressor, bases, read }: Pack
   const found = bases.map(read);
   const held = found.reduce((bits, base, index) => (base === null ? bits : bits | (1 << index)), 0);
   const delta = held === 0 ? object : makeDelta(joinBytes(found.filter((base) => base !== null)), object);
-  const [used, content] = isWorthwhile(delta, object) ? [held, delta] : [0, object];
-  const bytes = joinBytes([Uint8Array.of(used), compressor.compress(content)]);
-  return isWorthwhile(bytes, object) ? { bytes, tag: fnv1a(bytes) } : null;
+  const [used, content] = isWorthwhile(delta.length, object) ? [held, delta] : [0, object];
+  const compressed = compressor.compress(content);
+  if (!isWorthwhile(1 + compressed.length, object)) return null;
+  const bytes = joinBytes([Uint8Array.of(used), compressed]);
+  return { bytes, tag: fnv1a(bytes) };
 }
 
 // g[impl transfer.packed]
