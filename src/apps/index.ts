@@ -23,6 +23,7 @@ export {
 } from './check-apps.ts';
 export { commandPaths } from './command-paths.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
+export { droppedKeepWarnings, keepDoubts, ownerWarnings } from './data-warnings.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
