@@ -2,7 +2,7 @@
 /**
  * `npm run test:newest-node`: runs the projects `quick` and `host` on the newest Node release, which it installs from conda-forge with
  * micromamba (Linux on x64 only). It works on a copy in the temporary folder, because better-sqlite3 has to be
- * compiled for that release. The long tests of machines and simulations are omitted, because they do not depend on
+ * compiled for that release. The tests on a virtual clock are omitted, because they do not depend on
  * the Node release.
  */
 import { spawnSync } from 'node:child_process';

@@ -1,8 +1,10 @@
 /** Counts a vitest JSON report. Kept apart from the runner so that a test can show it never reports a broken run as a good one. */
+import { relative } from 'node:path';
 
 /**
  * @typedef {{ numPassedTests: number, numFailedTests: number, numPendingTests: number, numTodoTests: number,
- *   testResults: { status: string, assertionResults: { status: string }[] }[] }} Report
+ *   testResults: FileResult[] }} Report
+ * @typedef {{ name: string, status: string, assertionResults: { status: string, fullName: string }[] }} FileResult
  */
 
 /**
@@ -25,4 +27,22 @@ export function summarise(report, exitedWell, platform = process.platform) {
   const failed = report.numFailedTests + brokenFiles.length;
   const isHollow = failed === 0 && (passed === 0 || !exitedWell || (skipped > 0 && platform === 'linux'));
   return { passed, failed: isHollow ? 1 : failed, skipped };
+}
+
+/**
+ * One line for each failed test. A file that failed outside its tests gets one line, and so does a skipped test where that fails the run.
+ * @param {readonly FileResult[]} files
+ * @param {string} root the directory to which the printed paths are relative
+ * @param {NodeJS.Platform} platform
+ */
+export function nameFailures(files, root, platform = process.platform) {
+  return files.flatMap(({ name, status, assertionResults: tests }) => {
+    const path = relative(root, name);
+    if (status === 'failed' && tests.every((test) => test.status !== 'failed'))
+      return `${path}: the file did not load, or a hook failed`;
+    return tests
+      .filter((test) => test.status === 'failed' || (test.status !== 'passed' && platform === 'linux'))
+      .map((test) => `${path}: ${test.fullName}${test.status === 'failed' ? '' : ' (skipped)'}`)
+      .map((line) => line.replaceAll('\n', ' '));
+  });
 }

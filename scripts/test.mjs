@@ -3,16 +3,16 @@
  * Builds, and runs one suite of `suites` below: `npm test`, `npm run test:system` and `npm run check` each name theirs.
  *
  * A failing step hides no other, but for the build, without which tests would run old code. The last line printed is
- * `N passed, M failed` (`, K skipped`): vitest's own counts, and one for every other step.
+ * `N passed, M failed` (`, K skipped`): vitest's own counts, and one for every other step. The lines before it name the failed steps and tests.
  */
 import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { missingNeeds, whyUnfit } from './system-needs.mjs';
-import { summarise } from './test-summary.mjs';
+import { nameFailures, summarise } from './test-summary.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const require = createRequire(import.meta.url);
@@ -20,6 +20,8 @@ const require = createRequire(import.meta.url);
 const stepMinutesMax = 45;
 const outputBytesMax = 2 ** 26;
 const slowestMax = 15;
+/** The tests in these folders run on a virtual clock and network, so another release of Node cannot change their results. */
+const virtualFolders = ['actors', 'conversations', 'machines'];
 const started = process.hrtime.bigint();
 
 /** @type {{ readonly [name: string]: { needsSystem: boolean, run: () => Promise<Awaited<ReturnType<typeof runTests>>[]> } }} */
@@ -36,7 +38,12 @@ const suites = {
   },
   'newest-node': {
     needsSystem: true,
-    run: async () => [await runTests('tests', ['--project=quick', '--project=host'], step)],
+    run: async () => {
+      const paths = readdirSync(join(root, 'test'))
+        .filter((name) => !virtualFolders.includes(name))
+        .map((name) => `test/${name}`);
+      return [await runTests('tests', ['--project=quick', '--project=host', ...paths], step)];
+    },
   },
   check: { needsSystem: false, run: runChecks },
 };
@@ -61,9 +68,10 @@ async function main([name = '', ...others]) {
   printSlowest(outcomes.flatMap(({ files }) => files));
   /** @param {'passed' | 'failed' | 'skipped'} count */
   const all = (count) => outcomes.reduce((sum, outcome) => sum + outcome[count], 0);
-  const failedSteps = outcomes.filter(({ failed }) => failed > 0).map(({ title }) => title);
-  if (failedSteps.length > 0) console.log(`\nFailed: ${failedSteps.join('; ')}`);
+  const failedSteps = outcomes.filter(({ failed }) => failed > 0);
   console.log(`\n${seconds()} s in all`);
+  for (const { title, files } of failedSteps)
+    for (const failure of [title, ...nameFailures(files, root)]) console.log(`Failed: ${failure}`);
   const skipped = all('skipped') > 0 ? `, ${all('skipped')} skipped` : '';
   console.log(`${all('passed')} passed, ${all('failed')} failed${skipped}`);
   return failedSteps.length === 0 ? 0 : 1;
@@ -106,7 +114,8 @@ async function runTests(title, options, run) {
     const exitedWell = await run(title, program('vitest', 'vitest'), [
       'run',
       '--allowOnly=false',
-      '--reporter=default',
+      '--reporter=dot',
+      '--silent=passed-only',
       '--reporter=json',
       `--outputFile.json=${report}`,
       ...options,

@@ -1,10 +1,11 @@
 /** The last line of `npm test` must never report a failed run as successful. */
 import { describe, expect, it } from 'vitest';
-import { summarise } from '../../scripts/test-summary.mjs';
+import { nameFailures, summarise } from '../../scripts/test-summary.mjs';
 
 const file = (status: string, ...tests: readonly string[]) => ({
+  name: '/clone/test/shop.test.ts',
   status,
-  assertionResults: tests.map((outcome) => ({ status: outcome })),
+  assertionResults: tests.map((outcome, index) => ({ status: outcome, fullName: `order\n${index}` })),
 });
 const good = {
   numPassedTests: 2,
@@ -44,4 +45,18 @@ describe('the summary of a test run', () => {
     expect(summarise(null, true).failed).toBe(1);
     expect(summarise({ ...good, numPassedTests: 0, testResults: [] }, true).failed).toBe(1);
   });
+});
+
+it('the last lines of a run name each failed test, skipped test and broken file', () => {
+  const files = [
+    ...good.testResults,
+    file('failed', 'passed', 'failed', 'skipped'),
+    file('failed', 'skipped'),
+  ];
+  expect(nameFailures(files, '/clone', 'linux')).toEqual([
+    'test/shop.test.ts: order 1',
+    'test/shop.test.ts: order 2 (skipped)',
+    'test/shop.test.ts: the file did not load, or a hook failed',
+  ]);
+  expect(nameFailures([file('passed', 'skipped')], '/clone', 'darwin')).toEqual([]);
 });
