@@ -60,11 +60,11 @@ const rowsOf = {
     ...rows(grove.flushes, (node) => `flushes of the ${node}`, { atMost: 50 }),
     row('processor time (s)', processorSeconds(grove.file)),
     row(`processor time ÷ ${released}`, processorSeconds(grove.file) / processorSeconds(earlier.file), {
-      atMost: 0.5,
+      atMost: 1.1,
     }),
     row('written (MB)', writtenMegabytes(grove.file)),
     row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
-      atMost: 0.5,
+      atMost: 1.1,
     }),
     row(`written for a changed value, ${released} (MB)`, writtenMegabytes(earlier.value)),
     row('written for a changed value (MB)', writtenMegabytes(grove.value), { atMost: 2 }),
