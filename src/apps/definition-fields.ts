@@ -33,6 +33,7 @@ import {
   httpAddressCharactersMax,
   isCarriedPackage,
   isDirectoryTarget,
+  migrateTimeoutMsDefault,
   packageProblem,
   packagesMax,
   parseDuration,
@@ -127,15 +128,20 @@ const path = text
 
 export const onlyWithField = path;
 
-const timeout = z
-  .preprocess(
-    numberIn,
-    z
-      .int('must be a whole number of milliseconds')
-      .min(hookTimeoutMsMin, `must be at least ${hookTimeoutMsMin}`)
-      .max(hookTimeoutMsMax, `must be at most ${hookTimeoutMsMax}`),
-  )
-  .default(hookTimeoutMsDefault);
+const accountField = (kind: 'user' | 'group') =>
+  text
+    .regex(/^[A-Za-z_][A-Za-z0-9_.-]*\$?$/, `is no name of a ${kind}: write one such as root or www-data`)
+    .max(userCharactersMax, `is longer than ${userCharactersMax} characters`);
+
+export const userField = accountField('user');
+
+const timeout = z.preprocess(
+  numberIn,
+  z
+    .int('must be a whole number of milliseconds')
+    .min(hookTimeoutMsMin, `must be at least ${hookTimeoutMsMin}`)
+    .max(hookTimeoutMsMax, `must be at most ${hookTimeoutMsMax}`),
+);
 
 const words = z
   .array(text, 'must be a list of words: a program and its arguments')
@@ -151,7 +157,7 @@ const words = z
     `is longer than ${commandBytesMax} bytes`,
   );
 
-const commandRule = 'must be a list of words, or have command, timeout_ms, working_directory and proxy';
+const commandRule = 'must be a list of words, or have command, timeout_ms, working_directory, proxy and user';
 const everyMsMin = 100;
 const confirmRule = 'must be true, or have command, http, link, for, within and every';
 
@@ -163,20 +169,29 @@ function asCommandMap(given: unknown, context: z.RefinementCtx, rule: string): u
 }
 
 // i[impl app.no-shell]
-/** `["program", "argument"]`, or the same with its time limit and directory. */
-export const commandField = z.preprocess(
-  (given, context) => asCommandMap(given, context, commandRule),
-  z
-    .strictObject(
-      {
-        command: words,
-        timeout_ms: timeout,
-        working_directory: path.nullable().default(null),
-        proxy: flag.optional(),
-      },
-      shapeError(commandRule),
-    )
-    .transform(({ proxy, ...command }) => ({ ...command, ...onlyIfSet('proxy', proxy) })),
+/** `["program", "argument"]`, or the same with its time limit, directory and user. */
+const commandWith = (timeoutMsDefault: number, user: z.ZodType<string>) =>
+  z.preprocess(
+    (given, context) => asCommandMap(given, context, commandRule),
+    z
+      .strictObject(
+        {
+          command: words,
+          timeout_ms: timeout.default(timeoutMsDefault),
+          working_directory: path.nullable().default(null),
+          proxy: flag.optional(),
+          user: user.exactOptional(),
+        },
+        shapeError(commandRule),
+      )
+      .transform(({ proxy, ...command }) => ({ ...command, ...onlyIfSet('proxy', proxy) })),
+  );
+
+export const commandField = commandWith(hookTimeoutMsDefault, userField);
+export const migrateField = commandWith(migrateTimeoutMsDefault, userField);
+export const fileCheckField = commandWith(
+  hookTimeoutMsDefault,
+  z.never("cannot be there, because only the app's user can read the new file: move the check out of render"),
 );
 
 /** `true`, `false` or a command. A union would report a mistake in the command without its place. */
@@ -304,13 +319,6 @@ export const debconfField = z
   )
   .max(debconfLinesMax, `has more than ${debconfLinesMax} lines`);
 
-const accountField = (kind: 'user' | 'group') =>
-  text
-    .regex(/^[A-Za-z_][A-Za-z0-9_.-]*\$?$/, `is no name of a ${kind}: write one such as root or www-data`)
-    .max(userCharactersMax, `is longer than ${userCharactersMax} characters`);
-
-export const userField = accountField('user');
-
 export const renderField = z
   .strictObject(
     {
@@ -336,7 +344,7 @@ export const renderField = z
         .default(null),
       owner: userField.exactOptional(),
       group: accountField('group').exactOptional(),
-      check: commandField.exactOptional(),
+      check: fileCheckField.exactOptional(),
       make_directory: flag.optional(),
     },
     shapeError(
@@ -405,7 +413,7 @@ export const restartField = z
       action: z
         .preprocess(lowerCase, z.enum(restartActions, `must be one of ${restartActions.join(', ')}`))
         .default('restart'),
-      timeout_ms: timeout,
+      timeout_ms: timeout.default(hookTimeoutMsDefault),
       enable: flag.optional(),
     },
     shapeError('must have unit, and may have action, timeout_ms and enable'),

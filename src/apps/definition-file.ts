@@ -1,6 +1,6 @@
 /** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
-import { isObject, memberLabelName, nameInFile, type ProgramFeature } from '../protocol/index.ts';
+import { isObject, memberLabelName, nameInFile } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../text/yaml/index.ts';
@@ -28,6 +28,8 @@ export type DefinitionFile =
       readonly declaringField?: string;
       /** A field of the text that Grove 0.6.0 refuses. Absent: none. */
       readonly deployingField?: string;
+      /** A field of the text that Grove 0.7.0 refuses. Absent: none. */
+      readonly migratingField?: string;
     }
   | { readonly ok: false; readonly problems: readonly FileProblem[] };
 
@@ -62,6 +64,7 @@ export function parseDefinitionFile(
     : 'a number or a truth value without quotes, or a name such as ntp_server';
   const declaringField = fieldNeeding('declare', given);
   const deployingField = fieldNeeding('deploy', given);
+  const migratingField = fieldNeeding('migrate', given);
   return {
     ok: true,
     definition,
@@ -69,6 +72,7 @@ export function parseDefinitionFile(
     ...(novelty !== null && { novelty }),
     ...(declaringField !== undefined && { declaringField }),
     ...(deployingField !== undefined && { deployingField }),
+    ...(migratingField !== undefined && { migratingField }),
   };
 }
 
@@ -131,17 +135,23 @@ function noveltyOf({ params, render }: AppDefinition): string | null {
 
 // i[impl signing.newer-definition]
 /** Reads the text's own fields, because an older release also refuses `enable: false`, which the parsed definition leaves out. */
-function fieldNeeding(feature: ProgramFeature, given: Json): string | undefined {
+function fieldNeeding(
+  feature: keyof typeof laterInnerFields,
+  given: Json,
+  isInner = false,
+): string | undefined {
   if (typeof given !== 'object' || given === null) return undefined;
-  const newer = [...fieldsWith('needs', feature).map(writtenName), ...(laterInnerFields[feature] ?? [])];
+  const newer: readonly string[] = isInner
+    ? laterInnerFields[feature]
+    : fieldsWith('needs', feature).map(writtenName);
   return Object.entries(given)
     .filter(([, value]) => value !== null)
     .map(([field, value]) => {
       if (feature === 'declare' && field === 'diagnose' && typeof value !== 'object')
         return `diagnose: ${value}`;
-      if (newer.includes(field)) return field;
+      if (newer.includes(field)) return field === 'user' ? 'user in a command' : field;
       // The author chooses the keys of these two maps.
-      return field === 'follow' || field === 'sources' ? undefined : fieldNeeding(feature, value);
+      return field === 'follow' || field === 'sources' ? undefined : fieldNeeding(feature, value, true);
     })
     .find((field) => field !== undefined);
 }

@@ -9,6 +9,7 @@ export const commandHelp: Help = {
   timeout_ms: 'The time limit in milliseconds.',
   working_directory: 'The full path of the directory in which the command runs.',
   proxy: "Gives the command the machine's proxy variables.",
+  user: 'Runs the command with the rights, groups and home of this user. Needs user: root in the app.',
 };
 
 export const fieldHelp: Help = {
@@ -50,6 +51,8 @@ export const fieldHelp: Help = {
   'render.check': 'A command that tests the new file, {{file}}, before it is put in place.',
   'render.make_directory': 'Makes the missing directories above the target.',
   check: 'A command that tests all new files in place, before the restart: [nginx, -t].',
+  migrate:
+    'A command that migrates the data for a new release, before on_change and the restart. It must be safe to repeat, and is never undone.',
   on_change: 'A command that runs after the files are written, and before the restart.',
   signal: 'A signal to send after a change, in place of restart.',
   'signal.pid_file': 'The full path of the file with the process id.',

@@ -8,6 +8,8 @@ import {
   confirmField,
   diagnoseField,
   durationField,
+  fileCheckField,
+  migrateField,
   sourceField,
 } from './definition-fields.ts';
 import { commandHelp, fieldHelp } from './definition-help.ts';
@@ -46,7 +48,12 @@ function writtenForms(parser: unknown, full: Schema): Schema[] | null {
   const words: Schema = { type: 'array', items: { type: 'string' }, minItems: 1 };
   switch (parser) {
     case commandField:
+    case migrateField:
       return [words, full];
+    case fileCheckField: {
+      const { user: _, ...properties } = full.properties ?? {};
+      return [words, { ...full, properties }];
+    }
     case confirmField:
       return [{ type: 'boolean' }, words, full];
     case diagnoseField:

@@ -13,6 +13,7 @@ import {
   flag,
   followField,
   kindField,
+  migrateField,
   nameField,
   onDriftField,
   onlyWithField,
@@ -38,6 +39,7 @@ import {
   appValueProblem,
   aptFields,
   candidateMark,
+  commandsOf,
   definitionBytesMax,
   paramStateFields,
   paramVariable,
@@ -118,6 +120,7 @@ const parsers = {
   on_first_undo: commandField.optional(),
   diagnose: diagnoseField.optional(),
   check: commandField.optional(),
+  migrate: migrateField.optional(),
   confirm: confirmField.optional(),
   rest: durationField.optional(),
   spread: durationField.optional(),
@@ -202,17 +205,11 @@ export function definitionToRequest(definition: AppDefinition): { readonly [key:
   );
 }
 
+type Report = (path: (string | number)[], message: string) => void;
+
 function checkTogether(definition: AppDefinition, context: z.RefinementCtx): void {
-  const report = (path: (string | number)[], message: string): void =>
-    context.addIssue({ code: 'custom', path, message });
-  const variables = new Map<string, string>();
-  for (const [index, { name }] of definition.params.entries()) {
-    const earlier = variables.get(paramVariable(name));
-    variables.set(paramVariable(name), name);
-    if (earlier === undefined) continue;
-    const twice = `is named like ${earlier}: a command sees both as ${paramVariable(name)}`;
-    report(['params', index, 'name'], earlier === name ? 'is there already' : twice);
-  }
+  const report: Report = (path, message) => context.addIssue({ code: 'custom', path, message });
+  checkParamNames(definition, report);
   const names = definition.params.map(({ name }) => name);
   for (const appParam of Object.keys(definition.follow ?? {}))
     if (!names.includes(appParam))
@@ -231,9 +228,34 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
       report([...field], 'is signed once for all its targets: give each the same exclude');
     excludes.set(path, exclude);
   }
-  const { user, restart, confirm } = definition;
+  const { confirm } = definition;
   const httpProblem = confirm?.http === undefined ? null : httpAddressProblem(confirm.http, names);
   if (httpProblem !== null) report(['confirm', 'http'], httpProblem);
+  checkRights(definition, report);
+  if (definition.check?.command.some((word) => word.includes(candidateMark)))
+    report(
+      ['check'],
+      `cannot name ${candidateMark}: it runs with all files in place, so write the path, or move it to the file in render`,
+    );
+  if (definition.signal !== null && definition.restart !== null)
+    report(['restart'], 'cannot be there together with signal');
+  if (utf8Length(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)
+    report([], `is longer than ${definitionBytesMax} bytes`);
+}
+
+function checkParamNames(definition: AppDefinition, report: Report): void {
+  const variables = new Map<string, string>();
+  for (const [index, { name }] of definition.params.entries()) {
+    const earlier = variables.get(paramVariable(name));
+    variables.set(paramVariable(name), name);
+    if (earlier === undefined) continue;
+    const twice = `is named like ${earlier}: a command sees both as ${paramVariable(name)}`;
+    report(['params', index, 'name'], earlier === name ? 'is there already' : twice);
+  }
+}
+
+function checkRights(definition: AppDefinition, report: Report): void {
+  const { user, restart } = definition;
   for (const field of aptFields)
     if (definition[field] !== undefined && user !== 'root')
       report([field], 'needs `user: root` in the app: only root can install packages');
@@ -245,15 +267,9 @@ function checkTogether(definition: AppDefinition, context: z.RefinementCtx): voi
     if (group !== undefined && user === undefined)
       report(['render', index, 'group'], 'is for system apps: add `user: root` to the app');
   }
-  if (definition.check?.command.some((word) => word.includes(candidateMark)))
-    report(
-      ['check'],
-      `cannot name ${candidateMark}: it runs with all files in place, so write the path, or move it to the file in render`,
-    );
-  if (definition.signal !== null && definition.restart !== null)
-    report(['restart'], 'cannot be there together with signal');
-  if (utf8Length(JSON.stringify(definitionToJson(definition))) > definitionBytesMax)
-    report([], `is longer than ${definitionBytesMax} bytes`);
+  for (const [path, command] of commandsOf(definition))
+    if (command.user !== undefined && user !== 'root')
+      report([...path, 'user'], 'needs `user: root` in the app: only root can run a command as another user');
 }
 
 function withoutUndefined<Value>(fields: readonly (readonly [string, Value | undefined])[]) {

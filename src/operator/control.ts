@@ -11,7 +11,7 @@ import type { Room } from '../protocol/payload/payload-room.ts';
 import type { AdviceCode, Described, ProblemCode } from '../protocol/problems/problem.ts';
 import type { TextForm } from '../protocol/problems/problem-table.ts';
 import type { NextSteps } from '../protocol/problems/wording.ts';
-import type { AppTrouble } from '../protocol/reports/report-details.ts';
+import type { AppTrouble, ProgramFeature } from '../protocol/reports/report-details.ts';
 import type { Outcome } from '../protocol/rollouts/app-troubles.ts';
 import type { MemberState } from '../protocol/rollouts/member-standing.ts';
 import type {
@@ -427,9 +427,7 @@ export interface NodeControl extends TrialControl, SignersControl {
    * linked member. With `app-kind`: those whose program knows no signed apps. With `records`: those whose
    * program reads definitions as 0.3.0 does.
    */
-  olderMembers(
-    feature?: 'levels' | 'app-kind' | 'records' | 'capacity' | 'site' | 'declare' | 'deploy',
-  ): Promise<readonly NamedMember[]>;
+  olderMembers(feature?: Exclude<ProgramFeature, 'details' | 'retry'>): Promise<readonly NamedMember[]>;
   /** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
   execute(
     command: GroveCommand,

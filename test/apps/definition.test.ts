@@ -107,7 +107,7 @@ describe('a definition', () => {
   it.each([
     [
       '',
-      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, repositories, debconf, packages, prepare, on_first_undo, diagnose, check, confirm, rest, spread, window, tell_leader and only_with',
+      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, repositories, debconf, packages, prepare, on_first_undo, diagnose, check, migrate, confirm, rest, spread, window, tell_leader and only_with',
     ],
     ['[]', '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow'],
     ['params: []', '1 app: must be there'],
@@ -144,7 +144,7 @@ describe('a definition', () => {
     ['app: web\nparams:\n  - name: port\n  - name: port', '4 params[1].name: is there already'],
     [
       'app: web\non_change: /bin/true',
-      '2 on_change: must be a list of words, or have command, timeout_ms, working_directory and proxy',
+      '2 on_change: must be a list of words, or have command, timeout_ms, working_directory, proxy and user',
     ],
     ['app: web\non_change: []', '2 on_change.command: must begin with a program'],
     [

@@ -13,6 +13,7 @@ export type FieldPath = readonly (string | number)[];
 /** The fields that a file may set besides the app's name. */
 export type AppField = Exclude<keyof AppDefinition, 'name' | 'signed'>;
 type ValueOf<Field extends AppField> = NonNullable<AppDefinition[Field]>;
+type Commands<Value> = (value: Value) => readonly (readonly [FieldPath, AppCommand])[];
 
 interface Row<Value> {
   /**
@@ -28,41 +29,46 @@ interface Row<Value> {
   readonly byDefault?: Value;
   /** The form in a file, where it differs from the value. */
   readonly written?: (value: Value) => Json;
-  readonly commands?: (value: Value) => readonly (readonly [FieldPath, AppCommand])[];
+  /** For each of the value's `CommandPlaces`: the commands there. */
+  readonly commands?: { readonly [place: string]: Commands<Value> };
   /** Paths in which an author may expect a value to be filled in. */
   readonly paths?: (value: Value) => readonly (readonly [FieldPath, string])[];
   /** Files whose content steers the app, so that no other user may be able to write them. */
   readonly trusts?: (value: Value) => readonly string[];
 }
 
-/** `true` if a command is anywhere in the value, and otherwise `never`. */
-type HasCommand<Value> = Value extends AppCommand
-  ? true
+/** Where a value can have commands, such as `value` or `value.check`. */
+type CommandPlaces<Value, Place extends string = 'value'> = Value extends AppCommand
+  ? Place
   : Value extends readonly (infer Item)[]
-    ? HasCommand<Item>
+    ? CommandPlaces<Item, Place>
     : Value extends object
-      ? { [Key in keyof Value]-?: HasCommand<Value[Key]> }[keyof Value]
+      ? { [Key in keyof Value & string]: CommandPlaces<Value[Key], `${Place}.${Key}`> }[keyof Value & string]
       : never;
 
 type Rows = { readonly [Field in AppField]: Row<ValueOf<Field>> };
+/** The helper would not check the paths of a command that its row leaves out. */
 type CommandRows = {
-  readonly [Field in AppField as true extends HasCommand<ValueOf<Field>> ? Field : never]: {
-    readonly commands: unknown;
+  readonly [Field in AppField as [CommandPlaces<ValueOf<Field>>] extends [never] ? never : Field]: {
+    readonly commands: { readonly [Place in CommandPlaces<ValueOf<Field>>]: Commands<ValueOf<Field>> };
   };
 };
 
 const itself = <Value>(value: Value) => [[[], value] as const];
 
 /** In the order in which a definition is written. */
-const rows: Rows = {
+const table = {
   params: { role: 'setting', needs: null },
-  install: { role: 'setting', needs: null, commands: itself },
-  on_change: { role: 'step', needs: null, owes: 'definition', commands: itself },
+  install: { role: 'setting', needs: null, commands: { value: itself } },
+  on_change: { role: 'step', needs: null, owes: 'definition', commands: { value: itself } },
   render: {
     role: 'step',
     needs: null,
     owes: 'template',
-    commands: (files) => files.flatMap(({ check }, index) => (check ? [[[index, 'check'], check]] : [])),
+    commands: {
+      'value.check': (files) =>
+        files.flatMap(({ check }, index) => (check ? [[[index, 'check'], check]] : [])),
+    },
     paths: (files) => files.map(({ target }, index) => [[index, 'target'], target]),
     trusts: (files) => files.flatMap(({ template_file }) => template_file ?? []),
   },
@@ -80,15 +86,20 @@ const rows: Rows = {
   repositories: { role: 'prepare', needs: 'deploy' },
   debconf: { role: 'prepare', needs: 'deploy' },
   packages: { role: 'prepare', needs: 'declare' },
-  prepare: { role: 'prepare', needs: null, commands: itself },
-  on_first_undo: { role: 'setting', needs: null, commands: itself },
-  diagnose: { role: 'observer', needs: 'site', commands: (given) => (given === true ? [] : itself(given)) },
-  check: { role: 'step', needs: null, commands: itself },
+  prepare: { role: 'prepare', needs: null, commands: { value: itself } },
+  on_first_undo: { role: 'setting', needs: null, commands: { value: itself } },
+  diagnose: {
+    role: 'observer',
+    needs: 'site',
+    commands: { value: (given) => (given === true ? [] : itself(given)) },
+  },
+  check: { role: 'step', needs: null, commands: { value: itself } },
+  migrate: { role: 'step', needs: 'migrate', owes: 'definition', commands: { value: itself } },
   confirm: {
     role: 'observer',
     needs: null,
     written: writtenConfirm,
-    commands: ({ command }) => (command ? itself(command) : []),
+    commands: { 'value.command': ({ command }) => (command ? itself(command) : []) },
   },
   rest_ms: { role: 'setting', needs: null, written: durationText },
   spread_ms: { role: 'setting', needs: null, written: durationText },
@@ -102,12 +113,22 @@ const rows: Rows = {
       Object.fromEntries(Object.entries(sources).map(([path, source]) => [path, pinOfSource(source)])),
   },
 } satisfies Rows & CommandRows;
+const rows: Rows = table;
 
 /** The fields inside another field that came later than that field, by the feature that they need. */
-export const laterInnerFields: { readonly [Feature in ProgramFeature]?: readonly string[] } = {
+export const laterInnerFields = {
   declare: ['enable', 'http', 'make_directory', 'proxy', 'source'],
   deploy: ['keep', 'exclude'],
-};
+  migrate: ['user'],
+} satisfies { readonly [Feature in ProgramFeature]?: readonly string[] };
+
+/** The guard `older-apps` does not compile unless it looks for each of these. */
+export type NeededFeature = NonNullable<(typeof table)[AppField]['needs']> | keyof typeof laterInnerFields;
+
+/** `prepareMark` does not compile unless it reads each of these. */
+export type PreparingField = {
+  [Field in AppField]: (typeof table)[Field]['role'] extends 'prepare' ? Field : never;
+}[AppField];
 
 export const appFields = Object.keys(rows) as readonly AppField[];
 
@@ -163,11 +184,15 @@ export function trustedFilesOf(definition: AppDefinition): readonly string[] {
 
 function partsOf<Field extends AppField>(definition: AppDefinition, field: Field) {
   const value = definition[field];
-  const { commands, paths, trusts } = rows[field];
+  const { commands = {}, paths, trusts }: Row<ValueOf<Field>> = rows[field];
   const read = <Part>(column?: (value: ValueOf<Field>) => readonly Part[]) =>
     value == null || column === undefined ? [] : column(value);
   const placed = <Part>([path, part]: readonly [FieldPath, Part]) => [[field, ...path], part] as const;
-  return { commands: read(commands).map(placed), paths: read(paths).map(placed), trusts: read(trusts) };
+  return {
+    commands: Object.values(commands).flatMap(read).map(placed),
+    paths: read(paths).map(placed),
+    trusts: read(trusts),
+  };
 }
 
 function writtenConfirm({ command, http, link, for_ms, within_ms, every_ms }: AppConfirm): Json {

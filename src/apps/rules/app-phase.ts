@@ -1,6 +1,6 @@
 /** The stored state of an app. `app-decisions.ts` explains the phases. The arrows between them are in `machines/apps/phase-machine.ts`. */
 
-import { aptFields, fieldsWith } from './app-fields.ts';
+import { aptFields, fieldsWith, type PreparingField } from './app-fields.ts';
 import { packageLockWaitMsMax } from './app-limits.ts';
 import type { AppDefinition, AppStepName, AppValues, PendingRunReason } from './app-types.ts';
 import { isCarriedPackage } from './packages.ts';
@@ -399,14 +399,16 @@ export function prepareMark({
   sources,
   repositories,
   debconf,
+  ...unmarked
 }: AppDefinition): string {
+  unmarked satisfies Pick<AppDefinition, 'name'> & { [Field in PreparingField]?: never };
   const entries = packages.map((entry) => (isCarriedPackage(entry) ? sources?.[entry]?.sha256 : entry));
   const lists = repositories?.map(({ url, suite, components, key }) => [url, suite, components, key]);
   const before = lists || debconf ? [{ lists, debconf }] : [];
   return JSON.stringify([
     prepare?.command,
     prepare?.working_directory,
-    user,
+    prepare?.user ?? user,
     ...entries.toSorted(),
     ...before,
   ]);

@@ -29,6 +29,8 @@ export interface AppCommand {
   readonly working_directory: string | null;
   /** The command gets `http_proxy` and its like. */
   readonly proxy?: true;
+  /** In an app of root: the user whose rights, groups and home the command gets. A file's check has none. */
+  readonly user?: string;
 }
 
 /** A file made from a template and the app's params, or a copy of a source. It has one of `template`, `template_file` and `source`. */
@@ -133,6 +135,8 @@ export interface AppDefinition {
   readonly diagnose?: AppCommand | true;
   /** Judges the app with all new files in place, before anything else runs. */
   readonly check?: AppCommand;
+  /** Brings the service's data up to this definition, after the checks and before `on_change`. No undo or repair runs it. */
+  readonly migrate?: AppCommand;
   /** Absent: a change is never undone. */
   readonly confirm?: AppConfirm;
   /** The least time between two runs. Absent: 3 s with `restart`, else none. */

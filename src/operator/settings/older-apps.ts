@@ -1,6 +1,6 @@
 /** Protects members whose program knows no signed apps, or not all that a definition may have: they would not run the app. */
-import { assignedDefinition } from '../../apps/index.ts';
-import { fieldsWith } from '../../apps/rules/index.ts';
+import { assignedDefinition, type DefinitionFile } from '../../apps/index.ts';
+import { fieldsWith, type NeededFeature } from '../../apps/rules/index.ts';
 import {
   appValues,
   arrivingApps,
@@ -51,8 +51,22 @@ export function refuseOlderApps(
   return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
-const features = ['records', 'site', 'declare', 'deploy'] as const;
-type Feature = (typeof features)[number];
+type Feature = 'records' | NeededFeature;
+type FindNovelty = (file: Extract<DefinitionFile, { ok: true }>, value: string) => string | undefined;
+
+const theField = (field: string | undefined) => field && `the field ${field}`;
+
+/** For each feature: the part of a signed definition that needs it, to follow the word "has". */
+const novelties: { readonly [Word in Feature]: FindNovelty } = {
+  records: (file) => file.novelty,
+  site: (file) =>
+    theField(fieldsWith('needs', 'site').findLast((name) => file.definition[name] !== undefined)),
+  declare: (file) => theField(file.declaringField),
+  deploy: (file, value) => (hasSecondFormPin(value) ? secondFormWords : theField(file.deployingField)),
+  migrate: (file) => theField(file.migratingField),
+};
+const features = Object.keys(novelties) as readonly Feature[];
+
 /** A member is listed once for each feature that its program lacks. */
 type Behind = NamedMember & { readonly lacks: Feature };
 
@@ -170,15 +184,7 @@ export async function refuseOlderCarrier(control: NodeControl, member: NamedMemb
 
 function noveltyOf(value: string, feature: Feature): string | undefined {
   const file = assignedDefinition(value);
-  if (!file.ok) return undefined;
-  if (feature === 'records') return file.novelty;
-  if (feature === 'deploy' && hasSecondFormPin(value)) return secondFormWords;
-  const field = {
-    site: fieldsWith('needs', 'site').findLast((name) => file.definition[name] !== undefined),
-    declare: file.declaringField,
-    deploy: file.deployingField,
-  }[feature];
-  return field && `the field ${field}`;
+  return file.ok ? novelties[feature](file, value) : undefined;
 }
 
 /** A trial is judged by where it leads, because no operator may be there when it is promoted. */

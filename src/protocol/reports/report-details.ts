@@ -28,6 +28,7 @@ const featureWords = [
   'site',
   'declare',
   'deploy',
+  'migrate',
 ] as const;
 export type ProgramFeature = (typeof featureWords)[number];
 
