@@ -1,7 +1,7 @@
-/** The help of `seedling-ctl` and of `seedling-ctl grove`: the commands by task, daily work first. It loads no command's code. */
+/** The help of `seedling-ctl` and of `seedling-ctl grove`: the commands by task, deploying first. It loads no command's code. */
 import type { Command, Help } from 'commander';
 
-type Row = readonly [command: string, summary: string];
+type Row = readonly [command: string, summary: string, ...examples: string[]];
 
 /** The daily commands, with their spelling below `grove`. */
 export const longSpellings: { readonly [command: string]: string } = {
@@ -17,6 +17,18 @@ export const longSpellings: { readonly [command: string]: string } = {
 
 /** A test fails for a command that has no row. */
 export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] = [
+  [
+    'Deploy apps',
+    [
+      [
+        'apps',
+        'write an app, deploy it to members, and roll it back:',
+        'seedling-ctl apps new shop',
+        'seedling-ctl apps deploy shop.yaml --on sites',
+        'seedling-ctl apps rollback shop',
+      ],
+    ],
+  ],
   [
     'Daily work',
     [
@@ -63,7 +75,6 @@ export const tasks: readonly (readonly [title: string, rows: readonly Row[]])[] 
   [
     'Configure programs on this machine',
     [
-      ['apps', 'write a new app, deploy it to members, or run it here'],
       ['map', 'let an app param follow a param'],
       ['unmap', 'let an app param stop following its param'],
       ['mappings', 'list the app params that follow a param'],
@@ -111,16 +122,21 @@ export function listByTask(command: Command): Command {
 }
 
 // i[impl ctl.overview]
-/** What `seedling-ctl` alone prints on a terminal. */
+/** What `seedling-ctl` alone prints on a terminal: deploying and the daily work. */
 export function dailyOverview(): string {
-  const [title, rows] = tasks[0] ?? ['', []];
-  const width = Math.max(...rows.map(([name]) => name.length));
+  const daily = tasks.slice(0, 2);
+  const width = Math.max(...daily.flatMap(([, rows]) => rows.map(([name]) => name.length)));
+  const sections = daily.map(([title, rows]) => section(title, rows, width));
   const all = `\`seedling-ctl --help\` lists all ${tasks.flatMap(([, listed]) => listed).length} commands; each has its own --help.`;
-  return `Usage: seedling-ctl [options] [command]\n\n${section(title, rows, width)}\n\n${all}\n`;
+  return `Usage: seedling-ctl [options] [command]\n\n${sections.join('\n\n')}\n\n${all}\n`;
 }
 
 function section(title: string, rows: readonly Row[], width: number): string {
-  return [`${title}:`, ...rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`)].join('\n');
+  const lines = rows.flatMap(([name, summary, ...examples]) => [
+    `  ${name.padEnd(width)}  ${summary}`,
+    ...examples.map((example) => `  ${' '.repeat(width)}    ${example}`),
+  ]);
+  return [`${title}:`, ...lines].join('\n');
 }
 
 function overview(command: Command, help: Help): string {

@@ -37,7 +37,7 @@ export async function readSignedFile(
   const { changedSources, readLocalSources, withSignedPins } = await import('./sources/local-sources.ts');
   const source = sourceOf(io, file);
   const signed = source + signedSuffix;
-  const remedy = `run \`seedling-ctl apps sign ${source} --key KEY\``;
+  const remedy = `run \`seedling-ctl apps sign ${source}\``;
   if (!existsSync(expandHome(file, io.env))) throw usageError(`${file} does not exist`);
   if (!existsSync(signed)) throw refusal(`${source} is not signed: ${remedy}`);
   const value = plainValue('app', await readInput(io, signed));

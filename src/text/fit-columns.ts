@@ -7,8 +7,8 @@
 export const columnsDefault = 80;
 
 const program = '(?:sudo )?(?:seedling-ctl|seedlingd|grove-sim|systemctl|journalctl|ssh-keygen) ';
-/** A line that is one command, perhaps at the end of a pipe. */
-const commandLine = new RegExp(`^(?:[^\`]*[|&] | *)${program}`);
+/** A line that is one command, perhaps at the end of a pipe, or that sets variables. */
+const commandLine = new RegExp(`^(?:[^\`]*[|&] | *)${program}|^ *export \\w+=`);
 const commandInText = `(?<=: | {2}|\\b(?:[Ss]ee|[Rr]un|use|with) )${program}(?:"[^"]*"|'[^']*'|(?![,;.] ).)*\\S?`;
 const blanksAndWord = new RegExp(`( *)(${commandInText}|(?:\`[^\`]*\`|[^ ])+)`, 'g');
 const copiedWhole = /[ /]|grove(?:token)?\d+:|\b[0-9a-f]{64}\b/;

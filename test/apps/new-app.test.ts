@@ -30,6 +30,14 @@ describe('apps new', () => {
     expect(readdirSync(place)).toEqual(['.grove', 'shop', 'shop.yaml']);
   });
 
+  it('advises a group, and signing then says how to make the missing default key', async () => {
+    expect((await create('shop')).stdout).toMatch(/shop.yaml --on GROUP\n.*--try-on MEMBER/);
+    expect(await ctl(['apps', 'sign', at('shop.yaml')], { env: { HOME: place } })).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('`ssh-keygen -t ed25519 -f ~/.ssh/grove-apps`'),
+    });
+  });
+
   it('copies each recipe under the new name, and each passes the schema', async () => {
     const recipes = readdirSync(new URL('../../docs/recipes', import.meta.url));
     for (const recipe of recipes.filter((name) => name.endsWith('.yaml'))) {

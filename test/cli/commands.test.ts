@@ -205,8 +205,9 @@ describe('for a person', () => {
   });
 
   // i[verify ctl.what-to-keep]
-  it('`grove init` ends with the backup and recovery key commands', async () => {
+  it('`grove init` advises a token, and ends with the backup and recovery key commands', async () => {
     const printed = await text('grove', 'init');
+    expect(printed).toContain('next: seedling-ctl token create ');
     for (const command of ['backup FILE', 'recovery-key create FILE'])
       expect(printed).toContain(`seedling-ctl ${command}`);
   });

@@ -229,6 +229,15 @@ describe('a node elsewhere', () => {
     expect(readFileSync(knownHosts(), 'utf8')).toBe(`${text}${node.address} ${node.identity.fingerprint}\n`);
   });
 
+  // i[verify hosts.variables]
+  it("`keys authorise` prints one unbroken line with which the key's owner reaches the node", async () => {
+    const words = ['--data-dir', node.directory, 'keys', 'authorise', loadUserKey(env).fingerprint, 'ana'];
+    const { stderr } = await ctl(words, { terminal: true, columns: 80 });
+    const [, assignments = ''] = /^ {2}export (.*)$/m.exec(stderr) ?? [];
+    const variables = Object.fromEntries(assignments.split(' ').map((word) => word.split('=')));
+    expect(await ctl(['ping'], { env: { ...env, ...variables } })).toMatchObject({ exitCode: 0 });
+  });
+
   // i[verify ctl.exit-codes]
   it("a node that does not know the user's key is reported with the command that authorises it", async () => {
     const { exitCode, stderr } = await ping(['--accept-new']);

@@ -68,7 +68,7 @@ describe('the help', () => {
 
   // i[verify ctl.overview]
   it.each([
-    [[], /^Usage: seedling-ctl .*\n\n.*\n\nDaily work:\n {2}set /],
+    [[], /^Usage: seedling-ctl .*\n\n.*\n\nDeploy apps:\n {2}apps .*\n.*\n +seedling-ctl apps deploy /],
     [['grove'], /^Usage: seedling-ctl grove .*\n\n.*\n\nDaily work:\n {2}param set /],
     [['keys'], /^Usage: seedling-ctl keys /],
   ])('is printed for %j, which lacks a command', async (argv, start) => {
@@ -79,11 +79,20 @@ describe('the help', () => {
   });
 
   // i[verify ctl.overview]
+  it("separates the fleet's commands of apps from this machine's", async () => {
+    const sections = (await ctl(['apps', '--help'])).stdout.split('\n\n');
+    const below = (title: string) =>
+      sections.find((text) => text.startsWith(title))?.match(/(?<=^ {2})\w+/gm);
+    expect(below('For the fleet:')).toEqual(expect.arrayContaining(['new', 'deploy', 'fleet', 'signers']));
+    expect(below('For this machine:')).toEqual(expect.arrayContaining(['apply', 'logs', 'retry', 'trust']));
+  });
+
+  // i[verify ctl.overview]
   it('has only the daily commands on a terminal, unless --help asks for all', async () => {
     const [alone, help] = [await ctl([], { terminal: true }), await ctl(['--help'], { terminal: true })];
     expect(alone).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringMatching(/ {2}set .*--help` lists all \d\d commands/s),
+      stdout: expect.stringMatching(/ {2}apps .* {2}set .*--help` lists all \d\d commands/s),
     });
     expect([alone, help].map(({ stdout }) => stdout.includes('take-over'))).toEqual([false, true]);
   });

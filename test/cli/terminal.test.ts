@@ -46,11 +46,12 @@ async function onTerminal(line: string): Promise<string> {
   return (await run(line)).text;
 }
 
-/** Tokens, invites, paths, the long word of `longValue` and the command that invites `longLabel` may be longer than a line. */
+/** Tokens, invites, paths, `export`, the long word of `longValue` and the command that invites `longLabel` may be longer than a line. */
 function tooWide(text: string): readonly string[] {
   return text
     .split('\n')
     .filter((line) => line !== `  \`seedling-ctl invite ${longLabel}\``)
+    .filter((line) => !line.startsWith('  export '))
     .filter((line) => columnsOf(line) > 80 && !/grove(?:token)?1:\S{80}|^ *(?:\/\S+|x+…?\)?)$/.test(line));
 }
 

@@ -1,4 +1,4 @@
-/** `apps …`: the commands for local apps. */
+/** `apps …`: lists the commands for the fleet's apps, and has those for this machine's. */
 
 import type { Command } from 'commander';
 import { knownStateFields } from '../../apps/rules/index.ts';
@@ -32,7 +32,7 @@ import { addNewCommand } from './new-app.ts';
 import { valueHelp } from './params.ts';
 import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
-import { addSignersCommands } from './trust-signers.ts';
+import { addSignersCommand, addTrustCommand } from './trust-signers.ts';
 import { addUploadCommand } from './upload-apps.ts';
 
 interface CreateOptions {
@@ -52,9 +52,24 @@ CMD is a program and its arguments, with quotes as in a shell. No shell runs it,
 export function addAppsCommands(program: Command, run: Run): void {
   const apps = program
     .command('apps')
-    .description('deploy apps to members, or define and run them on this machine');
+    .description('deploy apps to members, or define and run them on this machine')
+    .addHelpText('after', example('seedling-ctl apps deploy shop.yaml --on sites'));
+  // i[impl ctl.overview]
+  addFleetCommands(apps.commandsGroup('For the fleet:'), run);
+  addMachineCommands(apps.commandsGroup('For this machine:'), run);
+  apps.commandsGroup('Help:').helpCommand(true);
+}
+
+function addFleetCommands(apps: Command, run: Run): void {
   addNewCommand(apps, run);
   addDeployCommand(apps, run);
+  addFleetCommand(apps, run);
+  addSignCommand(apps, run);
+  addUploadCommand(apps, run);
+  addSignersCommand(apps, run);
+}
+
+function addMachineCommands(apps: Command, run: Run): void {
   const create = apps
     .command('create')
     .description('create an app, with its app params and the command that runs when they change')
@@ -86,12 +101,9 @@ export function addAppsCommands(program: Command, run: Run): void {
     )
     .action(run(createApp));
   addDeclaredAppCommands(apps, run);
-  addFleetCommand(apps, run);
   addReadingCommands(apps, run);
   addChangingCommands(apps, run);
-  addSignCommand(apps, run);
-  addUploadCommand(apps, run);
-  addSignersCommands(apps, run);
+  addTrustCommand(apps, run);
 }
 
 function addReadingCommands(apps: Command, run: Run): void {

@@ -21,7 +21,7 @@ import { withSignedPins } from '../sources/local-sources.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
 import { offerDiagnosis } from './diagnose.ts';
 import { allValues, levelOption, setParam } from './params.ts';
-import { type SignOptions, signDefinitions } from './sign-apps.ts';
+import { keyOption, type SignOptions, signDefinitions } from './sign-apps.ts';
 
 type DeployOptions = PublishOptions & SignOptions & { readonly on?: string; readonly onAll?: true };
 
@@ -36,15 +36,15 @@ export function addDeployCommand(apps: Command, run: Run): void {
     .command('deploy')
     .description('check, sign, upload and publish an app, and wait until it runs')
     .argument('<file>', 'the definition')
-    .requiredOption('--key <file>', 'a private SSH key, or the public key of one in the agent')
+    .addOption(keyOption())
     .addOption(levelOption('for this member or group (default: where the app is set already)'))
     .addOption(new Option('--on-all', 'for the whole grove, with its leader and hubs').conflicts('on'))
     .option('--dry-run', 'show what would change, and sign and publish nothing')
     .option('--yes', 'do not ask at a terminal');
   withExamples(
     addPublishOptions(command),
-    'shop.yaml --key ~/.ssh/grove-apps --on sites',
-    'shop.yaml --key ~/.ssh/grove-apps --try-on 1',
+    'shop.yaml --on sites',
+    'shop.yaml --on sites --try-on site-1 --promote',
   ).action(run(deploy));
 }
 

@@ -218,7 +218,8 @@ async function init(context: CommandContext, { label }: { readonly label?: strin
   output.result(answer);
   if (output.json) return;
   output.line(`this node leads grove ${safe(answer.grove_id)}`);
-  output.line('next: seedling-ctl invite FINGERPRINT LABEL');
+  output.line('next: seedling-ctl token create --group sites');
+  output.line('  add --uses N for several machines, and --signer KEY.pub for your apps');
   output.line('keep these away from this machine, so that the grove outlives it:');
   output.line('  a backup, made again after changes   seedling-ctl backup FILE --passphrase-file FILE');
   output.line('  the recovery key, made once          seedling-ctl recovery-key create FILE');

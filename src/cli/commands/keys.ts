@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import type { Role } from '../../operator/index.ts';
 import { findNamed, roles } from '../../operator/index.ts';
+import { normalisePeerAddress } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
@@ -73,11 +74,12 @@ async function list({ request, output }: CommandContext): Promise<void> {
 }
 
 async function authorise(
-  { request, output }: CommandContext,
+  context: CommandContext,
   name: string,
   given: string | undefined,
   { role }: { readonly role?: Role },
 ): Promise<void> {
+  const { request, output } = context;
   if (given === undefined && role === undefined)
     throw usageError('give a label for a new key, or --role to change the role of a known key');
   const { fingerprint, label } =
@@ -85,6 +87,16 @@ async function authorise(
   output.result(await request('/keys/authorise', { fingerprint, label, role }));
   const withRole = role === undefined ? '' : ` with the role ${role}`;
   output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)})${withRole}`);
+  if (given !== undefined && !output.json)
+    output.note(`the key's owner reaches this node after:\n  ${await accessLine(context)}`);
+}
+
+// i[impl hosts.variables]
+/** The line is pasted into a shell, so the node's address is parsed first. */
+async function accessLine({ options, request, client }: CommandContext): Promise<string> {
+  const known = options.host ?? (await request('/server/status')).addresses?.[0];
+  const address = normalisePeerAddress(known ?? '') ?? 'ADDRESS:PORT';
+  return `export SEEDLING_HOST=${address} SEEDLING_FINGERPRINT=${(await client()).fingerprint}`;
 }
 
 async function knownKey(request: CommandContext['request'], name: string) {

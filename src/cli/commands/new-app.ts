@@ -51,7 +51,8 @@ async function newApp({ io, output }: CommandContext, typed: string, options: Ne
     output.line(`wrote ${safe(path, path.length)}`);
   }
   showNotes(output, notes);
-  output.line(`next: seedling-ctl apps deploy ${safe(file, file.length)} --key KEY --on MEMBER`);
+  output.line(`next: seedling-ctl apps deploy ${safe(file, file.length)} --on GROUP`);
+  output.line('to try it on one site of the group first, add --try-on MEMBER --promote');
   output.result({ app, file, written: [...files.keys()], notes });
 }
 

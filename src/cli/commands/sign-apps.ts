@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { SignableApp } from '../../apps/index.ts';
 import {
   type AppDefinition,
@@ -73,16 +73,32 @@ const restartWords = {
   'reload-or-restart': 'reloads or restarts',
 };
 
+const keyDefault = '~/.ssh/grove-apps';
+
+export function keyOption(): Option {
+  const description = 'a private SSH key, or the public key of one in the agent';
+  return new Option('--key <file>', description).default(keyDefault, keyDefault);
+}
+
+/** The path that `--key` names. A new user has no key yet, and is told how to make one. */
+function keyFileOf({ io }: CommandContext, { key }: SignOptions): string {
+  const file = expandHome(key, io.env);
+  if (key !== keyDefault || existsSync(file)) return file;
+  throw usageError(
+    `there is no signing key ${key}: name yours with --key, or make one with \`ssh-keygen -t ed25519 -f ${key}\``,
+  );
+}
+
 export function addSignCommand(apps: Command, run: Run): void {
   const command = apps
     .command('sign')
     .description('sign definitions, so that the leader can assign them')
     .argument('<files...>', 'definitions, or directories of them')
-    .requiredOption('--key <file>', 'a private SSH key, or the public key of one in the agent')
+    .addOption(keyOption())
     .option('--dry-run', 'show what differs and sign nothing')
     .addOption(acceptOption())
     .option('--yes', 'do not ask at a terminal');
-  withExamples(command, 'apps/ --key ~/.ssh/grove-apps').action(
+  withExamples(command, 'apps/', 'signers.yaml --key ~/.ssh/grove-safe').action(
     run((context: CommandContext, paths: string[], options: SignOptions) =>
       refusing(async () => context.output.result((await signDefinitions(context, paths, options)).result)),
     ),
@@ -99,7 +115,7 @@ export async function signDefinitions(
 ) {
   const { io, output } = context;
   const { fingerprintOfKeyFile, isUnchangedSince, signAppText } = await import('../../apps/index.ts');
-  const key = expandHome(options.key, io.env);
+  const key = keyFileOf(context, options);
   const files = new Set(paths.flatMap((path) => definitionsAt(expandHome(path, io.env))));
   const signer = await fingerprintOfKeyFile(key, io.env);
   const signables = await readSignables(context, files, signer, accepts(options, 'private-key'));

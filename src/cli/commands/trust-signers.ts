@@ -7,7 +7,7 @@ import { type Run, withExamples } from '../help.ts';
 import { memberTable, safe, showWarnings, withWarnings } from '../output.ts';
 import { readSignerList, refusing } from '../signed-files.ts';
 
-export function addSignersCommands(apps: Command, run: Run): void {
+export function addTrustCommand(apps: Command, run: Run): void {
   const command = apps
     .command('trust')
     .description('let this machine run the apps that a key signs (as root)')
@@ -16,6 +16,9 @@ export function addSignersCommands(apps: Command, run: Run): void {
       'public SSH keys, or files of them; a list with a higher serial number replaces all keys (default: list the keys)',
     );
   withExamples(command, '"ssh-ed25519 AAAA…"', 'app-signers').action(run(trust));
+}
+
+export function addSignersCommand(apps: Command, run: Run): void {
   const signers = apps
     .command('signers')
     .description(

@@ -110,7 +110,7 @@ export function changedSources(file: string, sources: readonly SignedSource[]): 
     if (here === null || here.pin.sha256 === pin.sha256) return [];
     const changes = signedFiles && fileChanges(signedFiles, here.manifest);
     const lines = [
-      `${file}: the source ${path} has changed since it was signed, in a byte, a name or an executable bit: run \`seedling-ctl apps sign ${file} --key KEY\``,
+      `${file}: the source ${path} has changed since it was signed, in a byte, a name or an executable bit: run \`seedling-ctl apps sign ${file}\``,
       ...(changes === null ? [] : fileChangeLines(changes)),
     ];
     if (changes !== null && changes.deleted.length > 0)
