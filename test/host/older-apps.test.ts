@@ -17,6 +17,7 @@ it('names the members without signed apps and those that refuse the definition, 
     site: [],
     declare: [],
     deploy: [],
+    migrate: [],
     'app-kind': [oldest],
     records: [oldest, older],
   };
