@@ -428,7 +428,11 @@ export const movedExports = {
     'src/apps/rules/app-outcomes': ['afterWaitForRetry as afterLinkBack'],
     'src/released/exports/app-outcomes': ['afterDeadlyRun', 'afterProbationFailed', 'afterProbationPassed'],
   },
-  'src/cli/commands/rollout': { 'src/released/exports/rollout': ['unfollowedWarnings'] },
+  'src/cli/commands/rollout': {
+    'src/released/exports/rollout': ['unfollowedWarnings'],
+    'src/cli/rollout-watch': ['awaitRollout', 'type EndedRollout'],
+  },
+  'src/cli/trial-watch': { 'src/cli/trial-lines': ['showTrial'] },
   'src/cli/output': { 'src/released/exports/standalone': ['showAdvice', 'showRecord'] },
   'src/ports/index': { 'src/released/exports/standalone': ['type CheckedHealth'] },
   'src/protocol/gossip/report-details': {

@@ -1,24 +1,13 @@
-/** Shows how a trial stands, and follows it until its verdict for `--wait`. */
+/** Follows a trial until its verdict for `--wait`. */
 
 import type { AnswerOf } from '../operator/index.ts';
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
-import { naturalOrder } from '../text/index.ts';
-import type { Shown, TrialAnswer } from './answer-types.ts';
+import type { TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
-import { furtherOutputs, showFailure } from './failure-lines.ts';
 import { stillFetching } from './fetch-wait.ts';
-import {
-  duration,
-  labelList,
-  memberTable,
-  type Output,
-  safe,
-  sentenceCharactersMax,
-  table,
-  terminalText,
-} from './output.ts';
+import { duration, labelList, type Output, safe, sentenceCharactersMax } from './output.ts';
 import { windowError, windowWaits } from './window-wait.ts';
 
 const lookEveryMs = 250;
@@ -191,66 +180,4 @@ function progressText({ id, members, waves = [], bake_left_secs: left }: TrialAn
     ...(left === null ? [] : [`baking: ${duration(Math.ceil(left))} left`]),
     ...(awaited.length === 0 ? [] : [`waiting for ${labelList(awaited, progressLabelsMax)}`]),
   ].join(', ');
-}
-
-/** The node's sentence about the trial, its members, and the operator's next step. */
-export function showTrial(
-  output: Output,
-  {
-    state,
-    text,
-    next,
-    members,
-    waves = [],
-    outputs = [],
-    failures = [],
-    note,
-  }: Shown<
-    Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
-    'state' | 'text' | 'next' | 'members' | 'label'
-  > &
-    Pick<TrialAnswer, 'outputs' | 'failures' | 'note'>,
-): void {
-  const { good, bad, strong } = output.style;
-  const paint = ['aborted', 'paused'].includes(state)
-    ? bad
-    : ['passed', 'promoted'].includes(state)
-      ? good
-      : strong;
-  const told = output.style.terminal ? failures : [];
-  output.line(
-    paint(
-      safe(
-        told.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`,
-        sentenceCharactersMax,
-      ),
-    ),
-  );
-  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
-  for (const failure of told) showFailure(output, failure);
-  const toldOf = told.flatMap((failure) => failure.members.map(({ label }) => label));
-  for (const { label, app, output: printed } of told.length === 0 ? outputs : furtherOutputs(outputs, told)) {
-    output.line(`  ${safe(app)} on ${safe(label)}:`);
-    for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);
-  }
-  const waveRows = waves.map((wave, index) => [
-    `${index + 1}: ${wave.name}`,
-    wave.state,
-    String(wave.members_count ?? '-'),
-  ]);
-  if (waveRows.length > 0) output.line(table(output.style, ['WAVE', 'STATE', 'MEMBERS IN ALL'], waveRows));
-  const rows = members
-    .toSorted((left, right) => naturalOrder(left.label, right.label))
-    .map((member) => [
-      member.label,
-      member.state,
-      (
-        told.length === 0
-          ? output.style.terminal && text.includes(member.text)
-          : member.state === 'failed' && !member.has_tried_values && toldOf.includes(member.label)
-      )
-        ? 'see above'
-        : member.text,
-    ]);
-  if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

@@ -317,7 +317,7 @@ it('without --timeout the wait lasts a minute, and the time that apps of members
   const realNow = performance.now.bind(performance);
   // The connection to the node reads the same clock, and would end after two minutes of silence.
   const gainedMs = () =>
-    new Error().stack?.includes('commands/rollout.ts') ? looks.mock.calls.length * 120_000 : 0;
+    new Error().stack?.includes('rollout-watch.ts') ? looks.mock.calls.length * 120_000 : 0;
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + gainedMs());
   onTestFinished(() => clock.mockRestore());
   expect([(await run('grove rollout --wait')).exitCode, looks.mock.calls.length]).toEqual([4, 3]);

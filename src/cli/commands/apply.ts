@@ -54,6 +54,7 @@ import {
 import { addPublishOptions, type PublishOptions, publishParams, withName } from '../publish-options.ts';
 import { inputName, readParamsFile } from '../read-input.ts';
 import { applyOnOlderNode, isOlderNode, type RequestOptions } from '../released.ts';
+import { awaitRollout } from '../rollout-watch.ts';
 import {
   type ReadDefinitions,
   readSignedFile,
@@ -63,7 +64,7 @@ import {
 } from '../signed-files.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
 import { followerWarnings, levelOption } from './params.ts';
-import { answerWarnings, awaitRollout, countingDown, failUnlessThrough, finishPublish } from './rollout.ts';
+import { answerWarnings, countingDown, failUnlessThrough, finishPublish } from './rollout.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 

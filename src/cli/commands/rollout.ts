@@ -1,23 +1,13 @@
-/** `grove rollout`: what became of the newest version, and waiting until every member that can be reached is up to date. */
+/** `grove rollout`: what became of the newest version, and how a command that publishes ends, with or without `--wait`. */
 
 import { type Command, Option } from 'commander';
-import type { RequestOf } from '../../operator/contract/methods.ts';
-import {
-  appsAwaitingWindow,
-  blamesAny,
-  type ChangeProgress,
-  holdsUpWait,
-  prospectOf,
-  refusalOf,
-} from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
-import { type AbsentMembers, isStillAbsent } from '../apply/absent-members.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
-import { CtlError, exitCodes, refusedError } from '../exit.ts';
+import { CtlError, exitCodes } from '../exit.ts';
 import { showFailure } from '../failure-lines.ts';
 import { stillFetching } from '../fetch-wait.ts';
 import { type Run, withExamples } from '../help.ts';
@@ -33,29 +23,22 @@ import {
   showWarnings,
   withWarnings,
 } from '../output.ts';
-import { Patience, timeoutDefaultSeconds } from '../patience.ts';
-import { askExcused, excusing, olderOutcome } from '../released.ts';
-import { awaitTrial, repeatEveryMs, showTrial } from '../trial-watch.ts';
-import { type WindowWait, windowError, windowWaits } from '../window-wait.ts';
+import { timeoutDefaultSeconds } from '../patience.ts';
+import {
+  type AwaitedChange,
+  askRollout,
+  awaitRollout,
+  type EndedRollout,
+  labelsOf,
+  type WaitOptions,
+} from '../rollout-watch.ts';
+import { showTrial } from '../trial-lines.ts';
+import { awaitTrial } from '../trial-watch.ts';
+import { windowError } from '../window-wait.ts';
 
-type AwaitedChange = RequestOf<'/grove/rollout/change'>;
-
-export interface WaitOptions {
-  readonly wait?: true;
-  /** Members that are off are waited for too. */
-  readonly all?: true;
-  /** Seconds. */
-  readonly timeout?: number;
-  /** The values that the command sets. They are judged when the command had nothing to publish. */
-  readonly values?: AwaitedChange['values'];
-  /** The command asks for the promotion of its trial, so a pass alone is no success. */
-  readonly promote?: true;
-  /** Members that need not confirm the change while they stay away. */
-  readonly absent?: AbsentMembers | undefined;
-}
+export type { WaitOptions };
 
 const timeoutDaysMax = 1;
-const lookEveryMs = 250;
 
 export function addWaitOptions(command: Command): Command {
   return command
@@ -175,218 +158,9 @@ function appsText(style: Style, { followed, waiting, failing }: NonNullable<Roll
   return shown.length === 0 ? '-' : shown.join(', ');
 }
 
-/** `progress`: the leader names the failures of that change first. */
-function askRollout(
-  { request }: CommandContext,
-  progress: ChangeProgress | null = null,
-): Promise<RolloutAnswer> {
-  return request('/grove/rollout', {
-    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-    ...(progress?.failed_params && { failed_params: [...progress.failed_params] }),
-  });
-}
-
 /** Null from a node of an earlier version, which has no such answer. */
 export function askRolloutIfKnown(context: CommandContext): Promise<RolloutAnswer | null> {
   return ifKnown(askRollout(context));
-}
-
-export interface EndedRollout {
-  readonly answer: RolloutAnswer;
-  readonly isThrough: boolean;
-  /** Labels of the members that keep the wait from succeeding. */
-  readonly missing: readonly string[];
-  /** Labels of those among them that vanished after the publish. */
-  readonly lost: readonly string[];
-  /** Labels of the members that are not waited for, because they fail only in apps that the change did not concern. */
-  readonly excused: readonly string[];
-  /** Labels of the members that the change has not reached, and that are not waited for. */
-  readonly away?: readonly string[];
-  /** Params whose new value a later version has replaced. */
-  readonly overtaken?: readonly string[];
-  /** Present when all of `missing` only wait for their maintenance windows. */
-  readonly windows?: readonly WindowWait[] | undefined;
-  readonly seq: number | null;
-}
-
-// i[impl ctl.wait]
-/**
- * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
- * A `seq` of 0 means the newest version at the time of the first request. `promoted`: the trial that `seq` promoted.
- * With `change` the leader judges that change. Without it, and on a leader of an earlier release, the whole grove is judged.
- */
-export async function awaitRollout(
-  context: CommandContext,
-  seq: number,
-  { timeout, all, absent }: WaitOptions,
-  promoted: number | null = null,
-  change: AwaitedChange | null = promoted === null ? null : { seq },
-): Promise<EndedRollout> {
-  const began = performance.now();
-  const { output } = context;
-  const isInterrupted = () => context.io.signal?.aborted === true;
-  let ended: EndedRollout | null = null;
-  let wanted = seq;
-  let shown = '';
-  let shownMs = began;
-  const shownFailures = new Set<string>();
-  const patience = new Patience(timeout);
-  for (;;) {
-    let answer: RolloutAnswer;
-    let progress: ChangeProgress | null;
-    let excused: readonly string[];
-    try {
-      // The printed rollout is asked for last, so that it is no older than the judgement.
-      progress = change === null ? null : await ifKnown(context.request('/grove/rollout/change', change));
-      answer = await askRollout(context, progress);
-      excused = promoted === null || progress !== null ? [] : await askExcused(context, answer, promoted);
-    } catch (error) {
-      // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
-      if (ended !== null && isInterrupted()) return ended;
-      throw error;
-    }
-    if (!answer.is_member || !answer.is_complete) throw notHere(answer);
-    if (wanted === 0) wanted = answer.seq ?? 0;
-    const { awaited, ...judged } = judgeWait(answer, progress, {
-      seq: wanted,
-      all: all === true,
-      excused,
-      absent,
-    });
-    const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= wanted);
-    const prospect =
-      progress !== null && all !== true
-        ? progress
-        : {
-            ...prospectOf(awaited.map((member) => member.outcome ?? olderOutcome(member, wanted))),
-            awaited: awaited.map(({ fingerprint }) => fingerprint),
-          };
-    const times = new Map(prospect.awaited.map((fp, index) => [fp, prospect.windows_open_at?.[index]]));
-    const windows = windowWaits(
-      awaited.map(({ label, fingerprint, troubles = [] }) => ({
-        label,
-        fingerprint,
-        window_opens_at: times.get(fingerprint),
-        waiting_apps: progress?.waiting_apps?.[fingerprint] ?? appsAwaitingWindow(troubles),
-      })),
-    );
-    ended = { ...judged, answer, windows, missing: labelsOf(awaited), lost: labelsOf(lost) };
-    const isOver = patience.isOver(awaited, prospect, performance.now() - began);
-    // The caller prints the last answer.
-    if (ended.isThrough || progress?.state === 'overtaken' || isOver || windows || isInterrupted())
-      return ended;
-    const fetching = stillFetching(awaited).sentence;
-    const headline = (answer.sentences[0]?.text ?? '') + fetching;
-    const isRepeated = fetching !== '' && performance.now() - shownMs >= repeatEveryMs;
-    if ((headline !== shown || isRepeated) && output.progress === undefined) {
-      output.note(safe(headline, 2_000));
-      shownMs = performance.now();
-    }
-    shown = headline;
-    const failing = awaited.filter(
-      (member) => member.state === 'failing' && !hasOlderFailure(member, wanted, progress),
-    );
-    const [first] = failing;
-    // A terminal erases the line, because the end of the wait prints the failures that have lasted.
-    if (output.progress === undefined) showFailures(output, failing, shownFailures);
-    else
-      output.progress(
-        safe(
-          first === undefined
-            ? headline
-            : (answer.brief?.failures[0]?.text ?? `${first.label}: ${first.text}`),
-          2_000,
-        ),
-      );
-    await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
-  }
-}
-
-/** While a member takes the awaited change, the first listed failure may belong to an earlier change. */
-function hasOlderFailure(
-  { troubles: [first] = [] }: RolloutMember,
-  seq: number,
-  progress: ChangeProgress | null,
-): boolean {
-  if (progress === null || first?.cause_seq === undefined) return false;
-  return first.cause_seq < seq && !blamesAny(first, progress.failed_params ?? []);
-}
-
-// i[impl ctl.wait]
-/** Prints each failure once, with the members that first reported it. A further failed attempt of the same step is no news. */
-function showFailures(output: Output, failing: readonly RolloutMember[], shown: Set<string>): void {
-  const failures = new Map<string, RolloutMember[]>();
-  for (const member of failing) {
-    const { app, code, step, exit } = member.troubles?.[0] ?? {};
-    const failure = [app, code, step, exit, member.problems].join();
-    if (shown.has(`${member.label} ${failure}`)) continue;
-    shown.add(`${member.label} ${failure}`);
-    failures.set(failure, [...(failures.get(failure) ?? []), member]);
-  }
-  for (const members of failures.values())
-    output.note(`${labelList(labelsOf(members))}: ${safe(members[0]?.text ?? '', 2_000)}`);
-}
-
-// i[impl ctl.wait-change]
-function judgeWait(
-  answer: RolloutAnswer,
-  progress: ChangeProgress | null,
-  {
-    seq,
-    all,
-    excused,
-    absent,
-  }: Pick<WaitOptions, 'absent'> & {
-    readonly seq: number;
-    readonly all: boolean;
-    readonly excused: readonly string[];
-  },
-): Omit<EndedRollout, 'answer' | 'missing' | 'lost'> & { readonly awaited: readonly RolloutMember[] } {
-  const rollout = excused.length === 0 ? answer : excusing(answer, new Set(excused));
-  const ofGrove = awaitedMembers(rollout, { seq, all });
-  const isGroveThrough = rollout.is_through && (rollout.seq ?? 0) >= seq && ofGrove.length === 0;
-  if (progress === null) return { awaited: ofGrove, isThrough: isGroveThrough, excused, seq: rollout.seq };
-  const { state, overtaken } = progress;
-  if (all && !isGroveThrough) return { awaited: ofGrove, isThrough: false, excused, overtaken, seq };
-  const named = (fingerprints: readonly string[]) => {
-    const listed = new Set(fingerprints);
-    return answer.members.filter(({ fingerprint }) => listed.has(fingerprint));
-  };
-  const unawaited = named(progress.awaited).filter((member) => isStillAbsent(absent, member, seq));
-  const awaited = named(progress.awaited).filter((member) => !isStillAbsent(absent, member, seq));
-  return {
-    awaited,
-    isThrough: state === 'confirmed' || (state === 'waiting' && awaited.length === 0 && unawaited.length > 0),
-    excused: labelsOf(named(progress.failing_otherwise)),
-    away: labelsOf([...named(progress.away), ...unawaited]),
-    overtaken,
-    seq,
-  };
-}
-
-function labelsOf(members: readonly RolloutMember[]): readonly string[] {
-  return members.map(({ label }) => label);
-}
-
-/** The members that hold up the wait. Until one member confirms the version, every joined member does. */
-function awaitedMembers(
-  { members, is_through }: RolloutAnswer,
-  wanted: { readonly seq: number; readonly all: boolean },
-): readonly RolloutMember[] {
-  const holding = (all: boolean) =>
-    members.filter(({ state, lost_after = null }) =>
-      holdsUpWait({ state, lostAfterSeq: lost_after }, { seq: wanted.seq, all }),
-    );
-  const awaited = holding(wanted.all);
-  return awaited.length > 0 || is_through ? awaited : holding(true);
-}
-
-/** A member knows only the reports that it relayed to the leader. */
-function notHere({ is_member, members }: RolloutAnswer): CtlError {
-  if (!is_member) return refusedError(refusalOf('no-grove'));
-  const leader = members.find((member) => member.is_leader)?.label;
-  const message = `only the leader hears from every member: run this on ${safe(leader ?? 'the leader')}`;
-  return new CtlError(exitCodes.refused, 'requirements_invalid', message);
 }
 
 // i[impl ctl.wait]

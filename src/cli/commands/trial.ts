@@ -6,7 +6,7 @@ import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { showWarnings, withWarnings } from '../output.ts';
 import { bakeOption, waveIn } from '../publish-options.ts';
-import { showTrial } from '../trial-watch.ts';
+import { showTrial } from '../trial-lines.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, wholeNumber } from './grove.ts';
 import { addWaitOptions, answerWarnings, finishPublish, finishTrial, type WaitOptions } from './rollout.ts';
 

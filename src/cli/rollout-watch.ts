@@ -1,0 +1,269 @@
+/** Follows a rollout for `--wait`: asks the leader, judges the answer, and shows progress. */
+
+import type { RequestOf } from '../operator/contract/methods.ts';
+import {
+  appsAwaitingWindow,
+  blamesAny,
+  type ChangeProgress,
+  holdsUpWait,
+  prospectOf,
+  refusalOf,
+} from '../protocol/index.ts';
+import type { RolloutAnswer } from './answer-types.ts';
+import { type AbsentMembers, isStillAbsent } from './apply/absent-members.ts';
+import { type CommandContext, ifKnown } from './context.ts';
+import { CtlError, exitCodes, refusedError } from './exit.ts';
+import { stillFetching } from './fetch-wait.ts';
+import { labelList, type Output, safe } from './output.ts';
+import { Patience } from './patience.ts';
+import { askExcused, excusing, olderOutcome } from './released.ts';
+import { repeatEveryMs } from './trial-watch.ts';
+import { type WindowWait, windowWaits } from './window-wait.ts';
+
+type RolloutMember = RolloutAnswer['members'][number];
+export type AwaitedChange = RequestOf<'/grove/rollout/change'>;
+
+export interface WaitOptions {
+  readonly wait?: true;
+  /** Members that are off are waited for too. */
+  readonly all?: true;
+  /** Seconds. */
+  readonly timeout?: number;
+  /** The values that the command sets. They are judged when the command had nothing to publish. */
+  readonly values?: AwaitedChange['values'];
+  /** The command asks for the promotion of its trial, so a pass alone is no success. */
+  readonly promote?: true;
+  /** Members that need not confirm the change while they stay away. */
+  readonly absent?: AbsentMembers | undefined;
+}
+
+const lookEveryMs = 250;
+
+/** The leader's answers at one moment. */
+interface Poll {
+  readonly answer: RolloutAnswer;
+  /** Null when the whole grove is judged. */
+  readonly progress: ChangeProgress | null;
+  readonly excused: readonly string[];
+}
+
+export interface EndedRollout {
+  readonly answer: RolloutAnswer;
+  readonly isThrough: boolean;
+  /** Labels of the members that keep the wait from succeeding. */
+  readonly missing: readonly string[];
+  /** Labels of those among them that vanished after the publish. */
+  readonly lost: readonly string[];
+  /** Labels of the members that are not waited for, because they fail only in apps that the change did not concern. */
+  readonly excused: readonly string[];
+  /** Labels of the members that the change has not reached, and that are not waited for. */
+  readonly away?: readonly string[];
+  /** Params whose new value a later version has replaced. */
+  readonly overtaken?: readonly string[];
+  /** Present when all of `missing` only wait for their maintenance windows. */
+  readonly windows?: readonly WindowWait[] | undefined;
+  readonly seq: number | null;
+}
+
+// i[impl ctl.wait]
+/**
+ * Shows progress until the members follow the version `seq` or a newer one, an app has undone it, or the time is over.
+ * A `seq` of 0 means the newest version at the time of the first request. `promoted`: the trial that `seq` promoted.
+ * With `change` the leader judges that change. Without it, and on a leader of an earlier release, the whole grove is judged.
+ */
+export async function awaitRollout(
+  context: CommandContext,
+  seq: number,
+  options: WaitOptions,
+  promoted: number | null = null,
+  change: AwaitedChange | null = promoted === null ? null : { seq },
+): Promise<EndedRollout> {
+  const began = performance.now();
+  const isInterrupted = () => context.io.signal?.aborted === true;
+  const patience = new Patience(options.timeout);
+  const lines = new ProgressLines(context.output);
+  let poll = await pollLeader(context, change, promoted);
+  const wanted = seq === 0 ? (poll.answer.seq ?? 0) : seq;
+  for (;;) {
+    const { ended, awaited, prospect } = judgePoll(poll, wanted, options);
+    const isOver = patience.isOver(awaited, prospect, performance.now() - began);
+    // The caller prints the last answer.
+    if (ended.isThrough || ended.windows || poll.progress?.state === 'overtaken' || isOver || isInterrupted())
+      return ended;
+    lines.show(poll, awaited, wanted);
+    await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+    try {
+      poll = await pollLeader(context, change, promoted);
+    } catch (error) {
+      // Ctrl-C closed the connection. The version is published, so the command prints the reports received so far and ends.
+      if (isInterrupted()) return ended;
+      throw error;
+    }
+  }
+}
+
+async function pollLeader(
+  context: CommandContext,
+  change: AwaitedChange | null,
+  promoted: number | null,
+): Promise<Poll> {
+  // The printed rollout is asked for last, so that it is no older than the judgement.
+  const progress = change === null ? null : await ifKnown(context.request('/grove/rollout/change', change));
+  const answer = await askRollout(context, progress);
+  const excused = promoted === null || progress !== null ? [] : await askExcused(context, answer, promoted);
+  if (!answer.is_member || !answer.is_complete) throw notHere(answer);
+  return { answer, progress, excused };
+}
+
+/** `progress`: the leader names the failures of that change first. */
+export function askRollout(
+  { request }: CommandContext,
+  progress: ChangeProgress | null = null,
+): Promise<RolloutAnswer> {
+  return request('/grove/rollout', {
+    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    ...(progress?.failed_params && { failed_params: [...progress.failed_params] }),
+  });
+}
+
+/** The result if the wait ended now, the members that hold the wait up, and what can be expected of them. */
+function judgePoll(poll: Poll, seq: number, options: WaitOptions) {
+  const { answer, progress } = poll;
+  const { awaited, ...judged } = judgeWait(poll, seq, options);
+  const lost = awaited.filter(({ lost_after }) => (lost_after ?? -1) >= seq);
+  const prospect =
+    progress !== null && options.all !== true
+      ? progress
+      : {
+          ...prospectOf(awaited.map((member) => member.outcome ?? olderOutcome(member, seq))),
+          awaited: awaited.map(({ fingerprint }) => fingerprint),
+        };
+  const times = new Map(prospect.awaited.map((fp, index) => [fp, prospect.windows_open_at?.[index]]));
+  const windows = windowWaits(
+    awaited.map(({ label, fingerprint, troubles = [] }) => ({
+      label,
+      fingerprint,
+      window_opens_at: times.get(fingerprint),
+      waiting_apps: progress?.waiting_apps?.[fingerprint] ?? appsAwaitingWindow(troubles),
+    })),
+  );
+  const ended: EndedRollout = {
+    ...judged,
+    answer,
+    windows,
+    missing: labelsOf(awaited),
+    lost: labelsOf(lost),
+  };
+  return { ended, awaited, prospect };
+}
+
+// i[impl ctl.wait-change]
+function judgeWait(
+  { answer, progress, excused }: Poll,
+  seq: number,
+  { all, absent }: WaitOptions,
+): Omit<EndedRollout, 'answer' | 'missing' | 'lost'> & { readonly awaited: readonly RolloutMember[] } {
+  const rollout = excused.length === 0 ? answer : excusing(answer, new Set(excused));
+  const ofGrove = awaitedMembers(rollout, { seq, all: all === true });
+  const isGroveThrough = rollout.is_through && (rollout.seq ?? 0) >= seq && ofGrove.length === 0;
+  if (progress === null) return { awaited: ofGrove, isThrough: isGroveThrough, excused, seq: rollout.seq };
+  const { state, overtaken } = progress;
+  if (all && !isGroveThrough) return { awaited: ofGrove, isThrough: false, excused, overtaken, seq };
+  const named = (fingerprints: readonly string[]) => {
+    const listed = new Set(fingerprints);
+    return answer.members.filter(({ fingerprint }) => listed.has(fingerprint));
+  };
+  const unawaited = named(progress.awaited).filter((member) => isStillAbsent(absent, member, seq));
+  const awaited = named(progress.awaited).filter((member) => !isStillAbsent(absent, member, seq));
+  return {
+    awaited,
+    isThrough: state === 'confirmed' || (state === 'waiting' && awaited.length === 0 && unawaited.length > 0),
+    excused: labelsOf(named(progress.failing_otherwise)),
+    away: labelsOf([...named(progress.away), ...unawaited]),
+    overtaken,
+    seq,
+  };
+}
+
+export function labelsOf(members: readonly RolloutMember[]): readonly string[] {
+  return members.map(({ label }) => label);
+}
+
+/** The members that hold up the wait. Until one member confirms the version, every joined member does. */
+function awaitedMembers(
+  { members, is_through }: RolloutAnswer,
+  wanted: { readonly seq: number; readonly all: boolean },
+): readonly RolloutMember[] {
+  const holding = (all: boolean) =>
+    members.filter(({ state, lost_after = null }) =>
+      holdsUpWait({ state, lostAfterSeq: lost_after }, { seq: wanted.seq, all }),
+    );
+  const awaited = holding(wanted.all);
+  return awaited.length > 0 || is_through ? awaited : holding(true);
+}
+
+/** A member knows only the reports that it relayed to the leader. */
+function notHere({ is_member, members }: RolloutAnswer): CtlError {
+  if (!is_member) return refusedError(refusalOf('no-grove'));
+  const leader = members.find((member) => member.is_leader)?.label;
+  const message = `only the leader hears from every member: run this on ${safe(leader ?? 'the leader')}`;
+  return new CtlError(exitCodes.refused, 'requirements_invalid', message);
+}
+
+/** A log gets each new headline and each failure once. A terminal has one line that changes in place. */
+class ProgressLines {
+  readonly #output: Output;
+  readonly #shownFailures = new Set<string>();
+  #shown = { headline: '', atMs: 0 };
+
+  constructor(output: Output) {
+    this.#output = output;
+  }
+
+  show({ answer, progress }: Poll, awaited: readonly RolloutMember[], seq: number): void {
+    const output = this.#output;
+    const fetching = stillFetching(awaited).sentence;
+    const headline = (answer.sentences[0]?.text ?? '') + fetching;
+    const failing = awaited.filter(
+      (member) => member.state === 'failing' && !hasOlderFailure(member, seq, progress),
+    );
+    // A terminal erases the line, because the end of the wait prints the failures that have lasted.
+    if (output.progress !== undefined) {
+      const [first] = failing;
+      const failure = first && (answer.brief?.failures[0]?.text ?? `${first.label}: ${first.text}`);
+      output.progress(safe(failure ?? headline, 2_000));
+      return;
+    }
+    const isRepeated = fetching !== '' && performance.now() - this.#shown.atMs >= repeatEveryMs;
+    if (headline !== this.#shown.headline || isRepeated) {
+      output.note(safe(headline, 2_000));
+      this.#shown = { headline, atMs: performance.now() };
+    }
+    showFailures(output, failing, this.#shownFailures);
+  }
+}
+
+/** While a member takes the awaited change, the first listed failure may belong to an earlier change. */
+function hasOlderFailure(
+  { troubles: [first] = [] }: RolloutMember,
+  seq: number,
+  progress: ChangeProgress | null,
+): boolean {
+  if (progress === null || first?.cause_seq === undefined) return false;
+  return first.cause_seq < seq && !blamesAny(first, progress.failed_params ?? []);
+}
+
+// i[impl ctl.wait]
+/** Prints each failure once, with the members that first reported it. A further failed attempt of the same step is no news. */
+function showFailures(output: Output, failing: readonly RolloutMember[], shown: Set<string>): void {
+  const failures = new Map<string, RolloutMember[]>();
+  for (const member of failing) {
+    const { app, code, step, exit } = member.troubles?.[0] ?? {};
+    const failure = [app, code, step, exit, member.problems].join();
+    if (shown.has(`${member.label} ${failure}`)) continue;
+    shown.add(`${member.label} ${failure}`);
+    failures.set(failure, [...(failures.get(failure) ?? []), member]);
+  }
+  for (const members of failures.values())
+    output.note(`${labelList(labelsOf(members))}: ${safe(members[0]?.text ?? '', 2_000)}`);
+}

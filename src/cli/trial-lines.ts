@@ -1,0 +1,57 @@
+/** Prints how a trial stands. */
+
+import { naturalOrder } from '../text/index.ts';
+import type { Shown, TrialAnswer } from './answer-types.ts';
+import { furtherOutputs, showFailure } from './failure-lines.ts';
+import { memberTable, type Output, safe, sentenceCharactersMax, table, terminalText } from './output.ts';
+
+type ShownTrial = Shown<
+  Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
+  'state' | 'text' | 'next' | 'members' | 'label'
+> &
+  Pick<TrialAnswer, 'outputs' | 'failures' | 'note'>;
+type Failures = NonNullable<TrialAnswer['failures']>;
+
+/** The node's sentence about the trial, its members, and the operator's next step. */
+export function showTrial(output: Output, trial: ShownTrial): void {
+  const { state, text, next, note, outputs = [] } = trial;
+  // A terminal gets each failure as a block, in place of the reason in the sentence.
+  const failures = output.style.terminal ? (trial.failures ?? []) : [];
+  const headline = failures.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`;
+  output.line(output.style[emphasisOf(state)](safe(headline, sentenceCharactersMax)));
+  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
+  for (const failure of failures) showFailure(output, failure);
+  const unshown = failures.length === 0 ? outputs : furtherOutputs(outputs, failures);
+  for (const { label, app, output: printed } of unshown) {
+    output.line(`  ${safe(app)} on ${safe(label)}:`);
+    for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);
+  }
+  showWaves(output, trial);
+  showMembers(output, trial, failures);
+}
+
+function emphasisOf(state: string): 'bad' | 'good' | 'strong' {
+  if (['aborted', 'paused'].includes(state)) return 'bad';
+  return ['passed', 'promoted'].includes(state) ? 'good' : 'strong';
+}
+
+function showWaves(output: Output, { waves = [] }: ShownTrial): void {
+  const rows = waves.map((wave, index) => [
+    `${index + 1}: ${wave.name}`,
+    wave.state,
+    String(wave.members_count ?? '-'),
+  ]);
+  if (rows.length > 0) output.line(table(output.style, ['WAVE', 'STATE', 'MEMBERS IN ALL'], rows));
+}
+
+function showMembers(output: Output, { members }: ShownTrial, shownFailures: Failures): void {
+  const explained = new Set(shownFailures.flatMap((failure) => failure.members.map(({ label }) => label)));
+  const rows = members
+    .toSorted((left, right) => naturalOrder(left.label, right.label))
+    .map(({ label, state, text, has_tried_values }) => [
+      label,
+      state,
+      state === 'failed' && !has_tried_values && explained.has(label) ? 'see above' : text,
+    ]);
+  if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
+}
