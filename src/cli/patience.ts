@@ -13,12 +13,14 @@ import type { RolloutAnswer } from './answer-types.ts';
 type Member = RolloutAnswer['members'][number];
 
 export const timeoutDefaultSeconds = 60;
+const never = Number.POSITIVE_INFINITY;
 
 export class Patience {
   readonly #timeoutSeconds: number | undefined;
   #longestSeconds = 0;
-  /** When the awaited members were last seen not to be stuck. */
-  #movingMs = 0;
+  /** When the wait gives up on stuck members, counted from its start, or from the answer in which they became stuck. */
+  #stuckEndsMs = answerWithinMs;
+  #timeoutEndsMs = never;
   /** When an awaited member was last seen to receive files. The default time-out counts from then. */
   #fetchingMs = 0;
   /** By member: its failed tries when it was first seen between two tries while no app was waiting. */
@@ -40,12 +42,19 @@ export class Patience {
   ): boolean {
     // g[impl fetch.wait]
     if (this.#timeoutSeconds === undefined && is_fetching) this.#fetchingMs = waitedMs;
-    if (waitedMs - this.#fetchingMs >= (this.#timeoutSeconds ?? this.#defaultSeconds(awaited)) * 1_000)
-      return true;
-    if (!is_stuck) this.#movingMs = waitedMs;
+    this.#timeoutEndsMs = this.#fetchingMs + (this.#timeoutSeconds ?? this.#defaultSeconds(awaited)) * 1_000;
+    if (waitedMs >= this.#timeoutEndsMs) return true;
     // The operator may have acted just before this command, and the member's report of that is still on its way.
-    const isStuck = this.#timeoutSeconds === undefined && waitedMs - this.#movingMs >= answerWithinMs;
-    return this.#isHopeless(awaited, isStuck || state === 'rolled-back');
+    this.#stuckEndsMs =
+      is_stuck && this.#timeoutSeconds === undefined
+        ? Math.min(this.#stuckEndsMs, waitedMs + answerWithinMs)
+        : never;
+    return this.#isHopeless(awaited, waitedMs >= this.#stuckEndsMs || state === 'rolled-back');
+  }
+
+  /** The time waited at which the time-out ends the wait, going by the last answer. */
+  get endsMs(): number {
+    return this.#timeoutEndsMs;
   }
 
   /**

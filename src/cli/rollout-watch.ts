@@ -16,6 +16,7 @@ import { CtlError, exitCodes, refusedError } from './exit.ts';
 import { stillFetching } from './fetch-wait.ts';
 import { labelList, type Output, safe } from './output.ts';
 import { Patience } from './patience.ts';
+import { pause, pollPauseMs } from './polling.ts';
 import { askExcused, excusing, olderOutcome } from './released.ts';
 import { repeatEveryMs } from './trial-watch.ts';
 import { type WindowWait, windowWaits } from './window-wait.ts';
@@ -36,8 +37,6 @@ export interface WaitOptions {
   /** Members that need not confirm the change while they stay away. */
   readonly absent?: AbsentMembers | undefined;
 }
-
-const lookEveryMs = 250;
 
 /** The leader's answers at one moment. */
 interface Poll {
@@ -86,12 +85,13 @@ export async function awaitRollout(
   const wanted = seq === 0 ? (poll.answer.seq ?? 0) : seq;
   for (;;) {
     const { ended, awaited, prospect } = judgePoll(poll, wanted, options);
-    const isOver = patience.isOver(awaited, prospect, performance.now() - began);
+    const waitedMs = performance.now() - began;
+    const isOver = patience.isOver(awaited, prospect, waitedMs);
     // The caller prints the last answer.
     if (ended.isThrough || ended.windows || poll.progress?.state === 'overtaken' || isOver || isInterrupted())
       return ended;
     lines.show(poll, awaited, wanted);
-    await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+    await pause(pollPauseMs(waitedMs, patience.endsMs - waitedMs), context.io.signal);
     try {
       poll = await pollLeader(context, change, promoted);
     } catch (error) {

@@ -8,9 +8,9 @@ import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { stillFetching } from './fetch-wait.ts';
 import { duration, labelList, type Output, safe, sentenceCharactersMax } from './output.ts';
+import { pause, pollPauseMs, pollPauseMsMin } from './polling.ts';
 import { windowError, windowWaits } from './window-wait.ts';
 
-const lookEveryMs = 250;
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
 const reconnectMs = 45_000;
 /** The least time for a request, also just before the time-out. */
@@ -71,15 +71,11 @@ export async function awaitTrial(
         return unfinished(
           `trial ${id} has no verdict after ${duration(Math.round((now - began) / 1_000))}, and goes on`,
         );
-      await pause();
+      await pause(pollPauseMs(now - began, deadline - now), context.io.signal);
     }
   } finally {
     context.output.progress?.('');
   }
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, lookEveryMs));
 }
 
 /** Connects again until `deadline`, and then returns the last error. */
@@ -97,7 +93,7 @@ async function askUntil(
     } catch (error) {
       if (!(error instanceof OperatorError) || error.failure === 'unauthorized') throw error;
       if (io.signal?.aborted === true || performance.now() >= deadline) return error;
-      await pause();
+      await pause(pollPauseMsMin, io.signal);
     }
   }
 }

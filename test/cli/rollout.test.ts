@@ -312,15 +312,45 @@ it('an app that undid or still tries other params neither ends nor holds up the 
 it('without --timeout the wait lasts a minute, and the time that apps of members report', async () => {
   await follow(westport, 'greeting', { rest: '5m' });
   await node.own.set('greeting', 'hei');
-  // The clock of the command gains two minutes with each look at the node.
-  const looks = vi.spyOn(node.control, 'rollout');
-  const realNow = performance.now.bind(performance);
-  // The connection to the node reads the same clock, and would end after two minutes of silence.
-  const gainedMs = () =>
-    new Error().stack?.includes('rollout-watch.ts') ? looks.mock.calls.length * 120_000 : 0;
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + gainedMs());
-  onTestFinished(() => clock.mockRestore());
-  expect([(await run('grove rollout --wait')).exitCode, looks.mock.calls.length]).toEqual([4, 3]);
+  const pauses = skipPauses();
+  expect((await run('grove rollout --wait')).exitCode).toBe(4);
+  expect(pauses.totalMs).toBeCloseTo(360_000, -3);
+});
+
+/** Lets the pauses of a wait pass at once, and gives the wait a clock that counts only those pauses. */
+function skipPauses() {
+  const pauses = { count: 0, totalMs: 0, longestMs: 0 };
+  // The connection to the node uses the same clock and timers, and must keep the real ones.
+  const isCalledBy = (file: RegExp) =>
+    file.test(new Error().stack?.split('\n').find((line) => line.includes('/src/')) ?? '');
+  const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
+  const clock = vi
+    .spyOn(performance, 'now')
+    .mockImplementation(() => (isCalledBy(/cli\/\w+-watch\.ts/) ? pauses.totalMs : realNow()));
+  const timers = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0, ...rest) => {
+    if (!isCalledBy(/cli\/polling\.ts/)) return realTimeout(callback, ms, ...rest);
+    pauses.count += 1;
+    pauses.totalMs += ms;
+    pauses.longestMs = Math.max(pauses.longestMs, ms);
+    return realTimeout(callback);
+  });
+  onTestFinished(() => {
+    clock.mockRestore();
+    timers.mockRestore();
+  });
+  return pauses;
+}
+
+// i[verify ctl.wait-quiet]
+it.each([
+  ['rollout --all', 1, 4, 250],
+  ['rollout --all', 300, 92, 5_000],
+  ['set greeting hi --try-on Westport', 300, 92, 5_000],
+])('%s --timeout %i pauses %i times, and ends on time', async (words, seconds, count, longestMs) => {
+  await follow(westport);
+  const pauses = skipPauses();
+  expect((await run(`${words} --timeout ${seconds}`)).exitCode).toBe(4);
+  expect(pauses).toEqual({ count, longestMs, totalMs: expect.closeTo(seconds * 1_000, -3) });
 });
 
 /** Tries a value of the param `banner` on a new member, whose app takes every value. */

@@ -10,6 +10,7 @@ import { type CommandContext, endingWithReader } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { type Output, safe } from '../output.ts';
+import { pause } from '../polling.ts';
 import { wholeNumber } from './grove.ts';
 
 /** The id before the first stored event. */
@@ -130,19 +131,6 @@ const retryMs = 500;
 const restartSecondsMax = 45;
 /** Errors that a client sees while the node restarts. The node's address file is missing during a restart. */
 const passing: readonly OperatorFailure[] = ['unreachable', 'lost', 'local_files'];
-
-/** Ends early when the signal does. */
-function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal?.addEventListener('abort', done);
-  });
-}
 
 function show(output: Output, event: EventLine): void {
   output.result(event);

@@ -156,6 +156,14 @@ it('a wait gives a stuck member a moment, because the report of a resumed hold m
   );
 });
 
+it('a member that becomes stuck late in a wait gets its five seconds, however seldom the command asks', () => {
+  const patience = new Patience(undefined);
+  const isOver = (waitedMs: number) =>
+    patience.isOver([shown({})], { state: 'waiting', is_stuck: true }, waitedMs);
+  patience.isOver([shown({})], { state: 'waiting' }, 40_000);
+  expect([isOver(45_000), isOver(50_000)]).toEqual([false, true]);
+});
+
 it.for([
   ['check', true],
   ['confirm', false],
