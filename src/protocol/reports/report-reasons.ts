@@ -10,9 +10,10 @@ import type { ListedApp } from './report-apps.ts';
 
 export const reasonBytesMax = 300;
 
-/** Beside an output, Grove's own words get less room. */
-const besideOutputBytesMax = 120;
-const sealedBytesMax = besideOutputBytesMax + 1 + reasonBytesMax;
+/** For Grove's own words and an output together. Released leaders read no more. */
+const sealedBytesMax = 421;
+/** A path or an address is not shortened below this. */
+const wordBytesMin = 40;
 
 /** Why an app fails. */
 export interface AppReason {
@@ -25,12 +26,24 @@ export interface AppReason {
 // g[impl report.reason]
 /** The text to seal: Grove's words on the first line, then the end of the output. Secrets must be hidden before, because a cut may split one. */
 export function reasonText({ own, output }: AppReason): string {
-  const line = own.replaceAll('\n', ' ');
-  if (!output) return withoutMiddle(line, reasonBytesMax);
-  return `${withoutMiddle(line, besideOutputBytesMax)}\n${endOf(output.trimEnd(), reasonBytesMax)}`;
+  const line = shortened(own.replaceAll('\n', ' '));
+  if (!output) return line;
+  const room = Math.min(reasonBytesMax, sealedBytesMax - utf8Bytes(line).length - 1);
+  return `${line}\n${endOf(output.trimEnd(), room)}`;
 }
 
-/** A path at the beginning may be long, and the error of the system comes last. */
+/** Long paths and addresses give way first, because the words around them are the cause and the cure. */
+function shortened(line: string): string {
+  let excess = utf8Bytes(line).length - reasonBytesMax;
+  const fitted = line.replace(/\S+/g, (word) => {
+    const bytes = utf8Bytes(word).length;
+    const short = withoutMiddle(word, Math.max(wordBytesMin, bytes - excess));
+    excess -= bytes - utf8Bytes(short).length;
+    return short;
+  });
+  return withoutMiddle(fitted, reasonBytesMax);
+}
+
 function withoutMiddle(text: string, bytesMax: number): string {
   if (utf8Bytes(text).length <= bytesMax) return text;
   const half = Math.floor((bytesMax - 3) / 2);
