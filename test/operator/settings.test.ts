@@ -187,6 +187,14 @@ describe('a value', () => {
     await set('ntp', 'own', { on: 'clinic-2' });
   });
 
+  // i[verify settings.kept-values]
+  it('of a group names the members of that group that keep their own, also in a dry run', async () => {
+    expect(await set('ntp', 'own', { on: 'clinic-3' })).not.toHaveProperty('notes');
+    const notes = ['clinic-2 keeps its own value: `seedling-ctl unset ntp --on clinic-2` ends that.'];
+    for (const dry_run of [true, false])
+      expect(await set('ntp', 'new', { on: 'North', dry_run })).toMatchObject({ notes });
+  });
+
   // i[verify settings.source] i[verify settings.params-on] i[verify settings.values] i[verify settings.overridden]
   it('is shown with its level and the number of members that have it', async () => {
     expect(await done('/grove/params')).toEqual([]);
