@@ -109,3 +109,13 @@ export async function ifKnown<Answer>(asked: Promise<Answer>): Promise<Answer | 
     throw error;
   }
 }
+
+/** Null after any refusal, as from an older node or one that does not lead. For answers that only add advice. */
+export async function ifAnswered<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (error instanceof CtlError && error.exitCode === exitCodes.refused) return null;
+    throw error;
+  }
+}

@@ -108,6 +108,8 @@ describe('a mistyped command', () => {
     ['trail abort', 'trial abort'],
     ['grove trial promot', 'grove trial promote'],
     ['grove set a b', 'set'],
+    ['logs shop', 'apps logs'],
+    ['deploy shop.yaml', 'apps deploy'],
     ['apps LIST', 'apps list'],
   ])('%s suggests %s', async (typed, meant) => {
     const { exitCode, stderr } = await ctl(typed.split(' '));

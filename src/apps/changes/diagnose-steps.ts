@@ -6,7 +6,7 @@ import { queryCommand } from './apt-programs.ts';
 import { recordOf } from './source-store.ts';
 import type { Steps, TaskRun } from './task-run.ts';
 
-const journalLines = 40;
+const journalLines = 200;
 
 // g[impl diagnose.command]
 export function* diagnose(

@@ -7,12 +7,13 @@ import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.t
 import { expandHome } from '../../files/index.ts';
 import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
 import type { AnswerOf } from '../../operator/index.ts';
+import { ctlStep } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifAnswered } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { type Output, safe, showWarnings, table, withWarnings } from '../output.ts';
+import { type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName } from '../read-input.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
@@ -263,8 +264,11 @@ async function resumeApp({ request, output }: CommandContext, name: string): Pro
 }
 
 async function logs({ request, output }: CommandContext, name: string): Promise<void> {
-  const answer = await request('/apps/show', { app: name });
-  const { operations } = answer;
+  const { operations } = await request('/apps/show', { app: name }).catch(async (error: unknown) => {
+    if (!(error instanceof CtlError) || error.code !== 'not_found') throw error;
+    const message = [error.message, ...(await fleetLogAdvice(request, name, 0))].join('; ');
+    throw new CtlError(error.exitCode, error.code, message, { details: error.details });
+  });
   output.result(
     operations.map(({ started_at, kind, state, detail, output: printed = null, checks }) => {
       return {
@@ -280,6 +284,19 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   if (output.json) return;
   if (operations.length === 0) output.line(`nothing was run for ${safe(name)} yet`);
   for (const operation of operations.toReversed()) showOperation(output, operation);
+  showNotes(output, await fleetLogAdvice(request, name, 1));
+}
+
+// i[impl ctl.fleet-logs]
+/** Empty unless other members report the app, which only the leader knows. `ownCount` is 1 if this node has the app too. */
+async function fleetLogAdvice(
+  request: CommandContext['request'],
+  app: string,
+  ownCount: number,
+): Promise<readonly string[]> {
+  const [fleet] = (await ifAnswered(request('/grove/apps', { app, members_limit: 1 })))?.apps ?? [];
+  const [worst] = fleet !== undefined && fleet.members_count > ownCount ? fleet.members : [];
+  return worst ? [`for the log of a member, run ${ctlStep('diagnose', app, '--on', worst).text}`] : [];
 }
 
 interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][number], 'checks' | 'own_output'> {

@@ -27,7 +27,8 @@ export function ignoredBesideTracked(
   return git(root, env, ['check-ignore', '-z', '--stdin'], asked.join('')).map((path) => path.slice(2));
 }
 
-function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = ''): readonly string[] {
+/** The entries of the output, which `-z` separates. None without git or a repository. */
+export function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = ''): readonly string[] {
   // A source may look like a bare repository, whose configuration could name a program to run.
   const settings = ['-c', 'core.fsmonitor=', '-c', 'safe.bareRepository=explicit'];
   const { error, status, stdout, stderr } = spawnSync('git', [...settings, ...words], {
@@ -42,5 +43,5 @@ function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = '
   // Git has one exit code for all fatal errors, and exits with 1 when nothing is ignored.
   if (isCode(error, 'ENOENT') || stderr?.includes('not a git repository')) return [];
   if (error !== undefined || (status !== 0 && status !== 1)) throw error ?? new Error(stderr.split('\n')[0]);
-  return stdout.split('\0').slice(0, -1);
+  return stdout.split('\0').filter((entry) => entry !== '');
 }

@@ -12,6 +12,8 @@ export interface TroubleMeaning {
   readonly outcome: 'busy' | 'waiting' | 'stuck';
   /** The app has failed, or has refused what it was given. Any other trouble only delays it. */
   readonly isFailure?: true;
+  /** The member has refused the definition. A wait prints that at once, so that the operator can remove the cause. */
+  readonly isRefusal?: true;
   /** Every good change passes through it. */
   readonly isRoutine?: true;
   /** The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself, with another code. */
@@ -41,13 +43,13 @@ export const troubleTable = {
   'app-unhealthy':        { outcome: 'busy',  isFailure: true,                     remedy: 'restart' },
   'app-failing':          { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
   'install-failed':       { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry' },
-  'definition-refused':   { outcome: 'busy',  isFailure: true,                     remedy: 'retry' },
+  'definition-refused':   { outcome: 'busy',  isFailure: true, isRefusal: true,    remedy: 'retry' },
   // A refused signed definition is offered again by itself.
-  'app-refused':          { outcome: 'busy',  isFailure: true },
-  'app-no-signers':       { outcome: 'busy',  isFailure: true },
-  'app-untrusted-key':    { outcome: 'busy',  isFailure: true },
-  'app-not-for-machine':  { outcome: 'busy',  isFailure: true },
-  'app-is-local':         { outcome: 'busy',  isFailure: true },
+  'app-refused':          { outcome: 'busy',  isFailure: true, isRefusal: true },
+  'app-no-signers':       { outcome: 'busy',  isFailure: true, isRefusal: true },
+  'app-untrusted-key':    { outcome: 'busy',  isFailure: true, isRefusal: true },
+  'app-not-for-machine':  { outcome: 'busy',  isFailure: true, isRefusal: true },
+  'app-is-local':         { outcome: 'busy',  isFailure: true, isRefusal: true },
   'fetch-no-room':        { outcome: 'stuck',                  restart: 'unaffected' },
   'fetch-stalled':        { outcome: 'stuck',                  restart: 'unaffected' },
   'window-overdue':       { outcome: 'stuck',                  restart: 'unaffected' },
