@@ -186,12 +186,13 @@ export class FileWatch {
 
   /**
    * Watches the apps' files and templates and sets the timer of the next comparison. A node without such files has
-   * no timer.
+   * no timer. A running timer stays, or frequent changes of one app would put off the comparison of all others.
    */
   #arm(apps: readonly AppRow[] = this.#appsWithFiles()): void {
     this.watchAgain(apps);
-    this.#owner?.sweep.clear();
-    if (apps.length > 0) this.#owner?.sweep.set(appDelays.filesLook, () => this.#lookAtAll());
+    const sweep = this.#owner?.sweep;
+    if (apps.length === 0) sweep?.clear();
+    else if (sweep?.isSet === false) sweep.set(appDelays.filesLook, () => this.#lookAtAll());
   }
 
   /** A directory that was missing at the last call is not watched. */

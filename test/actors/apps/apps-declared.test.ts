@@ -175,6 +175,15 @@ describe('a file that differs', () => {
     expect(runs()).toBe(2);
   });
 
+  // g[verify apps.compared]
+  it('changes of other apps do not put off the comparison that finds an unreported write', async () => {
+    for (let minute = 0; minute < 6; minute += 1) {
+      await apply({ ...withFile, name: `other-${minute}`, render: [] });
+      grove.advance(60_000);
+    }
+    expect(member.store.apps.operations('web', 1)).toMatchObject([{ reason: 'drift' }]);
+  });
+
   it("a changed file is only reported when the app's definition says so", async () => {
     member.hooks.standing = ({ stamp }) => ({
       state: 'same',
