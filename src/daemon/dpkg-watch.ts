@@ -1,12 +1,14 @@
 /** Notices a dpkg that stays broken. apt then fails for every app, for security updates and for Grove's own upgrade. */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../ports/index.ts';
 
 const lookMs = 10_000;
 /** An undo gets this many looks to mend what its change has broken. */
 const looksForBroken = 3;
-const brokenEntry = /^Package: (\S+)\n(?:(?:Essential|Protected): .*\n)*Status: \S+ \S+ (?:half-|unpacked)/gm;
+const entry = /^Package: (\S+)\n(?:(?:Essential|Protected): .*\n)*Status: \S+ \S+ (\S+)/gm;
+
+type PackageState = readonly [name: string, state: string];
 
 // i[impl app.dpkg-broken]
 export class DpkgWatch {
@@ -16,7 +18,7 @@ export class DpkgWatch {
   readonly #directory: string;
   #timer: unknown;
   #looks = 0;
-  #read = { mtimeMs: 0, names: [] as readonly string[] };
+  #read = { mtimeMs: 0, states: [] as readonly PackageState[] };
 
   constructor(clock: Clock, directory = '/var/lib/dpkg') {
     this.#clock = clock;
@@ -45,15 +47,34 @@ export class DpkgWatch {
     try {
       const { mtimeMs } = statSync(path);
       if (mtimeMs !== this.#read.mtimeMs)
-        this.#read = {
-          mtimeMs,
-          names: [...readFileSync(path, 'latin1').matchAll(brokenEntry)].map(([, name = '']) => name),
-        };
-      if (this.#read.names.length === 0) return [];
-      const { ino } = statSync(join(this.#directory, 'lock-frontend'));
-      return readFileSync('/proc/locks', 'latin1').includes(`:${ino} `) ? null : this.#read.names;
+        this.#read = { mtimeMs, states: statesIn(path).filter(isUnfinished) };
+      const journal = this.#journal();
+      if (this.#read.states.length + journal.length === 0) return [];
+      if (['lock-frontend', 'lock'].some((name) => isLocked(join(this.#directory, name)))) return null;
+      const states = [...new Map([...this.#read.states, ...journal.flatMap(statesIn)])];
+      // apt refuses to work while the journal has entries, even if all their packages are installed.
+      return (states.some(isUnfinished) ? states.filter(isUnfinished) : states).map(([name]) => name);
     } catch {
       return null;
     }
   }
+
+  /** dpkg writes each new state to a numbered file. A killed dpkg has not merged these files into `status`. Oldest first. */
+  #journal(): readonly string[] {
+    const directory = join(this.#directory, 'updates');
+    const names = existsSync(directory) ? readdirSync(directory).sort() : [];
+    return names.filter((name) => /^\d+$/.test(name)).map((name) => join(directory, name));
+  }
+}
+
+function statesIn(path: string): readonly PackageState[] {
+  return [...readFileSync(path, 'latin1').matchAll(entry)].map(([, name = '', state = '']) => [name, state]);
+}
+
+function isUnfinished([, state]: PackageState): boolean {
+  return state.startsWith('half-') || state === 'unpacked';
+}
+
+function isLocked(path: string): boolean {
+  return existsSync(path) && readFileSync('/proc/locks', 'latin1').includes(`:${statSync(path).ino} `);
 }

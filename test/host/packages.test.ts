@@ -13,6 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createHookRunner, KeptFiles, openAppChanges } from '../../src/apps/index.ts';
+import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { sourceTasks } from '../helper/source-fixture.ts';
@@ -206,6 +207,24 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     run('apt-get', 'install', '-y', 'till=2', 'tool-');
     await change(app, { isAfterFailure: true });
     expect(states()).toEqual(['ii till 2', 'ii tool 1']);
+  });
+
+  // i[verify app.dpkg-broken]
+  it('count as unfinished after dpkg was killed, until an app has installed them', async () => {
+    const { offer, prepare, listing, run, at } = machine();
+    offer('till', 1, { 'DEBIAN/postinst': `#!/bin/sh\nif mkdir ${at('killed')}; then kill -9 $PPID; fi\n` });
+    expect(() => run('dpkg', '-i', at('mirror/till-1.deb'))).toThrow();
+    const looks: (() => void)[] = [];
+    const watch = new DpkgWatch(
+      { ...systemClock, setTimeout: (look) => looks.push(look) },
+      at('var/lib/dpkg'),
+    );
+    watch.start(() => {});
+    for (let count = 0; count < 3; count += 1) looks.pop()?.();
+    expect(watch.broken).toEqual(['till']);
+    await prepare(listing('till'));
+    looks.pop()?.();
+    expect(watch.broken).toEqual([]);
   });
 
   // i[verify app.repositories]
