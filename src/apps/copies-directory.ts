@@ -331,7 +331,8 @@ function setAside(
   // The file may have been a template's, with a secret that the definition no longer has.
   const hadSecret = readMadeFrom(known?.madeFrom ?? '').secretNames.length > 0;
   // A recovery does not know the secrets, and hiding every line would destroy the site's data.
-  return kept.setAside(app, target, read, { secrets: hadSecret ? null : (secrets ?? []), wanted: null }).then(
+  const hidden = hadSecret ? { secrets: null, wanted: null } : secrets && { secrets, wanted: null };
+  return kept.setAside(app, target, read, hidden).then(
     (result) => ({ ok: true, result }) as const,
     (error) => failedFile(error, 'overwritten, since no copy of what is in it could be kept', target),
   );

@@ -8,6 +8,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSy
 import { type FileHandle, mkdir, open, readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { diskOf, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import { isBinary } from '../text/index.ts';
 import { type CopySecrets, copyWithoutSecrets } from './secret-bytes.ts';
 
 export const keptFilesDirectoryName = 'overwritten';
@@ -16,6 +17,8 @@ const setAsideMs = 30 * 86_400_000;
 export const setAsideBytesMax = 2_147_483_648;
 /** Secrets are searched for in memory. A larger content is stored as it is, and no request returns it. */
 const searchedBytesMax = 8_388_608;
+/** In the name of a binary copy that may have a secret, and that no request returns. No other name has a `+`. */
+const secretTag = 'secret+';
 const freeBytesMin = 200 * 1_048_576;
 /** Of the file's own name: the whole must fit a file system's 255 bytes. */
 const nameCharactersMax = 100;
@@ -45,7 +48,7 @@ export class KeptFiles {
   // i[impl app.overwritten]
   /** On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file system throws. */
   async keep(app: string, target: string, bytes: Buffer, secrets: CopySecrets): Promise<string> {
-    const path = this.#newPath(app, target);
+    const path = this.#newPath(app, endingOf(target));
     await writePrivately(path, (file) => file.writeFile(copyWithoutSecrets(bytes, secrets)));
     syncDirectory(dirname(path));
     this.tidy(app);
@@ -53,15 +56,19 @@ export class KeptFiles {
   }
 
   // g[impl copies.set-aside]
-  /** As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last of many. */
+  /**
+   * As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last of many.
+   * Binary content keeps its secrets, because a cut would destroy a database. `secrets` null: they are unknown, and nothing is hidden.
+   */
   async setAside(
     app: string,
     target: string,
     read: (take: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
-    secrets: CopySecrets,
+    secrets: CopySecrets | null,
   ): Promise<string> {
     // A copy that a crash has cut short must not count as the path's first content.
     const unfinished = join(this.#directory, app, '.unfinished');
+    let keepsSecrets = false;
     await writePrivately(unfinished, async (file) => {
       const held: Buffer[] = [];
       let size = 0;
@@ -70,10 +77,15 @@ export class KeptFiles {
         size += bytes.length;
         if (size > searchedBytesMax) for (const part of held.splice(0)) await file.writeFile(part);
       });
-      if (size <= searchedBytesMax) await file.writeFile(copyWithoutSecrets(Buffer.concat(held), secrets));
+      if (size > searchedBytesMax) return;
+      const content = Buffer.concat(held);
+      const hidden = secrets === null ? content : copyWithoutSecrets(content, secrets);
+      keepsSecrets = (secrets === null || !hidden.equals(content)) && isBinary(content);
+      await file.writeFile(keepsSecrets ? content : hidden);
     });
     // One synchronous step, so that `tidy` sees the line together with its copy.
-    const [path, list] = [this.#newPath(app, target), this.#listPath(app)];
+    const path = this.#newPath(app, endingOf(target, keepsSecrets ? secretTag : ''));
+    const list = this.#listPath(app);
     const isFirst = !existsSync(list);
     appendFileSync(list, `\n${target}`, { mode: 0o600, flush: true });
     if (isFirst) for (const made of [list, this.#directory]) syncDirectory(dirname(made));
@@ -118,11 +130,11 @@ export class KeptFiles {
     return this.#copies(app).map((copy) => ({ ...copy, bytes: statSync(copy.path).size }));
   }
 
-  /** The content of a kept copy; null when the app has no copy with this name, or that copy was not searched for secrets. */
+  /** The content of a kept copy; null when the app has no copy with this name, or that copy may hold secrets. */
   async read(app: string, name: string): Promise<Buffer | null> {
     const found = (await this.list(app)).find((file) => file.name === name);
     const isUnsearched = found?.target !== undefined && found.bytes > searchedBytesMax;
-    return found === undefined || isUnsearched ? null : readFile(found.path);
+    return found === undefined || isUnsearched || name.includes(secretTag) ? null : readFile(found.path);
   }
 
   /** Newest first. */
@@ -137,14 +149,14 @@ export class KeptFiles {
       .flatMap((name) => {
         const [, at, mark] = /^([^_]+Z)_([0-9a-f]{8})_/.exec(name) ?? [];
         if (at === undefined || mark === undefined) return [];
-        const target = targets.get(name.slice(at.length));
+        const target = targets.get(name.slice(at.length).replace(secretTag, ''));
         return { name, at, mark, path: join(directory, name), ...(target !== undefined && { target }) };
       });
   }
 
-  #newPath(app: string, target: string, ms = this.#now()): string {
-    const path = join(this.#directory, app, new Date(ms).toISOString() + endingOf(target));
-    return existsSync(path) ? this.#newPath(app, target, ms + 1) : path;
+  #newPath(app: string, ending: string, ms = this.#now()): string {
+    const path = join(this.#directory, app, new Date(ms).toISOString() + ending);
+    return existsSync(path) ? this.#newPath(app, ending, ms + 1) : path;
   }
 
   #listPath(app: string): string {
@@ -167,9 +179,9 @@ async function writePrivately(path: string, fill: (file: FileHandle) => Promise<
 }
 
 /** The name of a copy after its time. */
-function endingOf(target: string): string {
+function endingOf(target: string, tag = ''): string {
   const own = basename(target).replace(/[^A-Za-z0-9._-]/g, '_');
-  return `_${markOf(target)}_${own.slice(-nameCharactersMax)}`;
+  return `_${markOf(target)}_${tag}${own.slice(-nameCharactersMax)}`;
 }
 
 export function markOf(target: string): string {

@@ -26,6 +26,11 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   return { ok: true, text: withLineFeeds(withoutByteOrderMark(text)) };
 }
 
+/** Whether the bytes are no text in any encoding. Line ends, tabs and a terminal's escape sequences count as text. */
+export function isBinary(bytes: Uint8Array): boolean {
+  return encodingOf(bytes) === 'bytes' && bytes.some((byte) => byte < 0x07 || (byte > 0x0d && byte < 0x1a));
+}
+
 /** Editors on Windows write the mark before the text, and some programs copy it along. */
 export function withoutByteOrderMark(text: string): string {
   return text.startsWith(byteOrderMark) ? text.slice(1) : text;

@@ -4,6 +4,7 @@ export { readByteSize } from './byte-sizes.ts';
 export {
   type DecodedText,
   decodeText,
+  isBinary,
   withLineFeeds,
   withoutByteOrderMark,
   withoutCodeFence,

@@ -12,7 +12,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { hashOf } from '../../src/apps/copy-file.ts';
 import { diskOf } from '../../src/files/index.ts';
 import { noticesField, readNotices } from '../../src/protocol/index.ts';
@@ -71,6 +71,37 @@ it('sets a large file aside privately, leaves one above 2 GiB, and repairs the o
     false,
     true,
   ]);
+});
+
+// g[verify copies.set-aside]
+it('counts the room for all large files together', async () => {
+  const { at, release, change, kept } = carriedApp();
+  const app = await release({ first: '1', second: '1' });
+  for (const name of ['first', 'second']) truncateSync(at(name), 9 * mebibyte);
+  // Other tests write to the same disk, so its real free space cannot be the limit.
+  vi.spyOn(kept, 'hasRoomFor').mockImplementation((size, besides) => size + besides <= 30 * mebibyte);
+  expect((await change(app)).notices).toMatchObject([
+    { kind: 'too-large', path: at('second') },
+    { kind: 'set-aside', path: at('first') },
+  ]);
+});
+
+// g[verify copies.set-aside]
+it.each([
+  ['a database with a secret', 'SQLite format 3\0made-up-4711\0', 'latin1', true, false],
+  ['a record with a secret and no zero byte', '\x12\x0cmade-up-4711', 'latin1', true, false],
+  ['a database without a secret', 'SQLite format 3\0tea\0', 'latin1', true, true],
+  ['a text in Latin-1', 'clé=made-up-4711', 'latin1', false, true],
+  ['a text in UTF-16', 'key=made-up-4711', 'utf16le', false, true],
+] as const)('sets %s aside, and returns no secret', async (_what, text, encoding, isWhole, isReturned) => {
+  const { at, site, change, kept } = carriedApp();
+  writeFileSync(at('db'), text, encoding);
+  const app = site({ db: 'empty' }, {}, { params: [{ name: 'mail', kind: 'password' }] });
+  await change(app, { values: { mail: 'made-up-4711' } });
+  const [{ name, path, target } = expect.unreachable()] = await kept.list('kiosk');
+  expect([target, statSync(path).mode]).toEqual([at('db'), 0o100600]);
+  expect(readFileSync(path, encoding)).toEqual(isWhole ? text : expect.not.stringContaining('made-up'));
+  expect(await kept.read('kiosk', name)).toEqual(isReturned ? readFileSync(path) : null);
 });
 
 // g[verify copies.keep]
@@ -184,7 +215,7 @@ it("follows the machine's link, and not the link that a removed app has left", a
   symlinkSync('../outside', at('own'));
   symlinkSync('left', at('alias'));
   await forget(await release({ 'own/a': '1', left: '-> ../outside' }));
-  for (const path of ['left/b', 'alias/b'])
+  for (const path of ['left/b', 'alias/b', 'left/deep/b', 'alias/deep/b'])
     expect((await change(site({ [path]: '1' }, {}, { app: 'other' }))).failure?.message).toContain(
       'a symbolic link of a source',
     );

@@ -103,9 +103,9 @@ export function createAppsControl(parts: AppsControlParts): Required<AppsControl
       ofApp(app, async (row) => {
         const bytes = await kept.read(app, name);
         if (bytes !== null) return { ok: true, value: system.survey.withoutSecrets(row, bytes.toString()) };
-        const large = (await kept.list(app)).find((file) => file.name === name);
-        const message = large
-          ? `that copy has more than 8 MiB and may hold secrets: read ${large.path} on the machine`
+        const withheld = (await kept.list(app)).find((file) => file.name === name);
+        const message = withheld
+          ? `that copy is binary or has more than 8 MiB and may hold secrets: read ${withheld.path} on the machine`
           : `nothing of that name is kept for ${app}: see \`apps overwritten ${app}\``;
         return { ok: false, reason: { code: 'not_found', message, details: { app, name } } };
       }),
