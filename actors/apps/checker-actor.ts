@@ -41,6 +41,7 @@ import {
   type CheckedState,
   checkedConfirm,
   checkedState,
+  impliedForMs,
   lateFailure,
   noteChecks,
   sharesUnit,
@@ -57,6 +58,8 @@ export type HealthNeeds = Needs<
 
 /** Limit on concurrent health checks: after a start, the checks of all apps are due together. */
 const checksAtOnceMax = 8;
+/** A probe is overdue after twice the time of the slowest one that has passed, plus this time. */
+const probeSlackMs = 1_000;
 
 export function checkerActor(needs: HealthNeeds) {
   const shared = { slots: new Slots(checksAtOnceMax), checksCount: 0 };
@@ -127,7 +130,9 @@ export class Checker {
         case 'record.lapse':
           return this.#lapse();
         case 'probation.expired':
-          return this.#expire();
+          return this.#needs.pace.of(this.#own.app).probation?.passesAtEnd
+            ? this.#notePassed()
+            : this.#expire();
       }
     });
   }
@@ -268,7 +273,7 @@ export class Checker {
       return;
     }
     const { row, state, confirm } = subject;
-    const probed = (failure: AppFailure | null) => this.#probed(probation, confirm, failure);
+    const probed = (failure: AppFailure | null) => this.#probed(probation, row, failure);
     // An undo needs no working link: the link that is down may have another cause than the undone change.
     const link = confirm?.link === true && row.phase.is === 'probation' ? row.phase.change.link : null;
     probation.probes += 1;
@@ -296,14 +301,23 @@ export class Checker {
     this.#start(run, 'probe', state);
   }
 
-  #probed(probation: ProbationNotes, confirm: AppConfirm | null, failure: AppFailure | null): void {
-    const { clock } = this.#needs.ports;
-    const pauseMs = noteProbe(probation, confirm, failure, clock.monotonicMs());
-    if (pauseMs === null) {
-      this.#checkedMs = clock.monotonicMs();
-      this.#post(this.#record && afterPassedProbation(this.#record, this.#begunSeq, clock.now()));
-    }
+  #probed(probation: ProbationNotes, row: AppRow, failure: AppFailure | null): void {
+    const nowMs = this.#needs.ports.clock.monotonicMs();
+    const [written, impliedMs] = [checkedConfirm(row), impliedForMs(row)];
+    const confirm = written && { ...written, for_ms: written.for_ms || impliedMs };
+    const pauseMs = noteProbe(probation, confirm, failure, nowMs);
+    // g[impl change.stale-code]
+    // An early answer of the old code must not confirm new code that hangs until the end.
+    const overdueMs = nowMs + (pauseMs ?? 0) + 2 * this.#slowestMs + probeSlackMs;
+    probation.passesAtEnd = impliedMs > 0 && failure === null && overdueMs >= probation.endsMs;
+    if (pauseMs === null) this.#notePassed();
     this.#own.tell(pauseMs === null ? { type: 'probes.passed' } : { type: 'probe.ended', pauseMs });
+  }
+
+  #notePassed(): void {
+    const { clock } = this.#needs.ports;
+    this.#checkedMs = clock.monotonicMs();
+    this.#post(this.#record && afterPassedProbation(this.#record, this.#begunSeq, clock.now()));
   }
 
   /** Records a timed-out probation of an undo or a repair as the app's health. For an ordinary change, the probation of its undo decides. */

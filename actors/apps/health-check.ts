@@ -1,11 +1,14 @@
 /** One health check of an app: the state that it is about, and where its result is listed. */
 import {
   type AppConfirm,
+  type AppDefinition,
   type AppFacts,
   type AppFailure,
   durationText,
   effectiveValues,
   hasHealthCheck,
+  isRepairing,
+  isRestartJudged,
   isRollingBack,
   missingValues,
   resumed,
@@ -30,6 +33,27 @@ export type CheckedState = Omit<ConfirmRequest, 'id' | 'step'>;
 export function checkedConfirm(row: AppFacts): AppConfirm | null {
   const isJudged = row.phase.is === 'probation' || isRollingBack(row.phase);
   return (isJudged ? targetDefinition(row) : runningDefinition(row)).confirm ?? null;
+}
+
+/** PHP, for one, goes on serving its compiled code for two seconds after a file has changed. */
+const staleCodeMs = 4_000;
+
+// g[impl change.stale-code]
+/** How long an `http` check without `for` has to pass, because the earlier code may give the first answers. Otherwise 0. */
+export function impliedForMs(row: AppFacts): number {
+  const { confirm, sources } = targetDefinition(row);
+  if (confirm?.http === undefined || confirm.for_ms > 0 || sources === undefined) return 0;
+  return mayHaveNewCopies(row) ? Math.min(staleCodeMs, confirm.within_ms / 3) : 0;
+}
+
+/** Goes by stored facts, so that the answer is the same after a restart of the node. */
+function mayHaveNewCopies(row: AppFacts): boolean {
+  const { definition, lastGood, phase } = row;
+  if (!row.hasGoodValues || phase.is === 'mending' || (isRepairing(phase) && !isRestartJudged(row)))
+    return true;
+  const carried = ({ sources, render }: AppDefinition) =>
+    JSON.stringify([sources, render.filter(({ source }) => source !== undefined)]);
+  return lastGood !== null && carried(lastGood.definition) !== carried(definition);
 }
 
 /** The applied definition, values and secrets. Null before the app's first run, and after the undo of its first change. */

@@ -44,7 +44,9 @@ export function verdictActor(needs: VerdictNeeds) {
       log.warn('the verdict on a change could not be stored', { app, detail });
       return { type: 'record.failed', detail };
     };
-    const isGood = verdict === 'good';
+    // g[impl change.stale-code]
+    const isGood =
+      verdict === 'good' || (verdict === 'bad' && needs.pace.of(app).probation?.passesAtEnd === true);
     const isCancelled = verdict === 'cancelled';
     const step = isGood
       ? afterPassing(row)
