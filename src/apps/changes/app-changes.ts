@@ -33,8 +33,9 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
     queueName = request.definition.name,
   ): RunningTask {
-    const run = new TaskRun(partsFor(request), request, beginsOf(handler));
-    run.commandSucceeded = () => handler.commandSucceeded?.();
+    const run = new TaskRun(partsFor(request), request, beginsOf(handler), () =>
+      handler.commandSucceeded?.(),
+    );
     const queue = queues.get(queueName) ?? [];
     let isCancelled = false;
     const task = {

@@ -116,7 +116,6 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   });
   const { removable } = yield* droppedFiles(run);
   const differing = [...differingTargets(drafts), ...removable.map(({ target }) => target)];
-  run.isCommandDone = request.isCommandDone === true && differing.length === 0;
   const unit = operation === 'on_change' ? yield* findUnit(run) : null;
   if (unit !== null && 'step' in unit) return unit;
   const progress = {
@@ -129,6 +128,7 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
       request.isNewlySigned === true ||
       (unit !== null && needsEnabling(unit)),
     isAfterFailure: request.isAfterFailure,
+    isCommandDone: request.isCommandDone === true && differing.length === 0,
   };
   if (!progress.anyChanged && !isAnyStepDue(run, operation, progress)) {
     // No probation follows, so these files become the good ones without being accepted.
@@ -201,7 +201,7 @@ function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
         )
       : null);
   if (failure === null) {
-    run.isTouched ||= progress.anyChanged;
+    if (progress.anyChanged) run.touch();
     const failed = yield* run.tell(news, progress, enableUnit);
     if (failed !== null && earlierInvocation !== null) noteTryLater(run, failed, earlierInvocation);
     return failed ?? (yield* nameLeft(run));
@@ -262,17 +262,23 @@ function noteTryLater(run: TaskRun, failure: ChangeFailure, earlierInvocation: s
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (request.skipsSteps === true) return yield* skipSteps(run);
-  const failure = yield* bringBack(run, request);
-  run.notices = noticesOf(run);
+  const read = run.parts.journal.read(run.app);
+  const open = entryOf(run, read);
+  const lacksJournal = !read.ok || open?.wasUnreadable === true;
+  const failure = yield* bringBack(run, { ...request, open, lacksJournal });
+  run.notices = noticesOf(run, lacksJournal);
   const ofPackages = yield* afterUndoSteps(run, request.values !== null, request.reason === 'undo');
   return failure ?? ofPackages;
 }
 
-function* bringBack(run: TaskRun, request: UndoRequest): Ending {
-  const { definition, values, reason, stamp } = request;
-  const read = run.parts.journal.read(run.app);
-  const open = entryOf(run, read);
-  run.lacksJournal = !read.ok || open?.wasUnreadable === true;
+interface Undo extends UndoRequest {
+  readonly open: JournalEntry | null;
+  /** This undo or an earlier one could not read the journal. */
+  readonly lacksJournal: boolean;
+}
+
+function* bringBack(run: TaskRun, request: Undo): Ending {
+  const { open, lacksJournal, definition, values, reason, stamp } = request;
   const unlisted = yield* listCopies(run);
   if (unlisted !== null && values !== null) return unlisted;
   yield* omitClosedKept(run);
@@ -314,7 +320,7 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
     good: open?.good,
     earlier: [...saved, ...drafts.filter(needsEntry).map(fileOf)],
     earlierDirectories: open?.earlierDirectories,
-    ...(run.lacksJournal && { wasUnreadable: true }),
+    ...(lacksJournal && { wasUnreadable: true }),
     earlierUnits: open?.earlierUnits,
     tried: open?.tried ?? null,
   };
@@ -329,17 +335,15 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
   const hasFiles =
     entry.earlier.length > 0 || ((open !== null || values !== null) && Boolean(run.copied?.size));
   if (!hasFiles && values === null && first === undefined && request.omitsCommand !== true)
-    return writeJournal(run, run.lacksJournal ? { ...entry, phase: 'undone' } : null);
+    return writeJournal(run, lacksJournal ? { ...entry, phase: 'undone' } : null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, entry);
   if (unwritten !== null) run.remarks.push(unwritten.message);
   yield* stopCreated(run, entry.earlier);
   const restored = yield* restoreAll(run, entry.earlier, entry.earlierDirectories);
-  run.isTouched ||= restored.anyChanged;
-  run.isCommandDone = request.isCommandDone === true && !restored.anyChanged;
+  if (restored.anyChanged) run.touch();
   const unplaced = restored.failure ?? (values === null ? null : yield* placeKept(run));
   if (unplaced !== null) return unplaced;
-  run.goodInvocation = open?.earlierInvocation ?? null;
   const refusal = yield* checkFiles(run, pending, news);
   // These files were rendered anew, and so are not known to be good.
   if (refusal !== null)
@@ -354,11 +358,15 @@ function* bringBack(run: TaskRun, request: UndoRequest): Ending {
     anyChanged: restored.anyChanged,
     isAfterFailure: reason !== 'drift',
     omitsCommand: request.omitsCommand,
+    isCommandDone: request.isCommandDone === true && !restored.anyChanged,
+    goodInvocation: open?.earlierInvocation,
   };
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   const failure =
     (isChecked ? yield* checkApp(run, news) : null) ??
-    (yield* first === undefined ? run.tell(news, progress, enableUnit) : run.tellFirstUndo(first, news));
+    (yield* first === undefined
+      ? run.tell(news, progress, enableUnit)
+      : run.tellFirstUndo(first, news, progress));
   const unclosed = writeJournal(run, {
     ...entry,
     phase: 'undone',
@@ -379,7 +387,7 @@ function differingTargets(drafts: readonly Drafted[]): string[] {
 }
 
 function* skipSteps(run: TaskRun): Ending {
-  run.isTouched = true;
+  run.touch();
   yield* listCopies(run);
   run.notices = noticesOf(run);
   return yield* nameLeft(run);
@@ -508,8 +516,8 @@ export function* compare(
   const name = runningUnit(definition);
   const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
   // Only an app with `confirm` is ever undone.
-  run.lacksJournal = definition.confirm !== undefined && readJournal(run)?.wasUnreadable === true;
-  const notices = noticesOf(run);
+  const lacksJournal = definition.confirm !== undefined && readJournal(run)?.wasUnreadable === true;
+  const notices = noticesOf(run, lacksJournal);
   const found = { files, unit, ...(notices.length > 0 && { notices }) };
   if (definition.signed === undefined) return found;
   const { removable, left } = yield* droppedFiles(run, mayRemember);
@@ -610,8 +618,10 @@ function* putBack(run: TaskRun, entry: JournalEntry): Ending {
     yield* stopCreated(run, entry.earlier);
   }
   const { failure } = yield* restoreAll(run, entry.earlier, entry.earlierDirectories);
-  run.isTouched ||= failure !== null;
-  if (failure !== null) return failure;
+  if (failure !== null) {
+    run.touch();
+    return failure;
+  }
   return entry.tried === null
     ? closeJournal(run, entry.good)
     : writeJournal(run, { ...entry, phase: 'undone' });

@@ -37,7 +37,8 @@ export function sizeLimit(run: TaskRun, times: 1 | 2) {
 }
 
 // g[impl report.file-notices]
-export function noticesOf(run: TaskRun): readonly FileNotice[] {
+/** `lacksJournal`: an undo could not read the journal, and no change has followed. */
+export function noticesOf(run: TaskRun, lacksJournal = false): readonly FileNotice[] {
   const { app } = run;
   const about = (kind: FileNotice['kind'], paths: readonly string[] = []): FileNotice[] =>
     paths.slice(0, 1).map((path) => ({ app, kind, path, count: paths.length }));
@@ -47,7 +48,7 @@ export function noticesOf(run: TaskRun): readonly FileNotice[] {
       [...run.staying].flatMap(([target, why]) => (why === kind ? target : [])),
     );
   return [
-    ...(run.lacksJournal ? [{ app, kind: 'no-journal', path: '', count: 0 } as const] : []),
+    ...(lacksJournal ? [{ app, kind: 'no-journal', path: '', count: 0 } as const] : []),
     ...staying('too-large'),
     ...staying('edited'),
     ...about('set-aside', run.mayCarry ? run.withNotes(() => run.copies.tidySetAside()) : []),

@@ -112,46 +112,53 @@ const flushTimeoutMs = 600_000;
 const stoppedMessage = 'it was stopped';
 const stoppedProgram = { kind: 'stopped', message: stoppedMessage } as const;
 
+/** How far a change or an undo has come when its files are in place. */
+export interface TaskProgress extends StepProgress {
+  /** An earlier process of the node has run the command, so only the steps after it are left. */
+  readonly isCommandDone: boolean;
+  /** The start of the app's unit that already runs the state of this task. */
+  readonly goodInvocation?: string | undefined;
+}
+
+/** Each field that can be assigned has one writer, which its comment names. */
 export class TaskRun {
   readonly parts: CompleteParts;
   readonly definition: AppDefinition;
   readonly filesOfOthers: readonly string[];
   readonly keepsObjects: boolean;
   readonly ledger: TaskLedger;
-  /** By target: the files of the definition's sources. Null until their manifests are read. */
+  /** By target: the files of the definition's sources. Null until `source-files.ts` has read their manifests. */
   copied: ReadonlyMap<string, Copy> | null = null;
   /** By target: what this task has found there, so that it hashes no file twice. */
   readonly seen = new Map<string, InspectRequest['seen']>();
-  /** The source files that match `keep`, and so belong to the service. They are not in `copied`. */
+  /** The source files that match `keep`, and so belong to the service. `source-files.ts` lists them here, and not in `copied`. */
   kept: readonly Copy[] = [];
   /** By target: why this task leaves the site's content in place of a copy. */
   readonly staying = new Map<string, 'edited' | 'too-large'>();
   /** By directory: see `placedLinkAbove`. */
   readonly placedLinks = new Map<string, string | null>();
-  notices: readonly FileNotice[] = [];
-  /** An undo could not read the journal, and no change has followed. */
-  lacksJournal = false;
   readonly remarks: string[] = [];
   /** The files that this task has written or deleted. */
   readonly changedFiles: string[] = [];
   /** The units whose earlier state this undo has brought back. */
   readonly restoredUnits = new Map<string, { readonly staysStopped: boolean }>();
+  /** For the outcome, from `change-steps.ts`. */
+  notices: readonly FileNotice[] = [];
+  /** For the outcome, from `nameLeft`. */
   leftFiles: readonly string[] | null = null;
-  isTouched = false;
+  /** For the outcome, from `putInForce`. */
   hasNewFiles = false;
+  /** For the outcome, from `package-steps.ts`. */
   isPackageBroken = false;
+  /** For the outcome, from `package-changes.ts`. */
   notUndone: string | null = null;
-  /** An earlier process of the node has run the command, so only the steps after it are left. */
-  isCommandDone = false;
-  /** The start of the app's unit that already runs the state of this task. */
-  goodInvocation: string | null = null;
-  commandSucceeded: () => void = () => {};
-  /** The secret values that the task has received; null before it received any values, as in a recovery. */
-  secrets: readonly string[] | null;
   readonly #id: string;
   readonly #knownSecrets: readonly string[];
   readonly #begins: Begins;
+  readonly #commandSucceeded: () => void;
   readonly #readObject: AppTask['readObject'];
+  #secrets: readonly string[] | null;
+  #isTouched = false;
   #copies: AppCopies | undefined;
   #keeps: readonly { readonly target: string; readonly matches: (path: string) => boolean }[] | undefined;
   /** By name: the last run of each check. */
@@ -163,16 +170,17 @@ export class TaskRun {
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
 
-  constructor(parts: CompleteParts, task: AppTask, begins: Begins = () => null) {
+  constructor(parts: CompleteParts, task: AppTask, begins: Begins = () => null, commandSucceeded = () => {}) {
     const { id, definition, knownSecrets = [] } = task;
     this.parts = parts;
     this.definition = definition;
     this.filesOfOthers = task.filesOfOthers ?? [];
     this.keepsObjects = task.keepsObjects === true;
-    this.secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
+    this.#secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
     this.#id = id;
     this.#knownSecrets = knownSecrets;
     this.#begins = begins;
+    this.#commandSucceeded = commandSucceeded;
     this.#readObject = task.readObject;
     // Only signed apps have a ledger.
     this.ledger = new TaskLedger(definition.signed && parts.ledger, definition.name, (use) =>
@@ -228,6 +236,11 @@ export class TaskRun {
     return this.definition.name;
   }
 
+  /** The secret values that the task has received; null before it received any values, as in a recovery. */
+  get secrets(): readonly string[] | null {
+    return this.#secrets;
+  }
+
   /** Of the last command or check. */
   get exitCode(): number | null {
     return this.#exit.exitCode;
@@ -246,8 +259,13 @@ export class TaskRun {
 
   /** From now on these values are hidden in the output of commands and in copies of files. */
   noteSecrets(news: HookNews): HookNews {
-    this.secrets = [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)];
+    this.#secrets = [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)];
     return news;
+  }
+
+  /** The app is no longer as it was before the task. */
+  touch(): void {
+    this.#isTouched = true;
   }
 
   /** Adds to the output of the task. */
@@ -272,7 +290,7 @@ export class TaskRun {
   outcome(failure: ChangeFailure | null): ChangeOutcome {
     return {
       failure,
-      isTouched: this.isTouched,
+      isTouched: this.#isTouched,
       remarks: this.remarks,
       output: this.#output,
       ...this.#exit,
@@ -290,7 +308,7 @@ export class TaskRun {
   /** Runs the command, then the signal or the restart, as far as each is due. */
   *tell(
     news: HookNews,
-    progress: StepProgress,
+    progress: TaskProgress,
     beforeRestart: (run: TaskRun) => Steps<ChangeFailure | null>,
   ): Steps<ChangeFailure | null> {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
@@ -302,7 +320,7 @@ export class TaskRun {
       const name = step.kind === 'command' ? operation : step.kind;
       if (step.kind === 'restart' && this.restoredUnits.get(fullUnitName(step.restart.unit))?.staysStopped)
         continue;
-      const isNeedless = step.kind === 'restart' && (yield* this.#runsUnchanged(step.restart));
+      const isNeedless = step.kind === 'restart' && (yield* this.#runsUnchanged(step.restart, progress));
       const isDue =
         (isStepDue(step, progress) && !isNeedless) ||
         (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
@@ -316,9 +334,9 @@ export class TaskRun {
       const refusal =
         this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins(step.kind));
       if (typeof refusal === 'string') return { step: name, message: refusal };
-      this.isTouched = true;
+      this.touch();
       let failure: ChangeFailure | null;
-      if (step.kind === 'command') failure = yield* this.changeMachine(name, step.command, news);
+      if (step.kind === 'command') failure = yield* this.changeMachine(name, step.command, news, progress);
       else if (step.kind === 'restart') failure = yield* this.#restart(step.restart, hasNewUnit);
       else
         failure = failureOf(
@@ -331,18 +349,13 @@ export class TaskRun {
   }
 
   // i[impl app.first-undo]
-  *tellFirstUndo(command: AppCommand, news: HookNews): Steps<ChangeFailure | null> {
+  *tellFirstUndo(command: AppCommand, news: HookNews, progress: TaskProgress): Steps<ChangeFailure | null> {
     const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
     if (unloaded !== null) return unloaded;
     const refusal = this.#begins('command');
     if (typeof refusal === 'string') return { step: 'undo', message: refusal };
-    this.isTouched = true;
-    return yield* this.changeMachine(
-      'undo',
-      command,
-      { ...news, operation: 'on_first_undo' },
-      'on_first_undo',
-    );
+    this.touch();
+    return yield* this.changeMachine('undo', command, { ...news, operation: 'on_first_undo' }, progress);
   }
 
   // i[impl app.flushed]
@@ -354,10 +367,11 @@ export class TaskRun {
     step: AppStepName,
     command: AppCommand,
     news: HookNews,
-    what: string = step,
+    { isCommandDone } = { isCommandDone: false },
   ): Steps<ChangeFailure | null> {
-    const failure = this.isCommandDone ? null : yield* this.command(step, command, news, what);
-    if (failure === null) this.commandSucceeded();
+    const what = news.operation;
+    const failure = isCommandDone ? null : yield* this.command(step, command, news, what);
+    if (failure === null) this.#commandSucceeded();
     return failure ?? (yield* this.flush(step, what, command.timeout_ms));
   }
 
@@ -491,7 +505,7 @@ export class TaskRun {
       this.parts.actions.stopUnits({ id: `${this.#id}-restart`, files }, resume),
     );
     // A stop that failed or was cut short may have ended a service too.
-    this.isTouched ||= outcome?.ok !== true || outcome.result.length > 0;
+    if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
     return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
   }
 
@@ -512,9 +526,9 @@ export class TaskRun {
   }
 
   /** A unit that reloads is always told: that interrupts nothing, and somebody else's reload leaves no trace. */
-  *#runsUnchanged({ action }: AppRestart): Steps<boolean> {
-    const isKnown = this.goodInvocation !== null && !action.startsWith('reload');
-    return isKnown && (yield* this.invocation()) === this.goodInvocation;
+  *#runsUnchanged({ action }: AppRestart, { goodInvocation }: TaskProgress): Steps<boolean> {
+    const isKnown = goodInvocation !== undefined && !action.startsWith('reload');
+    return isKnown && (yield* this.invocation()) === goodInvocation;
   }
 
   known(target: string): AppFileRow | null {

@@ -48,7 +48,7 @@ export function* enableUnit(run: TaskRun): Ending {
       `${unit} is ${found.enablement} and cannot be enabled: to start it at boot, give it an [Install] section with WantedBy=`,
     );
   if (!needsEnabling(found)) return null;
-  run.isTouched = true;
+  run.touch();
   return (
     (yield* setEnablement(run, 'enable', found.name)) ?? (yield* run.flush('restart', 'systemctl enable'))
   );
