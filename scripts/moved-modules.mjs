@@ -444,6 +444,7 @@ export const movedExports = {
     'src/protocol/reports/report-params': ['listsName', 'nameDigest'],
   },
   'src/settings/index': { 'src/protocol/payload/names': ['paramNameOf'] },
+  'src/apps/changes/change-steps': { 'src/apps/changes/task-journal': ['writeJournal'] },
   'src/apps/index': { 'src/released/exports/unread-variables': ['unreadVariables'] },
 };
 

@@ -146,7 +146,7 @@ export class TaskRun {
   notices: readonly FileNotice[] = [];
   /** For the outcome, from `nameLeft`. */
   leftFiles: readonly string[] | null = null;
-  /** For the outcome, from `putInForce`. */
+  /** For the outcome, from `put-in-force.ts`. */
   hasNewFiles = false;
   /** For the outcome, from `package-steps.ts`. */
   isPackageBroken = false;

@@ -1,0 +1,109 @@
+/** An app's journal as a task reads and writes it, and the files and units that an entry lists. */
+
+import type {
+  ActionOutcome,
+  ChangeFailure,
+  EarlierFile,
+  EarlierUnit,
+  JournalEntry,
+} from '../../ports/index.ts';
+import { type AppValues, hasSameValues } from '../rules/index.ts';
+import { type Drafted, isAsWritten, isRendered, isWritten, needsEntry } from './drafts.ts';
+import type { RemovableFile } from './dropped-files.ts';
+import { failureOf, type TaskRun } from './task-run.ts';
+
+export function readJournal(run: TaskRun): JournalEntry | null {
+  const { render, confirm: judged, signed } = run.definition;
+  return render.length === 0 && judged === undefined && signed === undefined ? null : readEntry(run);
+}
+
+/** An unreadable entry, as after the loss of the key, must not keep an app from taking new values. */
+export function readEntry(run: TaskRun): JournalEntry | null {
+  return entryOf(run, run.parts.journal.read(run.app));
+}
+
+export function entryOf(run: TaskRun, read: ActionOutcome<JournalEntry | null>): JournalEntry | null {
+  if (!read.ok) run.remarks.push(read.failure.message);
+  if (!read.ok || read.result === null) return null;
+  const rendered = (set: JournalEntry['good']) => set && { ...set, files: set.files.filter(isRendered) };
+  return { ...read.result, placed: rendered(read.result.placed), good: rendered(read.result.good) };
+}
+
+export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFailure | null {
+  run.ledger.write();
+  const failure = failureOf('render', run.parts.journal.write(run.definition, entry));
+  if (failure === null || entry?.earlier.length !== 0 || entry.good !== undefined) return failure;
+  // g[impl healing.room-app]
+  // There is no file to put back, and the app may be the one that makes room on a full disk.
+  if (!run.remarks.includes(failure.message)) run.remarks.push(failure.message);
+  return null;
+}
+
+/** Leaves only the last good files in the journal. */
+export function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure | null {
+  const isEmpty = good === undefined || (good.files.length === 0 && run.definition.render.length === 0);
+  return writeJournal(run, isEmpty ? null : { phase: 'undone', earlier: [], tried: null, good });
+}
+
+// g[impl change.last-good]
+/** The files that an undo takes from the journal. The other files of the definition are rendered from the last good values. */
+export function savedFiles(
+  run: TaskRun,
+  open: JournalEntry | null,
+  values: AppValues | null,
+): readonly EarlierFile[] {
+  if (open === null || values === null) return open?.earlier ?? [];
+  const targets = new Set(run.targets);
+  for (const { target } of run.kept) targets.delete(target);
+  const isOwn = ({ target }: EarlierFile) => targets.has(target);
+  const own =
+    open.good === undefined
+      ? open.earlier.filter(({ content, isForeign }) => content !== null && isForeign !== true)
+      : goodFiles(open, values);
+  return [...own.filter(isOwn), ...open.earlier.filter((file) => !isOwn(file))];
+}
+
+/** None when the journal's good files were made of other values, as after the restore of an older database. */
+export function goodFiles(open: JournalEntry | null, values: AppValues): readonly EarlierFile[] {
+  return isGoodFor(open, values) ? (open?.good?.files ?? []) : [];
+}
+
+export function isGoodFor(open: JournalEntry | null, values: AppValues): boolean {
+  return open?.good !== undefined && hasSameValues(open.good.values, values);
+}
+
+/** The files on the disk are not the last good ones while an unconfirmed change has replaced them. */
+export function earlierFiles(
+  run: TaskRun,
+  drafts: readonly Drafted[],
+  removable: readonly RemovableFile[],
+  unconfirmed: JournalEntry | null,
+): EarlierFile[] {
+  const inherited = unconfirmed?.earlier ?? [];
+  const found = drafts.filter(needsEntry).map((draft): EarlierFile => {
+    const [{ target }, content] = [draft.render, draft.found];
+    const kind = 'blocks' in draft.content && { isCopy: true };
+    return content === null
+      ? { target, content, isLost: isWritten(run.known(target)), ...kind }
+      : { target, content, isLost: false, isForeign: !isAsWritten(run, draft), ...kind };
+  });
+  const removed = removable.map(({ target, content, isForeign }) => ({
+    target,
+    content,
+    isLost: false,
+    isForeign,
+  }));
+  const listed = new Set(inherited.map(({ target }) => target));
+  const isNew = ({ target }: EarlierFile) => !listed.has(target);
+  return [...inherited, ...[...found, ...removed].filter(isNew)];
+}
+
+/** As with files, an unconfirmed change before this one has the note that counts. */
+export function earlierUnits(
+  found: EarlierUnit | null,
+  open: JournalEntry | null,
+): JournalEntry['earlierUnits'] {
+  const inherited = open?.tried == null ? undefined : open.earlierUnits;
+  const isNew = found !== null && !inherited?.some(({ unit }) => unit === found.unit);
+  return isNew ? [...(inherited ?? []), found] : inherited;
+}
