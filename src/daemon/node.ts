@@ -30,8 +30,9 @@ import {
 } from '../operator/index.ts';
 import type { HelperState, SelfDiagnosis } from '../ports/index.ts';
 import { inboundLinksMaxFor, parseAddress, problemOf } from '../protocol/index.ts';
-import { brotli, HealingStore, type NodeStore, openBlockFiles } from '../store/index.ts';
+import { HealingStore, type NodeStore, openBlockFiles } from '../store/index.ts';
 import {
+  brotli,
   createEndpoint,
   createGroveLinks,
   createNodeSigner,

@@ -28,8 +28,8 @@ import type {
   SelfDiagnosis,
 } from '../ports/index.ts';
 import { appOfParam, payloadView } from '../protocol/index.ts';
-import { brotli } from '../store/brotli.ts';
 import { isTimeZone, utcOffsetMs } from '../text/index.ts';
+import { brotli } from '../transport/brotli.ts';
 import { completed } from './completed.ts';
 
 const nothing = () => {};

@@ -1,7 +1,6 @@
 /** Exports of the store: the SQLite implementation of the store port, and the lock on a data directory. */
 
 export { blocksDirectoryName, openBlockFiles } from './block-files.ts';
-export { brotli } from './brotli.ts';
 export { findDamage, loadStore, withDatabaseCopy } from './copy-database.ts';
 export { databaseFiles } from './database-files.ts';
 export type { PayloadCells } from './encoding.ts';

@@ -1,6 +1,7 @@
 /** Exports of the transport: identity, the shared endpoint, and gossip links. */
 
 export { createNodeSigner, createVerifier, loadLibsodium } from '../keys/index.ts';
+export { brotli } from './brotli.ts';
 export { ByteQueue } from './byte-queue.ts';
 export { protocolNotOffered } from './close-reasons.ts';
 export { dialableAddresses, dialableAddressesMax } from './dialable-addresses.ts';

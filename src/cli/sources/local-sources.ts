@@ -24,6 +24,8 @@ export interface LocalSource {
 }
 
 export interface SignedSource extends LocalSource {
+  /** Its place among the app's sources. Unlike its path, that has no version in it. */
+  readonly index: number;
   readonly pin: ObjectRef;
   readonly form: SourcePin['form'];
 }
@@ -95,11 +97,11 @@ export function withSignedPins(
   sources: readonly LocalSource[],
   signed: AppDefinition,
 ): readonly SignedSource[] {
-  return sources.flatMap((source) => {
+  return sources.flatMap((source, index) => {
     const pinned = pinnedSource(signed, source.path);
     return pinned === null
       ? []
-      : [{ ...source, pin: { sha256: pinned.sha256, size: pinned.size }, form: pinned.form }];
+      : [{ ...source, index, pin: { sha256: pinned.sha256, size: pinned.size }, form: pinned.form }];
   });
 }
 

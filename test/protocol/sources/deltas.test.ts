@@ -12,7 +12,7 @@ import {
 } from '../../../src/protocol/index.ts';
 import { applyDelta, makeDelta } from '../../../src/protocol/sources/delta.ts';
 import { noise } from '../../../src/simulation/world/made-source.ts';
-import { brotli } from '../../../src/store/brotli.ts';
+import { brotli } from '../../../src/transport/brotli.ts';
 
 const base = joinBytes([noise('base', 1_500), new Uint8Array(500)]);
 const stretch = fc
