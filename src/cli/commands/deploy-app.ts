@@ -60,7 +60,7 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   const { on, text: place } = placeOf(values, param, options);
   await checkOptions(context, on, options);
   const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
-  const { signing, sources, isChanged } = await sign(context, file, values, options);
+  const { signing, sources, warnings, isChanged } = await sign(context, file, values, options);
   // The leader previews only a signed definition.
   if (options.dryRun === true && isChanged) {
     const uploads = await uploadBeforePublish(context, sources, options);
@@ -79,6 +79,7 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
       accept: acceptParams(options).accept ?? [],
       kind: 'app',
       file,
+      definitions: new Map([[file, { app, sources, warnings }]]),
       wait: true,
     });
   } catch (error) {
@@ -160,6 +161,7 @@ async function sign(
   return {
     signing: result,
     sources: apps.flatMap(({ sources, definition }) => withSignedPins(sources, definition)),
+    warnings: apps.flatMap(({ warnings }) => warnings),
     isChanged: apps.some(({ changed }) => changed),
   };
 }

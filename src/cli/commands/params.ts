@@ -360,11 +360,12 @@ function levelNamed({ groups = [], members }: Payload, text: string): string {
   throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
 }
 
+/** `definitions`: those that the command has read already, whose sources are not hashed again. */
 export async function setParam(
   context: CommandContext,
   name: string,
   given: string | undefined,
-  options: SetOptions,
+  options: SetOptions & { readonly definitions?: ReadDefinitions },
 ): Promise<void> {
   const { request, output, io } = context;
   const { on, dryRun, file } = options;
@@ -373,7 +374,7 @@ export async function setParam(
   // The kind of any level counts: a new value of another member's secret must not be published as text.
   const known = await someValues(request, name, on);
   const kind = options.kind ?? known[0]?.kind ?? (isSignedFile(io, name, file) ? 'app' : kindOfValue(read));
-  const definitions: ReadDefinitions = new Map();
+  const definitions: ReadDefinitions = options.definitions ?? new Map();
   const value =
     kind === 'app' && file !== undefined && file !== '-'
       ? await readSignedFile(context, name, file, definitions)
