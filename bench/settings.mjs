@@ -104,6 +104,8 @@ export const long = {
     'large-program': { software: 'large-program' },
     site: { software: 'site' },
     modules: { software: 'modules' },
+    pnpm: { software: 'pnpm' },
+    image: { software: 'image' },
     upgrade: { software: 'upgrade' },
     noise: { bytes: 32e6, rounds: 3 },
     'hub-turns': { software: 'program', sites: 16 },

@@ -21,16 +21,23 @@ const total = (costs, field) => Object.values(costs).reduce((sum, cost) => sum +
 const processorSeconds = (costs) => total(costs, 'processorMs') / 1_000;
 const writtenMegabytes = (costs) => total(costs, 'writtenBytes') / 1e6;
 
-/** Takes the largest ratio to rsync for each release. */
+/** Takes the largest ratio to rsync for each release. A second release without one has no target for its upload either. */
 const besideRsync =
   (...targets) =>
   (releases) =>
-    releases.flatMap(({ grove, rsync }, index) => [
+    releases.flatMap(({ grove, upload, rsync }, index) => [
       ...rows(
-        { grove: grove / 1e6, rsync: rsync / 1e6 },
+        { grove: grove / 1e6, upload: upload / 1e6, rsync: rsync / 1e6 },
         (subject) => `release ${index + 1}, ${subject} (MB)`,
       ),
       row(`release ${index + 1}, grove ÷ rsync`, grove / rsync, targets[index] && { atMost: targets[index] }),
+      index === 0
+        ? row('release 1, upload ÷ grove', upload / grove, { atMost: 1.6 })
+        : row(
+            'release 2, upload above 100 kB ÷ rsync',
+            Math.max(0, upload - 1e5) / rsync,
+            targets[index] && { atMost: 0.75 },
+          ),
     ]);
 
 const rowsOf = {
@@ -62,6 +69,11 @@ const rowsOf = {
     row(`processor time ÷ ${released}`, processorSeconds(grove.file) / processorSeconds(earlier.file), {
       atMost: 1.1,
     }),
+    row(
+      `the leader's processor time ÷ ${released}`,
+      grove.file.leader.processorMs / earlier.file.leader.processorMs,
+      { atMost: 0.5 },
+    ),
     row('written (MB)', writtenMegabytes(grove.file)),
     row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
       atMost: 1.1,
@@ -81,6 +93,8 @@ const rowsOf = {
   'large-program': besideRsync(1.25, 0.75),
   site: besideRsync(1.25, 0.5),
   modules: besideRsync(2.5, 0.5),
+  pnpm: besideRsync(2.5, 0.1),
+  image: besideRsync(1.25, 0.5),
   upgrade: ([first, second]) => [
     ...besideRsync()([first, second]),
     row('release 2, grove ÷ the package', second.grove / second.size, { atMost: 0.5 }),
@@ -129,7 +143,7 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
   const notes = [
     "One sample each. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
     'Copies are all IP bytes that the leader sent, with headers, handshakes, versions and reports. Those files are random bytes.',
-    'Releases and values count the IP bytes of a site in both directions, until the sender knows the result.',
+    'Releases and values count the IP bytes of a site in both directions, until the sender knows the result. An upload counts those of a laptop that runs `apps upload`.',
     'On loopback the fetch lasts from its first block to its last, and memory is the peak above that with a file of 1 MiB.',
   ];
   return { title, tables: [table(['', 'measured', 'target', 'load'], cells)], notes, data };

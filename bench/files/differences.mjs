@@ -1,10 +1,12 @@
 /** What a release or a changed value costs a site's line. `machine(options)` makes one more machine, and `releases` are two folders. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, lstatSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { FieldNode } from '../field/field-node.mjs';
+import { listening } from '../field/groves.mjs';
 import { builds } from '../lib/builds.mjs';
 import { median } from '../lib/statistics.mjs';
-import { Kiosk, limitMs, rootOf, startLeader } from './kiosk.mjs';
+import { Kiosk, limitMs, newFolder, rootOf, startLeader } from './kiosk.mjs';
 import { startBehindHub } from './measures.mjs';
 import { expectValue, startAnsible, startRsync } from './over-ssh.mjs';
 
@@ -33,37 +35,54 @@ async function grouped(grove) {
   return grove;
 }
 
+/** A machine whose command line may publish on the leader. */
+async function startLaptop(machine, leader) {
+  const laptop = new FieldNode(machine, false, {
+    env: {
+      XDG_STATE_HOME: newFolder(),
+      SEEDLING_DATA_DIR: undefined,
+      SEEDLING_HOST: `${leader.machine.address}:${listening.at(-1).split(':').at(-1)}`,
+      SEEDLING_FINGERPRINT: leader.fingerprint,
+    },
+  });
+  const { fingerprint } = await laptop.ask('fingerprint', '--own');
+  await leader.ask('keys', 'authorise', fingerprint, 'laptop', '--role', 'publish');
+  return laptop;
+}
+
 /** Publishes the kiosk's source, or this folder in its place. The cost lasts until the leader knows that the sites run it. */
-async function release({ kiosk, leader, sites }, folder) {
+async function release({ kiosk, leader, sites, laptop = leader }, folder) {
   if (folder !== undefined) {
     rmSync(kiosk.source, { recursive: true });
     cpSync(folder, kiosk.source, { recursive: true, verbatimSymlinks: true });
   }
   await leader.ask(...kiosk.commands.sign);
-  await leader.ask(...kiosk.commands.upload);
+  const upload = await costOf([laptop.machine], () => laptop.ask(...kiosk.commands.upload));
   const cost = await costOf(
     sites.map(({ machine }) => machine),
     () => leader.ask(...kiosk.commands.set, '--on', 'sites', ...waiting),
   );
   for (const { placed } of sites)
-    execFileSync('diff', ['-rq', kiosk.source, placed], { stdio: ['ignore', 2, 2] });
-  return cost;
+    execFileSync('diff', ['-rq', '--no-dereference', kiosk.source, placed], { stdio: ['ignore', 2, 2] });
+  return { ...cost, upload };
 }
 
 /** For each release, in bytes. */
 export async function measureReleases(machine, { releases }) {
   const [near, far] = [machine(), machine()];
   const [grove, copy] = await Promise.all([startSites(near, [machine()]), startRsync(near, far)]);
+  grove.laptop = await startLaptop(machine(), grove.leader);
   const figures = [];
   for (const folder of releases) {
     const [ours, theirs] = await Promise.all([release(grove, folder), costOf([far], () => copy(folder))]);
     const files = readdirSync(folder, { recursive: true })
-      .map((path) => statSync(join(folder, path)))
+      .map((path) => lstatSync(join(folder, path)))
       .filter((entry) => entry.isFile());
     figures.push({
       files: files.length,
       size: sum(files.map(({ size }) => size)),
       grove: ours.bytes,
+      upload: ours.upload.bytes,
       rsync: theirs.bytes,
     });
   }

@@ -52,7 +52,7 @@ export async function startRsync(near, far) {
       `${folder}/`,
       `${far.address}:copy/`,
     ]);
-    execFileSync('diff', ['-rq', folder, join(homes[0], 'copy')]);
+    execFileSync('diff', ['-rq', '--no-dereference', folder, join(homes[0], 'copy')]);
   };
 }
 

@@ -26,6 +26,8 @@ const parts = {
   'large-program': measureReleases,
   site: measureReleases,
   modules: measureReleases,
+  pnpm: measureReleases,
+  image: measureReleases,
   upgrade: measureReleases,
   noise: measureNoise,
   'hub-turns': measureHubTurns,

@@ -23,6 +23,7 @@ func main() {
 }
 `;
 const libraries = ['date-fns@3.6.0', 'lodash@4.17.21', 'rxjs@7.8.1'];
+const patched = (number) => [`express@4.21.${1 + number}`, `axios@1.7.${7 + number}`];
 
 /** Each fills a folder with release 0 or 1. */
 const makers = {
@@ -45,16 +46,34 @@ const makers = {
       recursive: true,
     }),
   modules: (folder, number) =>
-    cpSync(fromNpm([...libraries, `express@4.21.${1 + number}`, `axios@1.7.${7 + number}`]), folder, {
+    cpSync(fromNpm([...libraries, ...patched(number)]), folder, {
       recursive: true,
     }),
+  pnpm: (folder, number) => {
+    writeFileSync(join(folder, 'package.json'), '{"name": "service"}');
+    const wanted = [...libraries, ...patched(number), `typescript@5.5.${3 + number}`];
+    const flags = ['--ignore-scripts', `--store-dir=${join(cache, 'pnpm-store')}`];
+    run(folder, [join(fromNpm(['pnpm@9.15.9']), '.bin/pnpm'), 'add', ...flags, ...wanted]);
+  },
+  // `docker save` sorts the layers by their hashes, so a rebuilt layer gets another place.
+  image: (folder, number) => {
+    const work = newFolder();
+    const layers = [
+      ['program', 'site', 'modules'],
+      ['site', 'program', 'modules'],
+    ][number];
+    const tar = ['tar', '--sort=name', '--mtime=@0', '-cf'];
+    for (const layer of layers)
+      run(releasesOf(layer)[layer === 'program' ? number : 0], [...tar, join(work, layer), '.']);
+    run(work, [...tar, join(folder, 'image.tar'), ...layers]);
+  },
 };
 
 /** Returns the two folders. */
 export function releasesOf(kind) {
   return [0, 1].map((number) => {
     if (kind === 'upgrade') return ownPackage(number + 1);
-    const [folder, unfinished] = [join(cache, `${kind}-${number}`), join(cache, 'unfinished')];
+    const [folder, unfinished] = [join(cache, `${kind}-${number}`), join(cache, `${kind}-unfinished`)];
     if (existsSync(folder)) return folder;
     rmSync(unfinished, { recursive: true, force: true });
     mkdirSync(unfinished, { recursive: true });

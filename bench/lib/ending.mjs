@@ -15,6 +15,7 @@ export function endWithRun(child) {
 export function cleanUpAtTheEnd() {
   const directory = mkdtempSync(join(tmpdir(), 'grove-bench-'));
   process.env.TMPDIR = directory;
+  process.env.XDG_CACHE_HOME = join(directory, 'cache');
   process.on('exit', () => {
     for (const child of running) child.kill('SIGKILL');
     // A killed process may still write for a moment.
