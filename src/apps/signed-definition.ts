@@ -13,7 +13,7 @@ import {
   type SourcePin,
   sourceAdvice,
 } from '../protocol/index.ts';
-import { hasKeyMaterial } from '../text/index.ts';
+import { hasKeyMaterial, withoutCodeFence } from '../text/index.ts';
 import { describeProblems } from '../text/yaml/index.ts';
 import { writtenListProblem } from './app-signers.ts';
 import { assignedDefinition } from './assigned-definitions.ts';
@@ -177,7 +177,8 @@ function print(document: Document): string {
 
 /** Another version of the YAML library may have laid out a text with templates, so that text is compared in today's layout. */
 export function isUnchangedSince(signedText: string, { text, templates }: SignableApp): boolean {
-  if (signedText === text) return true;
+  // Earlier releases signed a definition together with its Markdown fence.
+  if (withoutCodeFence(signedText) === text) return true;
   const signed = parseAsTyped(signedText);
   return templates.length > 0 && signed.errors.length === 0 && print(signed) === text;
 }

@@ -1,11 +1,12 @@
 /** Signs and verifies definitions with `ssh-keygen -Y`, so that agents and hardware tokens work as they do for git. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { statSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
-import { isCode, isDiskFull } from '../files/index.ts';
+import { isCode, isDiskFull, readBytesUpTo } from '../files/index.ts';
 import {
   printable,
   type Result,
@@ -21,6 +22,7 @@ import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
 const verifyTimeoutMs = 30_000;
 /** A person may have to type a passphrase or touch a token. */
 const signTimeoutMs = 300_000;
+const keyBytesMax = 65_536;
 const complaintCharactersMax = 600;
 
 export interface SignatureRefusal {
@@ -72,7 +74,7 @@ export function signAppText(text: string, keyFile: string, environment: Environm
       { ...environment, ...scrubEnvironment(environment) },
       signTimeoutMs,
     );
-    if (!ok) throw new Error(`ssh-keygen cannot sign with ${keyFile}: ${complaint}`);
+    if (!ok) throw new Error(`ssh-keygen cannot sign with ${keyFile}: ${damageOfKey(keyFile) ?? complaint}`);
     return text + withLineFeeds(await readFile(`${file}.sig`, 'utf8'));
   });
 }
@@ -85,8 +87,29 @@ export async function fingerprintOfKeyFile(keyFile: string, environment: Environ
     scrubEnvironment(environment),
   );
   const [, fingerprint] = output.split(' ');
-  if (fingerprint === undefined) throw new Error(`${keyFile} cannot be read as an SSH key: ${complaint}`);
+  if (fingerprint === undefined)
+    throw new Error(`${keyFile} cannot be read as an SSH key: ${damageOfKey(keyFile) ?? complaint}`);
   return fingerprint;
+}
+
+/** What an editor or the secret store of a CI job has done to a private key. `ssh-keygen` says only "error in libcrypto". */
+function damageOfKey(keyFile: string): string | null {
+  // Without an agent, `ssh-keygen` reads the private key beside a public one.
+  const path = keyFile.replace(/\.pub$/, '');
+  let text: string;
+  try {
+    text = statSync(path).isFile() ? Buffer.from(readBytesUpTo(path, keyBytesMax)).toString() : '';
+  } catch {
+    // The complaint of `ssh-keygen` says why the file cannot be read.
+    return null;
+  }
+  if (!text.includes('BEGIN OPENSSH PRIVATE KEY')) return null;
+  const damages = [
+    text.includes('\r') && 'has Windows line ends (CRLF): save it with LF',
+    !text.startsWith('-----') && 'has blanks, a byte order mark or text before its first line: remove that',
+    !text.endsWith('\n') && 'lacks its last line end: add a newline',
+  ].filter((damage) => damage !== false);
+  return damages.length === 0 ? null : `the private key ${damages.join('. It also ')}`;
 }
 
 /** `ssh-keygen` gets a list of its own, so a line with options in root's file can never count. */

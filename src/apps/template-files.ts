@@ -1,8 +1,10 @@
 /** The templates and keys that a definition names: rewrites those fields in its text, keeping comments and lines, and warns of the templates' content. */
+
 import { constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { readBytes, readTextFile } from '../files/index.ts';
+import { withoutCodeFence } from '../text/index.ts';
 import {
   type AppDefinition,
   type AppRender,
@@ -47,8 +49,9 @@ export function rewriteTemplateFiles(text: string, rewrite: (path: string) => st
   return rewriteFields(text, 'render', 'template_file', rewrite);
 }
 
-/** Rewrites one field in each entry of a list. A text with mistakes comes back unchanged: its parser reports them. */
-function rewriteFields(text: string, list: string, name: string, rewrite: (path: string) => string): string {
+/** Rewrites one field in each entry of a list, and drops a Markdown fence. A text with mistakes comes back unchanged: its parser reports them. */
+function rewriteFields(given: string, list: string, name: string, rewrite: (path: string) => string): string {
+  const text = withoutCodeFence(given);
   if (!text.includes(list) || !text.includes(name) || text.length > definitionFileBytesMax) return text;
   const document = parseDocument(text, { uniqueKeys: false });
   const files = document.errors.length === 0 && isMap(document.contents) ? document.get(list) : null;

@@ -38,7 +38,7 @@ export function withoutByteOrderMark(text: string): string {
 
 /** Chats and web pages put a file between two lines of backticks. The other lines keep their numbers. */
 export function withoutCodeFence(text: string): string {
-  return text.replace(/^```[\w-]*(\n[\s\S]*\n)```\s*$/, '$1');
+  return text.replace(/^(\n*)(`{3,9}|~{3,9})[\w -]*(\n[\s\S]*\n)\2\s*$/, '$1$3');
 }
 
 /** CRLF becomes LF. So does a lone CR where nothing else ends a line, as Macs wrote files long ago. */

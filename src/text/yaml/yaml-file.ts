@@ -114,7 +114,10 @@ export class YamlFile {
     const documents = withoutStacks(() => [...composer.compose(tokens)]);
     const partsIn = memoized((document: Document.Parsed) => partsOf(document.contents));
     this.#reportNoBreakSpaces();
-    this.#reportUsualSuspect(documents.some(({ errors }) => errors.length > 0));
+    const hasErrors = documents.some(({ errors }) => errors.length > 0);
+    const fence = hasErrors ? this.#text.search(/^(?:```|~~~)/m) : -1;
+    if (fence === -1) this.#reportUsualSuspect(hasErrors);
+    else this.#reportSyntax(fence, 'has a Markdown fence: keep only the lines inside it');
     for (const document of this.#problems.length === 0 ? documents : []) {
       for (const { code, message, pos } of [...document.errors, ...document.warnings])
         this.#reportSyntax(pos[0], syntaxProblem(code, message, this.#text, pos[0]));
