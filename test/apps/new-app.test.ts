@@ -38,6 +38,16 @@ describe('apps new', () => {
     });
   });
 
+  it('shows owner, keep and migrate, which pass check together', async () => {
+    await create('shop');
+    writeFileSync(at('shop.yaml'), read('shop.yaml').replace(/# (?=owner:|keep:|migrate:)/g, ''));
+    expect(await ctl(['check', at('shop.yaml')])).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(readSignableApp(at('shop.yaml')).definition).toMatchObject({
+      render: [{ owner: 'www-data', keep: ['/data/'] }, {}],
+      migrate: { user: 'www-data' },
+    });
+  });
+
   it('copies each recipe under the new name, and each passes the schema', async () => {
     const recipes = readdirSync(new URL('../../docs/recipes', import.meta.url));
     for (const recipe of recipes.filter((name) => name.endsWith('.yaml'))) {

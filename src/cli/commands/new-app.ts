@@ -109,9 +109,9 @@ render:
     target: /srv/${app}/
     # The directory travels with the app, and every member can read it. Patterns are those of .gitignore.
     exclude: [.git, __pycache__]
-    # If the service writes into its directory:
-    # owner: www-data
-    # keep: [data/]
+    # If the service has data in its directory, it needs owner and keep, and perhaps migrate below:
+    # owner: www-data       # may write there
+    # keep: [/data/]        # no release, repair or undo touches it
   - target: /etc/systemd/system/${app}.service
     template: |
       [Unit]
@@ -127,6 +127,8 @@ render:
 
       [Install]
       WantedBy=multi-user.target
+# Runs before the restart. It must be safe to repeat, and no undo takes it back:
+# migrate: {command: [python3, migrate.py], working_directory: /srv/${app}, user: www-data}
 restart: {unit: ${app}.service, enable: true}
 # The health check: a change that fails it is undone. Ask for something that only this app can answer.
 confirm:
