@@ -33,6 +33,7 @@ import {
   httpAddressCharactersMax,
   isCarriedPackage,
   isDirectoryTarget,
+  isProjectSource,
   migrateTimeoutMsDefault,
   packageProblem,
   packagesMax,
@@ -208,7 +209,8 @@ export const diagnoseField = z
 
 function writtenSourceProblem(written: unknown): string | null {
   if (typeof written !== 'string') return 'must be a path, or a map from architectures to paths';
-  return /^$|^[/~]|^\.\/?$|(^|\/)\.\.(\/|$)/.test(written)
+  if (isProjectSource(written)) return null;
+  return /^$|^[/~]|(^|\/)\.\.(\/|$)/.test(written)
     ? 'must be a relative path below the directory of the definition, such as logo.png or site/'
     : sourcePathProblem(written.replace(/^\.\/|\/$/g, ''));
 }

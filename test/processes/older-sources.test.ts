@@ -1,5 +1,5 @@
 /** A source with a link, in a grove with a node of version 0.6.0 in each role. */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
@@ -15,9 +15,10 @@ it('an older node is named as a member, a hub, a standby and the leader, and not
   const program = unpackReleased(place.directory('released'), '694e7caf');
   const [office, old] = await Promise.all([place.start('office'), place.start('old', { program })]);
   await formGrove(place, office, old);
-  const [file, key] = [join(place.path, 'shop.json'), makeSigningKey(place.path, 'signer')];
-  const source = join(place.path, 'site');
-  mkdirSync(source);
+  const project = join(place.path, 'project');
+  const [file, key] = [join(project, 'shop.json'), makeSigningKey(place.path, 'signer')];
+  const source = join(project, 'site');
+  mkdirSync(source, { recursive: true });
   const sign = async (fields = {}) => {
     const render = [{ source: 'site/', target: `${place.path}/www/`, ...fields }];
     writeFileSync(file, JSON.stringify({ app: 'shop', user: 'root', confirm: false, render }));
@@ -31,8 +32,11 @@ it('an older node is named as a member, a hub, a standby and the leader, and not
   };
 
   await office.ask('rollout', '--wait');
+  await sign({ source: './' });
+  expect(await refusalOf('member 0')).toMatch(/has the source \.\/.*older-apps/);
   await sign({ keep: ['data/'] });
   expect(await refusalOf('member 0')).toMatch(/has the field keep.*older-apps/);
+  rmSync(`${file}.signed`);
   await sign();
   expect(await refusalOf('member 0')).toBe('');
   symlinkSync('a', join(source, 'first'));

@@ -40,6 +40,11 @@ export function isDirectoryTarget(target: string): boolean {
   return target.endsWith('/');
 }
 
+/** Whether the source is the directory of the definition itself, such as a project's root. */
+export function isProjectSource(path: string): boolean {
+  return path === './' || path === '.';
+}
+
 /** A path for checking the directories above a target's files: the target itself, or a placeholder inside a directory target. */
 export function someFileOf(target: string): string {
   return isDirectoryTarget(target) ? `${target}*` : target;

@@ -5,11 +5,21 @@
  * as its text, and no name on the way to a source may be a link.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, constants, lstatSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  readSync,
+  statSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathMatcher } from '../../apps/patterns/index.ts';
-import type { SourceUse } from '../../apps/rules/index.ts';
+import { isProjectSource, type SourceUse } from '../../apps/rules/index.ts';
 import { fileReason } from '../../files/index.ts';
 import {
   blockBytes,
@@ -34,6 +44,8 @@ export interface HashedSource {
   /** The paths of the files that contain a private key, and of those that are databases. */
   readonly keys: ReadonlySet<string>;
   readonly databases: ReadonlySet<string>;
+  /** The paths of the scripts whose `#!` line ends with a carriage return. */
+  readonly crScripts: ReadonlySet<string>;
 }
 
 export interface Reading {
@@ -42,6 +54,8 @@ export interface Reading {
   onRefusal(reason: string): void;
 }
 
+/** Signing rewrites its own files, so a source that had them could never match its signature. */
+const toolFiles = ['.git', '**/.grove/*.schema.json', '*.signed', '*.signed.files'];
 const headBytes = 256;
 /** Signals and the connection to a node are served after so many blocks. */
 const turnBlocksMax = 64;
@@ -50,13 +64,15 @@ const turnBlocksMax = 64;
 /** Null when the source is absent, or refused as a whole. */
 export async function hashSource(
   definitionPath: string,
-  { path, kind, render }: SourceUse,
+  use: SourceUse,
   reading: Reading,
 ): Promise<HashedSource | null> {
+  const { path, kind } = use;
   try {
     const found = findBelow(dirname(definitionPath), path);
-    if (found === null) return null;
-    if (lstatSync(found).isDirectory() !== (kind === 'directory'))
+    // A signed file may be published alone, far from its project.
+    if (found === null || (isProjectSource(path) && !existsSync(definitionPath))) return null;
+    if (statSync(found).isDirectory() !== (kind === 'directory'))
       throw new Error(
         kind === 'file'
           ? 'it is a directory: name a file, or end its target with /'
@@ -64,7 +80,9 @@ export async function hashSource(
       );
     const root = kind === 'file' ? dirname(found) : found;
     const listed =
-      kind === 'file' ? [listedFile(root, basename(found))] : listFiles(root, render?.exclude, reading);
+      kind === 'file'
+        ? [listedFile(root, basename(found))]
+        : listFiles(root, exclusionOf(definitionPath, use), reading);
     const { files, ...contents } = await hashFiles(root, { kind, files: listed }, reading);
     const bytes = encodeManifest({ kind, files });
     const manifest = readManifest(bytes);
@@ -98,9 +116,16 @@ function findBelow(directory: string, path: string): string | null {
   return found;
 }
 
+// i[impl sources.signed]
+function exclusionOf(definitionPath: string, { path, render }: SourceUse): (path: string) => boolean {
+  const isExcluded = pathMatcher(render?.exclude);
+  if (!isProjectSource(path)) return isExcluded;
+  const isOfTool = pathMatcher(toolFiles);
+  return (file) => file === basename(definitionPath) || isOfTool(file) || isExcluded(file);
+}
+
 /** The files and links, as yet without blocks. An excluded directory is not entered. */
-function listFiles(root: string, exclude: readonly string[] | undefined, { onRefusal }: Reading) {
-  const isExcluded = pathMatcher(exclude);
+function listFiles(root: string, isExcluded: (path: string) => boolean, { onRefusal }: Reading) {
   const files: SourceFile[] = [];
   const visit = (directory: string): void => {
     for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
@@ -142,7 +167,7 @@ async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal
   if (totalBytes > sourceBytesMax) throw new Error('it has more than 1 GiB: split it');
   // A key may lie across two blocks.
   const buffer = Buffer.alloc(blockBytes + keyCharactersMax);
-  const [keys, databases] = [new Set<string>(), new Set<string>()];
+  const [keys, databases, crScripts] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let [doneBytes, doneBlocks] = [0, 0];
   async function hashFile(file: SourceFile): Promise<SourceFile> {
     const path = join(root, file.path);
@@ -161,10 +186,14 @@ async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal
       onProgress(doneBytes, totalBytes);
       if (doneBlocks % turnBlocksMax === 0) await nextTurn();
     }
-    if (/^version \S+git-lfs\S+\r?\noid /.test(head))
-      onRefusal(`${path} is only a pointer of Git LFS: run \`git lfs pull\``);
-    if (isDatabase(file.path, head)) databases.add(file.path);
+    judgeHead(file, head);
     return { ...file, blocks };
+  }
+  function judgeHead(file: SourceFile, head: string): void {
+    if (/^version \S+git-lfs\S+\r?\noid /.test(head))
+      onRefusal(`${join(root, file.path)} is only a pointer of Git LFS: run \`git lfs pull\``);
+    if (isDatabase(file.path, head)) databases.add(file.path);
+    if (/^#![ \t]*\/.*\r/.test(head)) crScripts.add(file.path);
   }
   const files: SourceFile[] = [];
   for (const file of listed.files) {
@@ -174,7 +203,7 @@ async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal
       onRefusal(reasonOf(error));
     }
   }
-  return { files, keys, databases };
+  return { files, keys, databases, crScripts };
 }
 
 /** Texts such as the zones of a name server end with `.db` too. */

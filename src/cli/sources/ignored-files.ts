@@ -1,4 +1,4 @@
-/** Asks git which files it ignores directly beside tracked ones. Such a file is seldom part of a build, and no clone has it. */
+/** Asks git for files that are seldom part of a build, and that no clone has: ignored ones beside tracked ones, and untracked ones. */
 import { spawnSync } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 import { isCode } from '../../files/index.ts';
@@ -10,6 +10,13 @@ const outputBytesMax = 64 * 1_048_576;
 /** Such a file only keeps a wholly ignored directory in the repository. */
 export function isPlaceholder(path: string): boolean {
   return ['.gitignore', '.gitkeep', '.keep'].includes(basename(path));
+}
+
+/** As `ignoredBesideTracked`, for the untracked files directly in `root`, whether or not git ignores them. */
+export function untrackedAtTop(root: string, paths: readonly string[], env: CtlIo['env']): readonly string[] {
+  if (paths.every((path) => path.includes('/'))) return [];
+  const untracked = new Set(git(root, env, ['ls-files', '-z', '--others', '--', ':(glob)*']));
+  return paths.filter((path) => untracked.has(path));
 }
 
 /** Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails otherwise. */

@@ -1,12 +1,12 @@
 /** Warnings about content that is probably signed by mistake. Only new files are checked, so an ordinary release causes no warning. */
 import { basename } from 'node:path';
 import { pathMatcher } from '../../apps/patterns/index.ts';
-import { type AppDefinition, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
+import { type AppDefinition, isProjectSource, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
 import type { Manifest } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { showWarnings } from '../output.ts';
-import { filesByPath, firstNames, namedFilesMax } from './file-changes.ts';
-import { ignoredBesideTracked, isPlaceholder } from './ignored-files.ts';
+import { filesByPath, firstNames, hasSameContent, namedFilesMax } from './file-changes.ts';
+import { ignoredBesideTracked, isPlaceholder, untrackedAtTop } from './ignored-files.ts';
 import type { LocalSource } from './local-sources.ts';
 
 type Asking = Pick<CommandContext, 'io' | 'output'>;
@@ -35,8 +35,11 @@ export function sourceDoubts(
     (path) => here.databases.has(path) && !keepers.every((keeps) => keeps(path)),
   );
   const doubted = new Set([...settings, ...databases]);
+  const others = paths.filter((path) => !doubted.has(path));
   // A single file is named in the definition, and a large one is often ignored on purpose.
-  const ignored = isDirectory ? askGit(context, here.root, paths).filter((path) => !doubted.has(path)) : [];
+  const ignored = isDirectory ? askGit(context, ignoredBesideTracked, here.root, others) : [];
+  const untracked = isProjectSource(source.path) ? askGit(context, untrackedAtTop, here.root, others) : [];
+  const stray = untracked.filter((path) => !ignored.includes(path));
   const doubt = (files: readonly string[], words: string) =>
     files.length === 0 ? [] : [`has ${firstNames(files)}, ${words}`];
   return [
@@ -52,6 +55,24 @@ export function sourceDoubts(
       ignored,
       `which git ignores, so no clone matches the signature: add ${field('exclude', ignored)}, or commit it`,
     ),
+    ...doubt(
+      stray,
+      `which git does not track, and every member could read: move it out of the project, add ${field('exclude', stray)}, or commit it`,
+    ),
+  ];
+}
+
+// i[impl sources.doubts]
+/** For new and changed files. It is no doubt, because a script that is handed to its interpreter may work. */
+export function scriptNotes({ path, here, signedFiles }: LocalSource): readonly string[] {
+  if (here === null || here.crScripts.size === 0) return [];
+  const signed = filesByPath(signedFiles);
+  const scripts = here.manifest.files
+    .filter((file) => here.crScripts.has(file.path) && !hasSameContent(file, signed.get(file.path)))
+    .map((file) => file.path);
+  if (scripts.length === 0) return [];
+  return [
+    `the source ${path} has ${firstNames(scripts)}, whose #! line ends with a carriage return (CR), so Linux finds no interpreter: change the line ends from CRLF to LF`,
   ];
 }
 
@@ -73,9 +94,14 @@ function isEnvFile(path: string): boolean {
   return /^\.env($|\.)/i.test(basename(path)) && !/\.(example|sample|template|dist)$/i.test(path);
 }
 
-function askGit({ io, output }: Asking, root: string, paths: readonly string[]): readonly string[] {
+function askGit(
+  { io, output }: Asking,
+  question: typeof untrackedAtTop,
+  root: string,
+  paths: readonly string[],
+): readonly string[] {
   try {
-    return ignoredBesideTracked(root, paths, io.env);
+    return question(root, paths, io.env);
   } catch (error) {
     showWarnings(output, [`git cannot say which files of ${root} it ignores: ${(error as Error).message}`]);
     return [];

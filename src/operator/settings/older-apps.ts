@@ -1,6 +1,6 @@
 /** Protects members whose program knows no signed apps, or not all that a definition may have: they would not run the app. */
 import { assignedDefinition, type DefinitionFile } from '../../apps/index.ts';
-import { fieldsWith, type NeededFeature } from '../../apps/rules/index.ts';
+import { fieldsWith, isProjectSource, type NeededFeature, sourceUses } from '../../apps/rules/index.ts';
 import {
   appValues,
   arrivingApps,
@@ -63,7 +63,10 @@ const novelties: { readonly [Word in Feature]: FindNovelty } = {
     theField(fieldsWith('needs', 'site').findLast((name) => file.definition[name] !== undefined)),
   declare: (file) => theField(file.declaringField),
   deploy: (file, value) => (hasSecondFormPin(value) ? secondFormWords : theField(file.deployingField)),
-  migrate: (file) => theField(file.migratingField),
+  migrate: (file) =>
+    sourceUses(file.definition).some(({ path }) => isProjectSource(path))
+      ? 'the source ./'
+      : theField(file.migratingField),
 };
 const features = Object.keys(novelties) as readonly Feature[];
 
