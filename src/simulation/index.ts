@@ -50,6 +50,8 @@ export interface SimulationResult {
     readonly at: number;
     readonly detail: string;
   }[];
+  /** The steps that the grove refused or never answered, by their index in `plan`. They cause no violation. */
+  readonly refused: readonly { readonly index: number; readonly reason: string }[];
   /** By node, five seconds after the last step. Faults are still active unless the plan ended them. */
   readonly afterPlan: readonly NodeHolding[];
   /** By node, after all faults have ended and the grove has settled. */
@@ -70,6 +72,7 @@ export function simulate(simulation: Simulation): SimulationResult {
   let afterPlan: readonly NodeHolding[] = [];
   const played = play({
     ...simulation,
+    plan: simulation.plan.map(withoutUndefined),
     keepsTrace: true,
     prepare: (world) => {
       world.inspector = watchStates(world);
@@ -82,6 +85,7 @@ export function simulate(simulation: Simulation): SimulationResult {
   try {
     return {
       violations: violations.map(({ check, node, at, detail }) => ({ check, node, at, detail })),
+      refused: world.refusals.all,
       afterPlan,
       nodes: holdingsOf(world),
       trace: [...traceParts(traceHeadOf(played, null), world.trace.records)].join(''),
@@ -100,6 +104,11 @@ function refuseMistakes(simulation: Simulation): void {
     if (absent !== undefined)
       throw new TypeError(`plan[${index}] names node ${absent}, but the nodes are 0 to ${nodes - 1}`);
   }
+}
+
+/** A field that is `undefined` counts as absent, and must not replace a condition of the network. */
+function withoutUndefined(step: Step): Step {
+  return Object.fromEntries(Object.entries(step).filter(([, value]) => value !== undefined)) as Step;
 }
 
 function nodesOf(step: Step): readonly number[] {

@@ -29,7 +29,58 @@ it('a seed gives one result of plain data, with the text of a trace file', () =>
   expect(records).toContainEqual(expect.objectContaining({ node: 'n2', event: 'state' }));
 });
 
+it('lists each refused step by its place in the plan, with the reason', () => {
+  const { refused, violations } = simulate({
+    nodes: 3,
+    seed: 1,
+    plan: [
+      { at: 9, do: 'publish', name: 'log_level', value: 'debug' },
+      { at: 0, do: 'publish', name: 'log-level', value: 'debug' },
+      { at: 1_000, do: 'take-over', node: 1 },
+      { at: 2_000, do: 'revoke', node: 0 },
+      { at: 3_000, do: 'crash', node: 0 },
+      { at: 4_000, do: 'unset', name: 'log-level' },
+      // A leader that has just started holds a publish back until it hears from its members.
+      { at: 5_000, do: 'partition', parts: [[0]] },
+      { at: 6_000, do: 'start', node: 0 },
+      { at: 7_000, do: 'publish', value: 'held' },
+      { at: 8_000, do: 'crash', node: 0 },
+    ],
+  });
+  expect(violations).toEqual([]);
+  expect(refused).toEqual([
+    { index: 0, reason: expect.stringContaining('log_level is not a name: 3 to 63 letters') },
+    { index: 2, reason: expect.stringContaining('standby') },
+    { index: 3, reason: expect.stringContaining('leader') },
+    { index: 5, reason: 'n0 is not running' },
+    { index: 8, reason: 'n0 never answered' },
+  ]);
+});
+
+it('the nodes that a partition does not list reach only each other', () => {
+  const plan: Simulation['plan'] = [
+    { at: 0, do: 'partition', parts: [[2]] },
+    { at: 1, do: 'publish', name: 'motd', value: 'new' },
+  ];
+  const { afterPlan } = simulate({ nodes: 3, seed: 1, plan });
+  expect(afterPlan.map(({ params }) => params.motd)).toEqual(['new', 'new', undefined]);
+});
+
+it('a field that is undefined counts as absent', () => {
+  const playWith = (fields: object) =>
+    simulate({
+      nodes: 2,
+      seed: 1,
+      plan: [
+        { at: 0, do: 'conditions', ...fields },
+        { at: 1, do: 'publish', value: 'new' },
+      ],
+    });
+  expect(playWith({ loss: undefined, latencyMs: undefined })).toEqual(playWith({}));
+});
+
 it.each([
+  [{ plan: [{ at: 0, do: 'unset', name: 'db' }] }, /3 to 63 letters/],
   [{ nodes: 0 }, /at nodes/],
   [{ seed: 0.5 }, /at seed/],
   [{ plan: [{ at: 0, do: 'explode' }] }, /at plan\[0\]\.do/],

@@ -107,7 +107,7 @@ export type Instruction =
   | { readonly do: 'stop' | 'start'; readonly node: number }
   /** These machines are off at once: processes die, and disks lose what was not flushed yet. */
   | { readonly do: 'power-cut'; readonly nodes: readonly number[] }
-  /** Splits the network. Nodes in different parts cannot reach each other; unlisted nodes belong to the last part. */
+  /** Splits the network. Nodes in different parts cannot reach each other; unlisted nodes form one more part. */
   | { readonly do: 'partition'; readonly parts: readonly (readonly number[])[] }
   /** Drops what `from` sends to `to`; the opposite direction works. */
   | { readonly do: 'cut-one-way'; readonly from: readonly number[]; readonly to: readonly number[] }

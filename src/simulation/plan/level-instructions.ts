@@ -1,7 +1,7 @@
 /** Groups, values on their levels, and trials as actions of plans. */
 
 import * as z from 'zod';
-import { appOfParam, isName, wavesMax } from '../../protocol/index.ts';
+import { appOfParam, isName, nameRule, wavesMax } from '../../protocol/index.ts';
 import type { Place, Wave } from '../../protocol/types.ts';
 import { newSecretValue } from '../checks/secret-only-for-readers.ts';
 import { openTrialBook, trialBookOf } from '../checks/trial-book.ts';
@@ -43,7 +43,7 @@ export type LevelInstruction =
 
 const listMax = 2_000;
 const at = z.number().min(0);
-const name = z.string().max(63).refine(isName, 'is no name of a param or a group');
+const name = z.string().refine(isName, `is no name of a param or a group: ${nameRule}`);
 const node = z.int().min(0);
 const nodes = z.array(node).max(listMax);
 const place = z.strictObject({ name, on: z.union([name, node]).optional() });

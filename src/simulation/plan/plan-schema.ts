@@ -1,7 +1,7 @@
 /** Plans that come from a file: every action by its own shape, with bounds. */
 
 import * as z from 'zod';
-import { isName } from '../../protocol/index.ts';
+import { isName, nameRule } from '../../protocol/index.ts';
 import { storeDamages } from '../world/damaged-store.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import { type Action, lies } from './action.ts';
@@ -32,7 +32,7 @@ function action<Shape extends z.ZodRawShape>(shape: Shape) {
 }
 
 /** A param's or an app's. */
-const name = z.string().max(63).refine(isName, 'is no name of a param or an app');
+const name = z.string().refine(isName, `is no name of a param or an app: ${nameRule}`);
 
 function ofApp<Instruction extends string, Shape extends z.ZodRawShape>(
   instruction: Instruction,
@@ -49,7 +49,7 @@ const actionSchema = z.discriminatedUnion('do', [
   action({
     do: z.literal('publish'),
     value: word,
-    name: z.string().max(63).optional(),
+    name: z.string().max(63, `is no name of a param: ${nameRule}`).optional(),
     node: node.optional(),
     heardWithinMs: z.number().positive().optional(),
   }),

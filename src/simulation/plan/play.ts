@@ -109,9 +109,9 @@ function settle(world: World, tell: (phase: Phase) => void): void {
 function playActions(world: World, plan: Plan, tell: () => void): void {
   const state: PlanState = { backups: new Map() };
   const start = world.time.now;
-  for (const action of [...plan].sort((left, right) => left.at - right.at)) {
+  for (const [index, action] of [...plan.entries()].sort(([, left], [, right]) => left.at - right.at)) {
     pass(world, Math.max(0, start + action.at - world.time.now), tell);
-    carryOut(world, action, state);
+    world.refusals.during(index, () => carryOut(world, action, state));
   }
   // Gives the last action time to take effect before the faults end.
   pass(world, 5_000, tell);

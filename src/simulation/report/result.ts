@@ -4,6 +4,7 @@
  */
 
 import type { Played } from '../plan/play.ts';
+import type { RefusedStep } from '../world/refusals.ts';
 import { rounded, type SpreadTimes, spreadTimes } from '../world/spread.ts';
 import type { Violation } from '../world/world.ts';
 
@@ -20,6 +21,7 @@ export interface RunResult {
   readonly reached_all: boolean;
   readonly summary: Summary;
   readonly violations: readonly Violation[];
+  readonly refused?: readonly RefusedStep[];
   /** Events of all nodes, counted by type. */
   readonly events: { readonly [type: string]: number };
   readonly links_per_node: number;
@@ -78,6 +80,7 @@ export function resultOf(
     reached_all: publishes.every(({ all_ms }) => all_ms !== null),
     summary: summarise(played, publishes),
     violations,
+    refused: world.refusals.all,
     events: Object.fromEntries([...world.events].sort(([left], [right]) => (left < right ? -1 : 1))),
     links_per_node: rounded((2 * world.network.linkCount) / world.nodes.length),
     steps: world.time.steps,

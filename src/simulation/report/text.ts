@@ -15,6 +15,8 @@ export const textWords = {
 export function runText(result: RunResult, words = textWords.piped): string {
   const { nodes, seed, scenario, publishes, summary, violations, latency_ms } = result;
   const what = scenario === null ? '' : `${scenario}, `;
+  // A scenario provokes refusals on purpose, and its reader has no plan in which to look up an index.
+  const refused = scenario === null ? (result.refused ?? []) : [];
   const head = `${what}${nodes} nodes, seed ${seed}, links of ${latency_ms} ms on average`;
   const rows = publishes
     .slice(0, rowsMax)
@@ -40,6 +42,7 @@ export function runText(result: RunResult, words = textWords.piped): string {
     ...(more > 0 ? [`  … and ${more} more`] : []),
     '',
     ...summaryLines(result, words.payload),
+    ...refused.map(({ index, reason }) => `plan[${index}] was refused: ${reason}`),
     ...(violations.length === 0 ? ['No violation.'] : violations.map(violationLine)),
     '',
     `${result.steps} steps, ${(result.virtual_ms / 1_000).toFixed(0)} s of virtual time in ${(result.wall_ms / 1_000).toFixed(1)} s, ${result.rss_mb} MiB`,

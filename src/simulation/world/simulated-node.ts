@@ -25,6 +25,7 @@ import type { Due } from './due-heap.ts';
 import { ModelledMachine } from './modelled-machine.ts';
 import { NodeClock } from './node-clock.ts';
 import { Programs } from './programs.ts';
+import type { RefusalBook } from './refusals.ts';
 import { SeededRandom } from './seeded-random.ts';
 import type { SharedPayloads } from './shared-payloads.ts';
 import { shopApp } from './shop-app.ts';
@@ -80,6 +81,7 @@ export interface NodeWorld {
   readonly inspector: WorldInspector | null;
   readonly mistakes: Mistakes;
   readonly leader: SimulatedNode;
+  readonly refusals?: RefusalBook;
   later(delayMs: number, action: () => void, node?: number): unknown;
   /** Adds a record to the trace. */
   noted(node: SimulatedNode, event: string, detail: string): void;
@@ -372,7 +374,7 @@ export class SimulatedNode {
   /** `value`: of the change's secret, or of several in their order. */
   setSecret(change: Change, value: string | readonly string[]): void {
     const requestId = this.#requestId();
-    this.process?.system.ask(
+    this.#askedSystem()?.ask(
       { type: 'publish', requestId, change, expectSeq: null, force: false, actor: simulatedOperator },
       this.#answered(requestId, 'publish', () => {}),
       { value, keys: undefined },
@@ -408,13 +410,19 @@ export class SimulatedNode {
   }
 
   #ask(request: OperatorRequest, answer: (result: SettledRequest) => void): void {
-    if (this.process === null) return;
-    this.process.system.ask(request, this.#answered(request.requestId, request.type, answer));
+    this.#askedSystem()?.ask(request, this.#answered(request.requestId, request.type, answer));
+  }
+
+  /** The actors that take a request. A node that is down has none, which counts as a refusal. */
+  #askedSystem() {
+    if (this.process === null) this.#world.refusals?.asked(`${this.name} is not running`);
+    return this.process?.system;
   }
 
   /** Asks for something of an app of this node. */
   askApp(app: string, ask: AppAsk, answer: (result: SettledRequest) => void = () => {}): void {
-    if (this.process === null) return;
+    const system = this.#askedSystem();
+    if (system === undefined) return;
     this.hasApps = true;
     const requestId = this.#requestId();
     const asked = { requestId, app, ask, actor: simulatedOperator };
@@ -423,7 +431,7 @@ export class SimulatedNode {
       if (ask.what === 'create' && result.ok) this.programs.told.delete(app);
       answer(result);
     });
-    this.process.system.askApp(asked, answered);
+    system.askApp(asked, answered);
   }
 
   /** For a request that a plan makes by itself. */
@@ -433,7 +441,9 @@ export class SimulatedNode {
 
   #answered(requestId: string, what: string, answer: (result: SettledRequest) => void) {
     this.unanswered.set(requestId, what);
+    const record = this.#world.refusals?.asked(`${this.name} never answered`);
     return (result: SettledRequest) => {
+      record?.(result);
       this.unanswered.delete(requestId);
       this.#world.noted(this, 'answered', `${what} ${result.ok ? 'done' : result.reason.message}`);
       answer(result);
