@@ -6,7 +6,7 @@ import { runCtl } from '../cli/index.ts';
 import type { MethodName, ResultOf } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { DemoError } from './demo-error.ts';
-import { type Applied, beforeAllEvents, type EventWatch, watchEvents } from './event-watch.ts';
+import { type Applied, beforeAllEvents, demoPerson, type EventWatch, watchEvents } from './event-watch.ts';
 import { logTail, type NodeProcess, nodeEnvironment, startNodeProcess } from './node-process.ts';
 import { waitFor } from './waiting.ts';
 
@@ -142,7 +142,7 @@ export class DemoNode {
       stdout: { write: (text) => (answer += text) },
       stderr: { write: (text) => (refusal += text) },
       stdin: noInput(),
-      env: nodeEnvironment(this.dataDir),
+      env: { ...nodeEnvironment(this.dataDir), SUDO_USER: demoPerson },
       signal,
     });
     const exitCode = await this.#inTime(running, `has not done ${words.slice(0, 3).join(' ')}`);

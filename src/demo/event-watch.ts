@@ -11,12 +11,16 @@ import { DemoError } from './demo-error.ts';
 
 /** Stands before every event that a node has kept. */
 export const beforeAllEvents = '';
+/** The demo runs its commands under this name, which tells its versions from the user's. */
+export const demoPerson = 'npm start';
 
 export interface Applied {
   readonly seq: number;
   readonly paramsChanged: readonly string[];
   /** Monotonic milliseconds. */
   readonly at: number;
+  /** Who asked for the version. Only the node that published it knows. */
+  readonly author?: 'user' | 'demo' | 'node' | undefined;
 }
 
 export interface EventWatch {
@@ -59,7 +63,7 @@ export async function watchEvents(
     if (type === 'grove.payload-applied' && typeof seq === 'number') {
       newest = { seq, at: performance.now() };
       const paramsChanged = Array.isArray(changed) ? changed.map(String) : [];
-      onApplied({ ...newest, paramsChanged });
+      onApplied({ ...newest, paramsChanged, author: authorOf(event) });
     }
     if (type === 'grove.param-applied' && typeof seq === 'number') appliedSeq = Math.max(appliedSeq, seq);
     if (type === 'grove.peer-connected' && typeof fp === 'string') greeted.add(fp);
@@ -92,4 +96,11 @@ export async function watchEvents(
     lastId: () => lastId,
     close: () => client.dispose(),
   };
+}
+
+/** A node publishes by itself when it promotes or aborts a trial. */
+function authorOf({ actor, user }: EventLine): Applied['author'] {
+  if (typeof actor !== 'object' || actor === null) return undefined;
+  if ('kind' in actor && actor.kind === 'node') return 'node';
+  return typeof user === 'string' && user.startsWith(demoPerson) ? 'demo' : 'user';
 }

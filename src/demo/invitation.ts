@@ -4,6 +4,7 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Cast } from './demo-node.ts';
 import type { DemoDirectory } from './directory.ts';
+import type { OwnApp } from './own-app.ts';
 
 const program = fileURLToPath(new URL('../cli/seedling-ctl.js', import.meta.url));
 
@@ -14,6 +15,7 @@ export function invitationLines(
   workingDirectory: string,
   pageAddress?: string,
   memberPageAddress?: string,
+  ownApp?: OwnApp,
 ): readonly string[] {
   const script = relative(workingDirectory, program);
   const ctl = (dataDir: string, words: string) =>
@@ -32,9 +34,27 @@ export function invitationLines(
     '',
     ...(pageAddress === undefined ? [] : leaderPageLines(pageAddress)),
     ...(memberPageAddress === undefined ? [] : memberPageLines(second.name, memberPageAddress)),
+    '',
+    ...(ownApp === undefined
+      ? ['There is no app for you to deploy, because the demo skipped its signed app: see above.']
+      : ownAppLines(ownApp, second.name, (words) => ctl(leader.dataDir, words))),
+    '',
     isKept
       ? `Ctrl-C stops them. Their data and logs stay in ${path}.`
       : `Ctrl-C stops them and removes ${path}.`,
+  ];
+}
+
+function ownAppLines(app: OwnApp, member: string, onLeader: (words: string) => string): readonly string[] {
+  return [
+    `Now deploy a release of your own. ${member} runs the app ${app.name}. Edit the greeting in this file:`,
+    `  ${quoted(app.source)}`,
+    `deploy it, and see what ${member} now runs:`,
+    onLeader(app.deploy.map(quoted).join(' ')),
+    `  sh ${quoted(app.target)}`,
+    `Then add the line "exit 1", and deploy again: the health check fails, and ${member} undoes the release.`,
+    'Take the broken release back on the leader too:',
+    onLeader(`apps rollback ${app.name}`),
   ];
 }
 
@@ -47,7 +67,7 @@ function memberPageLines(name: string, address: string): readonly string[] {
     `The page of the member ${name} opens on that tab, where its applier verifies and stores each version:`,
     `  ${address}#/machines`,
     'There, Events draws the last publish and Gossip the links. Click a peer on the left for its statechart.',
-    'The nodes go on making changes, and wait for a minute after each of yours.',
+    'The nodes go on making changes until you make your first.',
   ];
 }
 

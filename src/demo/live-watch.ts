@@ -15,22 +15,25 @@ export function createLiveWatch(
   nodesCount: number,
   show: (seq: number, paramsChanged: readonly string[], ms: number) => void,
 ): LiveWatch {
-  const unfinished = new Map<number, { readonly nodes: Set<DemoNode>; readonly firstAt: number }>();
+  const unfinished = new Map<number, Map<DemoNode, Applied>>();
   let isLive = false;
   return {
     begin: () => {
       isLive = true;
     },
-    note: (node, { seq, paramsChanged, at }) => {
+    note: (node, applied) => {
       if (!isLive) return;
-      const { nodes, firstAt } = unfinished.get(seq) ?? { nodes: new Set<DemoNode>(), firstAt: at };
-      nodes.add(node);
-      unfinished.set(seq, { nodes, firstAt });
+      const { seq, at } = applied;
+      const nodes = unfinished.get(seq) ?? new Map<DemoNode, Applied>();
+      unfinished.set(seq, nodes.set(node, applied));
       const [oldest] = unfinished.keys();
       if (unfinished.size > unfinishedMax && oldest !== undefined) unfinished.delete(oldest);
       if (nodes.size < nodesCount) return;
       unfinished.delete(seq);
-      show(seq, paramsChanged, at - firstAt);
+      const all = [...nodes.values()];
+      // Each node names only the params that changed for itself.
+      const names = new Set(all.flatMap(({ paramsChanged }) => paramsChanged));
+      show(seq, [...names], at - Math.min(...all.map((one) => one.at)));
     },
   };
 }

@@ -10,6 +10,7 @@ import { watchForInterruption } from './interruption.ts';
 import { invitationLines } from './invitation.ts';
 import { createLiveWatch } from './live-watch.ts';
 import { killAllNodes } from './node-process.ts';
+import { deployOwnApp } from './own-app.ts';
 import { createReport, type Report, silentReport } from './report.ts';
 import { checkConverged, failureJson, nodeCount, successJson } from './result.ts';
 import { Scenes } from './scenes.ts';
@@ -53,9 +54,10 @@ async function runDemo(options: DemoOptions): Promise<number> {
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
     const [page, memberPage] = await servePages(cast);
+    const ownApp = result.signedApp && (await deployOwnApp(cast));
     live.begin();
     report.invitation(
-      invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage),
+      invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage, ownApp),
     );
     await scenes.play();
     return await untilOver(over.signal);
@@ -74,10 +76,7 @@ async function runDemo(options: DemoOptions): Promise<number> {
 }
 
 function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report, over: AbortController) {
-  const live = createLiveWatch(nodeCount, (seq, paramsChanged, ms) => {
-    scenes.waitForUser();
-    report.seen(seq, paramsChanged, ms);
-  });
+  const live = createLiveWatch(nodeCount, report.seen);
   const make = (name: string) =>
     new DemoNode({
       name,
@@ -86,7 +85,9 @@ function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report
       signal: over.signal,
       died: (failure) => over.abort(failure),
       onApplied: (node, applied) => {
-        if (!scenes.made(applied)) live.note(node, applied);
+        if (applied.author === 'user') scenes.stop();
+        // Only the user's versions get the leader's note, without which none is reported.
+        if (applied.author === 'user' || applied.author === undefined) live.note(node, applied);
       },
     });
   const cast: Cast = { leader: make('clinic-1'), second: make('clinic-2'), third: make('clinic-3') };

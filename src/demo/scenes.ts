@@ -1,6 +1,8 @@
 /**
  * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, and a release that an
- * app undoes, again and again. The scenes have a param and an app of their own, and wait while the user makes changes.
+ * app undoes, again and again. The scenes have a param and an app of their own.
+ * They stop for good at the user's first change. A scene that has begun then runs to its end without pauses, because each
+ * scene ends with every node on and every app healthy.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -9,21 +11,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { exitCodes } from '../cli/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { Cast } from './demo-node.ts';
-import type { Applied } from './event-watch.ts';
 import { commandLine, type Report } from './report.ts';
 
 const param = 'release';
 /** Time to look at the page after a step. */
 const pauseMs = 6_000;
-/** No scene starts for this long after a change by the user. */
-const userTurnMs = 60_000;
 
 export class Scenes {
   readonly #cast: Cast;
   readonly #report: Report;
   readonly #signal: AbortSignal;
-  #isPlaying = false;
-  #userTurnEndsMs = 0;
+  readonly #stopping = new AbortController();
   #minor = 0;
 
   constructor(cast: Cast, report: Report, signal: AbortSignal) {
@@ -32,16 +30,11 @@ export class Scenes {
     this.#signal = signal;
   }
 
-  /** Whether a scene made this version, and not the user. */
-  made({ paramsChanged }: Applied): boolean {
-    return this.#isPlaying && paramsChanged.every((name) => name === param);
+  stop(): void {
+    this.#stopping.abort();
   }
 
-  waitForUser(): void {
-    this.#userTurnEndsMs = performance.now() + userTurnMs;
-  }
-
-  /** Resolves when the signal is aborted. */
+  /** Resolves when the scenes have stopped, or the signal is aborted. */
   async play(): Promise<void> {
     const scenes = [
       () => this.#change(),
@@ -50,24 +43,22 @@ export class Scenes {
       () => this.#undo(),
     ];
     try {
-      while (!this.#signal.aborted) for (const scene of scenes) await this.#playOne(scene);
+      while (!this.#stopping.signal.aborted) for (const scene of scenes) await this.#playOne(scene);
+      this.#report.why('The demo makes no more changes: the grove is yours.');
     } catch (error) {
       if (!this.#signal.aborted) throw error;
     }
   }
 
   async #playOne(scene: () => Promise<void>): Promise<void> {
-    do await this.#pause();
-    while (performance.now() < this.#userTurnEndsMs);
-    this.#isPlaying = true;
+    await this.#pause();
+    if (this.#stopping.signal.aborted) return;
     try {
       await scene();
     } catch (error) {
       if (this.#signal.aborted || !(error instanceof DemoError)) throw error;
       // The user may have started a trial, or revoked a member.
       this.#report.why(`The demo skips this step: ${error.message.split('\n', 1)[0]}`);
-    } finally {
-      this.#isPlaying = false;
     }
   }
 
@@ -80,7 +71,7 @@ export class Scenes {
       writeFileSync(file, JSON.stringify(tillDefinition(node === second)));
       await node.run(['apps', 'apply', file]);
     }
-    await leader.run(['rollout', '--wait']);
+    await this.#settle();
   }
 
   async #tryInWaves(): Promise<void> {
@@ -91,7 +82,7 @@ export class Scenes {
   }
 
   async #switchOff(): Promise<void> {
-    const { leader, third } = this.#cast;
+    const { third } = this.#cast;
     this.#report.why(`${third.name} goes off and misses a release.`);
     await third.stop();
     try {
@@ -102,15 +93,24 @@ export class Scenes {
     }
     this.#report.why(`${third.name} is back and catches up.`);
     await this.#pause();
-    await leader.run(['rollout', '--wait']);
+    await this.#settle();
   }
 
   async #undo(): Promise<void> {
     this.#report.why(`A bad release: the app on ${this.#cast.second.name} fails its check, and is undone.`);
-    await this.#command([...this.#nextRelease('-beta'), '--wait'], exitCodes.unfollowed);
-    await this.#pause();
-    this.#report.why('The next release fixes it.');
-    await this.#command([...this.#nextRelease(), '--wait']);
+    try {
+      await this.#command([...this.#nextRelease('-beta'), '--wait'], exitCodes.unfollowed);
+      await this.#pause();
+    } finally {
+      this.#signal.throwIfAborted();
+      this.#report.why('The next release fixes it.');
+      await this.#command([...this.#nextRelease(), '--wait']);
+    }
+  }
+
+  /** The wait serves the next scene. After the user's change there is none, and the user's app may fail on purpose. */
+  async #settle(): Promise<void> {
+    if (!this.#stopping.signal.aborted) await this.#cast.leader.run(['rollout', '--wait']);
   }
 
   #nextRelease(suffix = ''): readonly string[] {
@@ -124,8 +124,10 @@ export class Scenes {
     await leader.run(words, expectedExitCode);
   }
 
-  #pause(): Promise<void> {
-    return delay(pauseMs, undefined, { signal: this.#signal });
+  /** Ends early when the scenes stop, and throws when the demo ends. */
+  async #pause(): Promise<void> {
+    const signal = AbortSignal.any([this.#signal, this.#stopping.signal]);
+    await delay(pauseMs, undefined, { signal }).catch(() => this.#signal.throwIfAborted());
   }
 }
 

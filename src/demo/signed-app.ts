@@ -20,34 +20,36 @@ const picture = join(packageRoot(), 'docs/images/gossip-dark.png');
 export async function runSignedApp(cast: Cast, report: Report): Promise<SignedAppResult | undefined> {
   const { leader, second, third } = cast;
   const nodes = [leader, second, third];
-  // Stands for the signer's own machine.
-  const laptop = join(dirname(leader.dataDir), 'laptop');
+  const { laptop } = laptopOf(cast);
   mkdirSync(join(laptop, 'apps'), { recursive: true, mode: 0o700 });
-  try {
-    const signer = await signAndTrust(cast, laptop).catch((error: Error) => {
-      if (error instanceof Interrupted) throw error;
-      report.why(`The demo skips its signed app: ${error.message.split('\n', 1)[0]}`);
-      return null;
-    });
-    if (signer === null) return undefined;
-    report.why(
-      'An app can also come from the leader. A node runs it only if it trusts the key that signed it.',
-    );
-    report.told({ name: 'laptop' }, 'seedling-ctl apps sign apps/ --key key', '');
-    report.told({ name: 'each node' }, 'seedling-ctl apps trust key.pub', '');
-    await leader.run(['apply', join(laptop, 'params.json'), '--wait']);
-    report.told(leader, 'seedling-ctl apply params.json --wait', '');
-    const outputs: { [name: string]: string } = {};
-    for (const node of nodes) {
-      const output = await lastOutput(node);
-      outputs[node.name] = output;
-      report.told(node, '', output, app);
-    }
-    await showPoster(cast, report);
-    return { app, signer, outputs };
-  } finally {
+  const signer = await signAndTrust(cast).catch((error: Error) => {
+    if (error instanceof Interrupted) throw error;
+    report.why(`The demo skips its signed app: ${error.message.split('\n', 1)[0]}`);
     rmSync(laptop, { recursive: true, force: true });
+    return null;
+  });
+  if (signer === null) return undefined;
+  report.why(
+    'An app can also come from the leader. A node runs it only if it trusts the key that signed it.',
+  );
+  report.told({ name: 'laptop' }, 'seedling-ctl apps sign apps/ --key key', '');
+  report.told({ name: 'each node' }, 'seedling-ctl apps trust key.pub', '');
+  await leader.run(['apply', join(laptop, 'params.json'), '--wait']);
+  report.told(leader, 'seedling-ctl apply params.json --wait', '');
+  const outputs: { [name: string]: string } = {};
+  for (const node of nodes) {
+    const output = await lastOutput(node);
+    outputs[node.name] = output;
+    report.told(node, '', output, app);
   }
+  await showPoster(cast, report);
+  return { app, signer, outputs };
+}
+
+/** The directory that stands for the signer's own machine, and the signing key in it. */
+export function laptopOf({ leader }: Cast): { readonly laptop: string; readonly key: string } {
+  const laptop = join(dirname(leader.dataDir), 'laptop');
+  return { laptop, key: join(laptop, 'key') };
 }
 
 async function showPoster({ leader, second, third }: Cast, report: Report): Promise<void> {
@@ -69,8 +71,9 @@ function posterOf({ dataDir }: DemoNode): string {
 }
 
 /** Writes and signs the definitions, has every node trust the key, and resolves with the key's fingerprint. */
-async function signAndTrust({ leader, second, third }: Cast, laptop: string): Promise<string> {
-  const key = join(laptop, 'key');
+async function signAndTrust(cast: Cast): Promise<string> {
+  const { leader, second, third } = cast;
+  const { laptop, key } = laptopOf(cast);
   makeKey(key);
   let signer = '';
   const signed = async (name: string, definition: object) => {

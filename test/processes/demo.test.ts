@@ -1,8 +1,17 @@
 /** `npm start` as a newcomer and as a script meet it: real processes, real signals. */
 
-import { spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -127,6 +136,30 @@ function isRunning(pid: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** Runs a program as the user nobody, in a view of this clone at `place`, because that user may be unable to enter the real one. */
+function asPlainUser(place: string, ...command: readonly string[]): Program {
+  const script = `umask 002; mkdir -p "$0"
+    for part in *; do
+      if [ -d "$part" ]; then mkdir -p "$0/$part"; mount --bind "$part" "$0/$part"; else cp "$part" "$0"; fi
+    done
+    cd "$0"; exec setpriv --reuid=65534 --regid=65534 --clear-groups env -i PATH="$PATH" HOME="$0/.." TMPDIR="$0/.." "$@"`;
+  return ['unshare', '--mount', '--propagation=private', 'sh', '-ec', script, place, ...command];
+}
+
+function run([program, ...words]: Program): Promise<Ended> {
+  return new Promise((resolve) => {
+    const child = execFile(program, words, { cwd: root }, (_error, stdout, stderr) =>
+      resolve({ exitCode: child.exitCode, stdout, stderr }),
+    );
+  });
+}
+
+/** The line to paste that has this text. */
+function lineWith(text: string, printed: string): string {
+  const lines = printed.slice(printed.indexOf('The nodes keep running')).split('\n');
+  return lines.find((line) => line.startsWith('  ') && line.includes(text)) ?? expect.fail(printed);
 }
 
 describe.concurrent('the demo, run by a script', () => {
@@ -264,6 +297,54 @@ describe.concurrent('the demo, run by a person', () => {
       expect(readdirSync(temporary)).toEqual([]);
     },
   );
+
+  it('lets a plain user deploy a good and a bad release and roll back, in paths with spaces', {
+    ...inTurn,
+    timeout: 240_000,
+  }, async ({ temporary, startDemo }) => {
+    const home = join(temporary, "ana's home");
+    mkdirSync(home);
+    for (const directory of [temporary, home]) chmodSync(directory, 0o1777);
+    const clone = join(home, 'a clone');
+    const demo = startDemo(['--publishes', '1'], {}, asPlainUser(clone, 'npm', 'start', '--silent', '--'));
+    const printed = await demo.shows(/Ctrl-C stops them/);
+    const paste = async (line: string, exitCode = 0) => {
+      const ended = await run(asPlainUser(clone, 'sh', '-c', line));
+      expect(ended.exitCode, ended.stdout + ended.stderr).toBe(exitCode);
+      return ended.stdout;
+    };
+    const [file, deploy] = [lineWith('laptop/hello.sh', printed), lineWith('apps deploy', printed)];
+    const [greeting, rollback] = [lineWith('  sh ', printed), lineWith('apps rollback', printed)];
+
+    await paste(`sed -i s/first/second/ ${file}`);
+    await paste(deploy);
+    expect(await paste(greeting)).toBe('Hello from the second release\n');
+    await demo.shows(/app-hello {2}all nodes have it/);
+    await demo.shows(/makes no more changes/);
+
+    await paste(`echo exit 1 >>${file}`);
+    await paste(deploy, 4);
+    expect(await paste(greeting)).toBe('Hello from the second release\n');
+
+    await paste(rollback);
+    await paste(rollback.replace('apps rollback hello', 'rollout --wait --all'));
+    await paste(rollback);
+    expect(await paste(greeting)).toBe('Hello from the first release\n');
+  });
+
+  for (const scene of isLongRun ? ['A trial in waves', 'goes off', 'A bad release'] : [])
+    it(`leaves nothing failed or off when the person deploys during the scene "${scene}"`, {
+      ...inTurn,
+      timeout: 240_000,
+    }, async ({ startDemo }) => {
+      const demo = startDemo(['--publishes', '1']);
+      const deploy = lineWith('apps deploy', await demo.shows(new RegExp(`${scene}.*set release`, 's')));
+      appendFileSync(join(demo.directory(), 'laptop/hello.sh'), 'echo again\n');
+      expect(await run(['sh', '-c', deploy])).toMatchObject({ exitCode: 0 });
+      expect(await demo.shows(/makes no more changes/)).not.toContain('skips this step');
+      const settle = deploy.replace(/apps deploy.*/, 'rollout --wait --all');
+      expect(await run(['sh', '-c', settle])).toMatchObject({ exitCode: 0 });
+    });
 
   if (isLongRun)
     it('goes on with a trial in waves, a member that is off, and an undo', {

@@ -1,0 +1,52 @@
+/**
+ * The app that the user changes and deploys: one shell script, which is also its health check. It needs neither root nor systemd.
+ * It runs on one member, because all members share this machine and would write the same target.
+ */
+import { writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import type { Cast } from './demo-node.ts';
+import { laptopOf } from './signed-app.ts';
+
+export interface OwnApp {
+  readonly name: string;
+  /** The file to edit. */
+  readonly source: string;
+  /** The member's copy of that file. */
+  readonly target: string;
+  /** The words of `seedling-ctl` that deploy the app. */
+  readonly deploy: readonly string[];
+}
+
+const name = 'hello';
+const script = `# The health check runs this script. If it fails, the member undoes the release.
+echo "Hello from the first release"
+`;
+
+/** Writes the app beside the key that the nodes trust, and deploys its first release, to which the user can roll back. */
+export async function deployOwnApp(cast: Cast): Promise<OwnApp> {
+  const { leader, second } = cast;
+  const { laptop, key } = laptopOf(cast);
+  const [source, file] = [join(laptop, `${name}.sh`), join(laptop, `${name}.yaml`)];
+  const target = `${second.dataDir}-${name}.sh`;
+  writeFileSync(source, script);
+  writeFileSync(file, definition(target));
+  const deploy = ['apps', 'deploy', file, '--key', key, '--on', second.name, '--yes'];
+  await leader.run([...deploy, '--message', 'The first release']);
+  return { name, source, target, deploy };
+}
+
+function definition(target: string): string {
+  return `app: ${name}
+user: ${JSON.stringify(userInfo().username)}
+render:
+  - source: ${name}.sh
+    target: ${JSON.stringify(target)}
+# The health check: a change that fails it is undone.
+confirm:
+  command: [/bin/sh, -e, ${JSON.stringify(target)}]
+  within: 5s
+  every: 1m
+tell_leader: true   # the leader sees why it failed
+`;
+}
