@@ -1,4 +1,4 @@
-/** Goes on with the tutorial's grove: a wrong command, a new signing key and upgrades of Grove, with no command on a site. */
+/** Goes on with the tutorial's grove: a wrong command, a spare key, a new signing key and upgrades of Grove, with no command on a site. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,7 +18,13 @@ const onTrial = '--on sites --try-on site-1 --bake 5s --promote';
  * @param {string} deb
  */
 export async function trySignedApps(fleet, deb) {
-  await fleet.office.type('sudo seedling-ctl unset greeting --on site-2 --wait');
+  const { laptop, server } = fleet;
+  // The leader's port is closed, so signed files reach it over SSH.
+  await laptop.type(
+    "ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan server >.ssh/known_hosts",
+  );
+  server.write(`${home}/.ssh/authorized_keys`, laptop.read(`${home}/.ssh/id_ed25519.pub`));
+  await server.type('sudo seedling-ctl unset greeting --on site-2 --wait');
   await tryWrongCommand(fleet);
   await tryNewKey(fleet);
   await tryUpgrades(fleet, deb);
@@ -41,7 +47,8 @@ async function tryWrongCommand(fleet) {
 /** @param {Fleet} fleet */
 async function tryNewKey(fleet) {
   const { laptop, sites } = fleet;
-  await laptop.type("ssh-keygen -q -t ed25519 -N '' -f .ssh/grove-new");
+  for (const name of ['safe', 'new'])
+    await laptop.type(`ssh-keygen -q -t ed25519 -N '' -f .ssh/grove-${name}`);
   const keyOf = (/** @type {string} */ name) =>
     laptop.read(`${home}/.ssh/grove-${name}.pub`).split(' ')[1] ?? '';
   /** @param {number} serial @param {string} daily */
@@ -50,12 +57,17 @@ async function tryNewKey(fleet) {
       .replace('# serial 1', `# serial ${serial}`)
       .replace('KEY_FROM_THE_SAFE', keyOf('safe'))
       .replace('KEY_FOR_DAILY_USE', keyOf(daily));
+  const withOnlyKey = { key: 'apps', flags: '--on sites' };
+  await publish(fleet, list(1, 'apps').replace('safe ssh-', 'spare ssh-'), withOnlyKey);
+  await publish(fleet, list(2, 'apps'), withOnlyKey);
+  say('sites that began with one key get a spare key');
+
   const atOnce = { key: 'safe', flags: '--on sites' };
-  await publish(fleet, list(2, 'new'), atOnce);
-  await publish(fleet, list(1, 'apps'), { key: 'safe', flags: '--on sites --timeout 20', exitCode: 4 });
-  await fleet.office.shows('seedling-ctl --json members site-1', /lower serial number/);
+  await publish(fleet, list(3, 'new'), atOnce);
+  await publish(fleet, list(2, 'apps'), { key: 'safe', flags: '--on sites --timeout 20', exitCode: 4 });
+  await fleet.server.shows('seedling-ctl --json members site-1', /lower serial number/);
   for (const machine of sites) assert.ok(!machine.read('/etc/seedling/app-signers').includes(keyOf('apps')));
-  await publish(fleet, list(2, 'new'), atOnce);
+  await publish(fleet, list(3, 'new'), atOnce);
 
   const web = laptop.read(`${home}/web.yaml`);
   assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'apps', exitCode: 4 }), /trust/);
@@ -71,7 +83,7 @@ async function tryNewKey(fleet) {
  * @param {string} deb
  */
 async function tryUpgrades(fleet, deb) {
-  const { office, sites } = fleet;
+  const { server, sites } = fleet;
   const [tried] = sites;
   const newer = servePackage(fleet, deb, 1);
   const runsNewer = async (/** @type {string} */ greeting) => {
@@ -80,7 +92,7 @@ async function tryUpgrades(fleet, deb) {
     await until('the upgrade ends', async () => !existsSync(running), 300_000);
     await settles(fleet);
     for (const machine of sites) assert.equal(packageOf(machine), `installed ${newer.version}`);
-    await office.type(`sudo seedling-ctl set greeting ${greeting} --wait --all`);
+    await server.type(`sudo seedling-ctl set greeting ${greeting} --wait --all`);
     await serves(fleet, `<h3>${greeting}</h3>`);
   };
   const before = packageOf(tried);
@@ -130,17 +142,17 @@ async function tryUpgrades(fleet, deb) {
  * @param {Fleet} fleet
  * @param {string} definition
  */
-async function publish({ laptop, office }, definition, { key = 'new', flags = onTrial, exitCode = 0 } = {}) {
+async function publish({ laptop, server }, definition, { key = 'new', flags = onTrial, exitCode = 0 } = {}) {
   const app = /^app: (.*)$/m.exec(definition)?.[1];
   await save(laptop, 'next.yaml', definition);
-  await laptop.type(`seedling-ctl apps sign next.yaml --key .ssh/grove-${key}; scp next.yaml* office:`);
+  await laptop.type(`seedling-ctl apps sign next.yaml --key .ssh/grove-${key}; scp next.yaml* server:`);
   const command = `sudo seedling-ctl set app-${app} --kind app --file next.yaml ${flags} --wait`;
-  return (await office.type(command, exitCode)).output;
+  return (await server.type(command, exitCode)).output;
 }
 
 /** @param {Fleet} fleet */
-function settles({ office }) {
-  return office.shows('seedling-ctl rollout --wait --all && echo settled', /settled\n$/);
+function settles({ server }) {
+  return server.shows('seedling-ctl rollout --wait --all && echo settled', /settled\n$/);
 }
 
 /**

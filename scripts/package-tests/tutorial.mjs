@@ -1,6 +1,7 @@
 /**
- * Runs docs/tutorial.md as it stands, as a user with sudo. The leader and each site are behind a NAT of their own.
- * After the pasted line no command runs on a site: the test reads its disk, and asks its web server from its router.
+ * Runs docs/tutorial.md as it stands, as a user with sudo. The laptop and each site are behind a NAT of their own.
+ * After `join` no command runs on a site: the test reads its disk, and asks its web server from its router.
+ * The machine `hub` serves Debian's packages, and joins the grove only after the tutorial.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -20,37 +21,13 @@ import { PageBlocks } from './page-blocks.mjs';
 export async function tryTutorial(site, deb) {
   const page = new PageBlocks('docs/tutorial.md');
   const fleet = await bootFleet(site, deb);
-  const { laptop, office, hub, sites } = fleet;
-  const next = (/** @type {Machine} */ machine) => machine.type(page.take(`on ${machine.name}`));
-
+  const { laptop, server, sites } = fleet;
   const install = page.take('on every machine');
   await Promise.all(site.machines.map((machine) => machine.type(install)));
-  await next(laptop);
-  await next(office);
-  const fingerprint = find(/^[0-9a-f]{64}$/m, await next(hub));
-  const invited = await office.type(page.take('on office').replace('FINGERPRINT', fingerprint));
-  await hub.type(page.take('on hub').replace('INVITE', find(/grove1:\S+/, invited)));
-  say('a leader behind NAT adds a hub');
+  await laptop.type(page.take('on laptop'));
 
-  const operator = find(/^[0-9a-f]{64}$/m, await next(laptop));
-  const authorised = await office.type(page.take('on office').replace('FINGERPRINT', operator));
-  const variables = page
-    .take('on laptop')
-    .replace('LEADERS_FINGERPRINT', find(/^[0-9a-f]{64}$/m, authorised));
+  const variables = await deployFirstApp(fleet, page);
   const onLaptop = (exitCode = 0) => laptop.type(variables + page.take('on laptop'), exitCode);
-  const shown = page.take('on site-1 and site-2').trim();
-  const line = find(new RegExp(shown.replaceAll(/[A-Z_]{5,}/g, '.+')), await next(office));
-  for (const machine of sites) {
-    assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
-    await machine.type(line);
-  }
-  await onLaptop();
-  await onLaptop();
-  await save(laptop, 'web.yaml', page.take('web.yaml'));
-  await onLaptop();
-  assert.deepEqual(pagesOf(fleet), ['<h1>Hello</h1>', '<h1>Hello</h1>']);
-  say('after one pasted line, two sites behind NAT install nginx and serve the page');
-
   await onLaptop();
   assert.deepEqual(pagesOf(fleet), ['<h1>Good morning</h1>', '<h1>Good morning</h1>']);
   const writtenMs = sites[1].modifiedMs('/etc/nginx/conf.d/web.conf');
@@ -69,11 +46,74 @@ export async function tryTutorial(site, deb) {
   await save(laptop, 'kiosk.yaml', readme.take('kiosk.yaml'));
   await laptop.type(`${variables}mkdir site; echo Open >site/index.html\n${readme.take('on your computer')}`);
   for (const { router, address } of sites) assert.equal(router?.fetch(`http://${address}/`), 'Open');
-  await office.type(readme.take('on the leader'));
+  await server.type(readme.take('on the leader'));
   assert.deepEqual(pagesOf(fleet), ['<h2>Hi</h2>', '<h2>Kia ora</h2>']);
-  await office.type('sudo seedling-ctl unset app-kiosk --on sites --wait');
+  await server.type('sudo seedling-ctl unset app-kiosk --on sites --wait');
   say("the README's app runs beside the tutorial's, and its commands for params change the pages");
+  await addHub(fleet);
   return fleet;
+}
+
+/**
+ * Runs the steps from the installation to the running app, and returns the line that sets the laptop's variables.
+ *
+ * @param {Fleet} fleet
+ * @param {PageBlocks} page
+ */
+async function deployFirstApp(fleet, page) {
+  const { laptop, server, sites } = fleet;
+  /** @type {string[]} */
+  const commands = [];
+  const counted = (/** @type {string} */ block) => {
+    commands.push(...block.trim().split('\n'));
+    return block;
+  };
+  const next = (/** @type {Machine} */ machine) => counted(page.take(`on ${machine.name}`));
+
+  await server.type(next(server));
+  const keys = await laptop.type(next(laptop));
+  const authorised = await server.type(next(server).replace('FINGERPRINT', find(/^[0-9a-f]{64}$/m, keys)));
+  const variables = find(new RegExp(next(laptop).replace('SERVERS_FINGERPRINT', '.+')), authorised);
+  const joining = page
+    .take('on site-1 and site-2')
+    .replace('TOKEN', (await server.type(next(server))).stdout)
+    .replace('PUBLIC_KEY', find(/^ssh-ed25519 .*/m, keys));
+  for (const machine of sites) {
+    assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
+    await machine.type(counted(joining));
+  }
+  await laptop.type(variables + next(laptop));
+  await save(laptop, 'web.yaml', page.take('web.yaml'));
+  await laptop.type(variables + next(laptop));
+  assert.deepEqual(pagesOf(fleet), ['<h1>Hello</h1>', '<h1>Hello</h1>']);
+  assert.ok(commands.length <= 16, `${commands.length} commands are too many`);
+  assert.doesNotMatch(commands.join('\n'), /[;&|]|\$\(/, 'no line joins commands');
+  say(`after ${commands.length} commands, two sites behind NAT install nginx and serve the page`);
+  return variables;
+}
+
+/**
+ * A next step of the tutorial. The leader ends up as if behind NAT, so all later changes reach the sites through the hub.
+ *
+ * @param {Fleet} fleet
+ */
+async function addHub({ server, hub, sites }) {
+  await server.run(`nft 'table ip closed {
+    chain input { type filter hook input priority filter; ip saddr ${hub.address} ct state new drop; }
+  }'`);
+  const fingerprint = await hub.run(`echo SEEDLING_ADVERTISE=hub.example.org:7891 >>/etc/default/seedlingd
+    systemctl restart seedlingd; seedling-ctl fingerprint`);
+  const { invite } = await server.ask(`invite ${fingerprint} hub --at hub.example.org:7891`);
+  await hub.run(`seedling-ctl join ${invite}`);
+  await until('the leader and the sites link to the hub', async () => {
+    /** @type {{ connected: boolean }[]} */
+    const peers = await hub.ask('peers');
+    return peers.filter(({ connected }) => connected).length === sites.length + 1;
+  });
+  await server.run(`systemctl stop seedlingd
+    nft add rule ip closed input iifname eth0 ip saddr != ${hub.address} th dport 7891 drop
+    systemctl start seedlingd; seedling-ctl rollout --wait --all --timeout 5m`);
+  say('a separate hub joins, and the leader needs no open port any more');
 }
 
 /**
@@ -82,10 +122,9 @@ export async function tryTutorial(site, deb) {
  */
 async function bootFleet(site, deb) {
   const bare = makeLayerWithoutNginx(site);
-  const officeRouter = new Router(101);
-  const [laptop, office, hub, ...sites] = await Promise.all([
-    site.boot('laptop', 2, bare, officeRouter),
-    site.boot('office', 3, bare, officeRouter),
+  const [laptop, server, hub, ...sites] = await Promise.all([
+    site.boot('laptop', 2, bare, new Router(101)),
+    site.boot('server', 3, bare),
     site.boot('hub', 7),
     site.boot('site-1', 11, bare, new Router(111)),
     site.boot('site-2', 12, bare, new Router(112)),
@@ -96,17 +135,14 @@ async function bootFleet(site, deb) {
     machine.write('/etc/apt/sources.list', 'deb [trusted=yes] http://packages.example.org/ ./\n');
     machine.write('/etc/sudoers.d/ana', 'ana ALL=(ALL) NOPASSWD: ALL\n');
     await machine.run(`useradd --create-home --home-dir ${home} --password '*' ana
-      echo ${hub.address} hub.example.org packages.example.org >>/etc/hosts`);
+      echo ${hub.address} hub.example.org packages.example.org >>/etc/hosts
+      echo ${server.address} server.example.org >>/etc/hosts`);
     cpSync(deb, join(machine.root, home, basename(deb)));
   }
-  await laptop.run(`echo ${office.address} office >>/etc/hosts`);
-  await laptop.type(
-    "mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan office >.ssh/known_hosts",
-  );
-  office.write(`${home}/.ssh/authorized_keys`, laptop.read(`${home}/.ssh/id_ed25519.pub`));
-  for (const { address } of [office, ...sites])
+  await laptop.run(`echo ${server.address} server >>/etc/hosts`);
+  for (const { address } of [laptop, ...sites])
     assert.notEqual((await hub.attempt(`ping -c 1 -W 1 ${address}`)).status, 0);
-  return { laptop, office, hub, sites, served };
+  return { laptop, server, hub, sites, served };
 }
 
 /** @param {Site} site */
