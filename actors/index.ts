@@ -12,12 +12,14 @@ export type { GroveCounters, GroveLog, GrovePorts, NodePorts } from './grove-por
 export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';
+export { failedReleases } from './payloads/failed-releases.ts';
 export { openHealing } from './payloads/healing-notes.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';
 export { keyPlaceInHistory, storedKeyOrigin } from './payloads/leader-notes.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
+export { reportedDefinitions } from './payloads/reported-definitions.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
 export { completeStore } from './released.ts';

@@ -30,6 +30,7 @@ import { baseOfChange } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { noteChosenLabel } from './chosen-labels.ts';
 import { commitPayload } from './commit.ts';
+import { releaseNotesAfter } from './failed-releases.ts';
 import { guardDraft } from './guard-draft.ts';
 import type { CachedPayload } from './payload-cache.ts';
 import { keysForDraft } from './prepare-keys.ts';
@@ -142,6 +143,7 @@ function publishInSteps(needs: PublishNeeds) {
         notes: {
           ...notes,
           ...trialNotesAfter(ports, request, before?.payload ?? null, payload, needs.reportOf),
+          ...releaseNotesAfter({ store: ports.store, reportOf: needs.reportOf }, base.payload, payload),
         },
         message: messageOf(ports, request),
       });

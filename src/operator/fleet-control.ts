@@ -4,6 +4,7 @@ import type { FetchProgress, NextSteps } from '../protocol/index.ts';
 import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
 import type { FleetState } from '../text/fleet-words.ts';
+import type { ValueSource } from './settings/types.ts';
 
 interface Named {
   readonly fingerprint: string;
@@ -26,8 +27,31 @@ export interface SignedDefinition {
   readonly digest: string;
   /** The fingerprint of the signing key, as `ssh-keygen -l` prints it. */
   readonly signer: string;
-  /** The message of the version that first published the definition, if this node published and still stores that version. */
+  /** The number of the release: the version that first published the definition. Absent where the history lacks that version. */
+  readonly seq?: number;
+  readonly published_at?: string;
+  /** Of that version, if this node published it. */
   readonly message?: string;
+  readonly author?: string;
+}
+
+export interface JudgedRelease extends SignedDefinition {
+  readonly failed?: true;
+}
+
+export interface Release extends JudgedRelease {
+  /** The oldest stored version that has the definition. */
+  readonly since_seq: number;
+  /** Where it is set now. */
+  readonly places: readonly ValueSource[];
+}
+
+export interface RunningRelease extends SignedDefinition {
+  readonly members_count: number;
+  /** The first three labels. */
+  readonly members: readonly string[];
+  /** The release is set for each of these members itself. */
+  readonly is_own?: true;
 }
 
 export type CountedDefinition = SignedDefinition & { readonly members_count: number };
@@ -69,6 +93,8 @@ export interface FleetApp {
   readonly running: readonly { readonly runs: string; readonly members_count: number }[];
   /** The signed definitions that run. One that the history no longer has comes with 12 digits and the signer `an unknown key`. */
   readonly definitions: readonly CountedDefinition[];
+  /** The releases that run, newest first. Absent when empty. */
+  readonly releases?: readonly RunningRelease[];
   /** Assigned definitions that do not run: members wait for them, or have refused them or failed with them. Absent when empty. */
   readonly waiting_definitions?: readonly CountedDefinition[];
   readonly failed_definitions?: readonly CountedDefinition[];

@@ -31,6 +31,7 @@ export function completeControl(control: NodeControl): CompleteControl {
     diagnose: async () => refusalOf('no-reports'),
     troubles: () => ({ members: [], apps: [] }),
     signers: () => refusalOf('no-reports'),
+    releases: async () => [],
     lacksSigners: () => false,
     prepare: async () => {},
     withdrawable: (_requestId, handle) => handle(),

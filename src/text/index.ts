@@ -27,6 +27,14 @@ export {
 } from './misspellings.ts';
 export { isTimeZone, momentText, spanText, utcOffsetMs } from './moments.ts';
 export { hasKeyMaterial, hasPrivateKey, keyCharactersMax, keyMarks } from './private-keys.ts';
+export {
+  releaseDigits,
+  releaseId,
+  releaseMembers,
+  releaseName,
+  releaseOrigin,
+  releaseTitle,
+} from './release-words.ts';
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';

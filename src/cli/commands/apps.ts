@@ -30,6 +30,7 @@ import { addDeployCommand } from './deploy-app.ts';
 import { addFleetCommand } from './fleet.ts';
 import { addNewCommand } from './new-app.ts';
 import { valueHelp } from './params.ts';
+import { addRollbackCommand } from './rollback-app.ts';
 import { addSignCommand } from './sign-apps.ts';
 import { removeDefinition } from './system-apps.ts';
 import { addSignersCommand, addTrustCommand } from './trust-signers.ts';
@@ -63,6 +64,7 @@ export function addAppsCommands(program: Command, run: Run): void {
 function addFleetCommands(apps: Command, run: Run): void {
   addNewCommand(apps, run);
   addDeployCommand(apps, run);
+  addRollbackCommand(apps, run);
   addFleetCommand(apps, run);
   addSignCommand(apps, run);
   addUploadCommand(apps, run);

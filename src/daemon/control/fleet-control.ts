@@ -26,12 +26,13 @@ import {
   upstreamOf,
   type Wanted,
 } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
 import { fleetStates, isRetriable, naturalOrder } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
 import { causeField } from './member-words.ts';
-import { type AppDefinitions, readDefinitions } from './running-definitions.ts';
+import { type AppDefinitions, readDefinitions, runningReleases } from './running-definitions.ts';
 import { type RunningApp, readValues } from './running-values.ts';
 import { type Running, RunningWords } from './running-words.ts';
 import { type Turns, turnsOn } from './turns.ts';
@@ -133,9 +134,10 @@ async function instancesOf(apps: readonly CountedApp[], members: readonly Judged
 // i[impl fleet.apps]
 async function readFleet(
   parts: ControlSources,
-  { app: name, members_limit, members_offset }: FleetWanted,
+  wanted: FleetWanted,
   showsOutput: boolean,
 ): ReturnType<FleetControl['apps']> {
+  const { app: name, members_limit } = wanted;
   const turns = turnsOn(parts.clock);
   const payload = currentPayload(parts);
   if (payload === null) return refusalOf('no-grove');
@@ -162,22 +164,10 @@ async function readFleet(
   const show = appShower(parts, verdicts.wanted, showsOutput, definitionsOf);
   const apps: FleetApp[] = [];
   for (const [app, unsorted] of byName) {
-    const all = worstFirst(unsorted);
-    const words = new RunningWords(all.map(valuesOf));
-    const texts: string[] = [];
-    const definitions: AppDefinitions[] = [];
-    for (const one of all) {
-      definitions.push(definitionsOf(one));
-      texts.push(words.counted(valuesOf(one), one));
-      if (turns.isOver()) await turns.pause();
-    }
-    const members: FleetApp['members'][number][] = [];
-    for (const one of all.slice(members_offset, members_offset + members_limit)) {
-      const { fp: fingerprint, label } = one.member;
-      members.push({ fingerprint, label, ...show(one, words.ofMember(valuesOf(one), one)) });
-      if (turns.isOver()) await turns.pause();
-    }
-    apps.push({ app, ...countsOf(all, texts, definitions), members });
+    apps.push({
+      app,
+      ...(await countApp(unsorted, wanted, { payload, valuesOf, definitionsOf, show, turns })),
+    });
     if (turns.isOver()) await turns.pause();
   }
   const gaps = [...byGap].map(([cause, members]) => ({
@@ -187,6 +177,46 @@ async function readFleet(
     members: members.slice(0, members_limit),
   }));
   return { ok: true, value: { apps_count: apps.length, apps: apps.sort(worseApp), gaps } };
+}
+
+interface Readers {
+  readonly payload: Payload;
+  readonly valuesOf: Awaited<ReturnType<typeof readValues>>;
+  readonly definitionsOf: (app: CountedApp) => AppDefinitions;
+  readonly show: ReturnType<typeof appShower>;
+  readonly turns: Turns;
+}
+
+/** `instances` has one app on each of its members, in the order of the labels. */
+async function countApp(
+  instances: readonly CountedApp[],
+  { members_limit, members_offset }: FleetWanted,
+  { payload, valuesOf, definitionsOf, show, turns }: Readers,
+): Promise<Omit<FleetApp, 'app'>> {
+  const all = worstFirst(instances);
+  const words = new RunningWords(all.map(valuesOf));
+  const texts: string[] = [];
+  const definitions = new Map<CountedApp, AppDefinitions>();
+  for (const one of all) {
+    definitions.set(one, definitionsOf(one));
+    texts.push(words.counted(valuesOf(one), one));
+    if (turns.isOver()) await turns.pause();
+  }
+  const members: FleetApp['members'][number][] = [];
+  for (const one of all.slice(members_offset, members_offset + members_limit)) {
+    const { fp: fingerprint, label } = one.member;
+    members.push({ fingerprint, label, ...show(one, words.ofMember(valuesOf(one), one)) });
+    if (turns.isOver()) await turns.pause();
+  }
+  const releases = runningReleases(
+    payload,
+    instances.map((one) => [one, definitions.get(one)?.running]),
+  );
+  return {
+    ...countsOf(all, texts, [...definitions.values()]),
+    ...(releases.length > 0 && { releases }),
+    members,
+  };
 }
 
 /** Returns a function that describes a member's app. Only the leader finds causes of failures; they are cached per member. */

@@ -15,7 +15,7 @@ const cachedMax = 512;
 const entryCharactersMax = 16_384;
 
 /** Values by a key that names the stored versions they were derived from, so that none goes stale. */
-class StoreCache<Value> {
+export class StoreCache<Value> {
   readonly #byStore = new WeakMap<GroveStore, Map<string, Value>>();
 
   get(store: GroveStore, key: string): Value | undefined {
@@ -33,7 +33,7 @@ class StoreCache<Value> {
 const entries = new StoreCache<Entry>();
 const labels = new StoreCache<string | null>();
 
-function keyOf(heads: readonly VersionHead[]): string {
+export function keyOf(heads: readonly VersionHead[]): string {
   return heads.map(({ signature, receivedAt }) => `${signature} ${receivedAt}`).join();
 }
 

@@ -4,10 +4,9 @@ import type { FleetGap, MemberApp, SignedDefinition } from '../../operator/fleet
 import {
   type AppTrouble,
   appObstacle,
-  appOfParam,
   appSinceMs,
-  assignedApps,
   cannotRetry,
+  definitionsOf,
   detailsOf,
   type JudgedMember,
   keepsOutput,
@@ -15,7 +14,6 @@ import {
   lacksSiteRequests,
   listedAppsOf,
   openingText,
-  readSignedApp,
   troubleReason,
   type Wording,
   withOwnReason,
@@ -148,23 +146,4 @@ function reasonOf(
     ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
     ...(isReasonCut ? ['the report has no room for the output'] : []),
   ].join('; ');
-}
-
-/** By payload and signed text. */
-const readDefinitions = new WeakMap<Payload, Map<string, SignedDefinition | null>>();
-
-/** By the names of their apps. */
-export function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, SignedDefinition> {
-  const known = readDefinitions.get(payload) ?? new Map<string, SignedDefinition | null>();
-  readDefinitions.set(payload, known);
-  const definitions = new Map<string, SignedDefinition>();
-  for (const [param, value] of assignedApps(payload, fingerprint)) {
-    if (!known.has(value)) {
-      const read = readSignedApp(value);
-      known.set(value, read.ok ? { digest: read.value.digest, signer: read.value.signer } : null);
-    }
-    const [app, definition] = [appOfParam(param), known.get(value)];
-    if (app !== null && definition != null) definitions.set(app, definition);
-  }
-  return definitions;
 }

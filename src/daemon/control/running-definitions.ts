@@ -1,19 +1,19 @@
 /** Finds the signed definition that an app runs, and names it. A report has only the start of a digest, and none for the assigned definition. */
-import type { SignedDefinition } from '../../operator/fleet-control.ts';
+import { reportedDefinitions } from '../../../actors/index.ts';
+import type { RunningRelease, SignedDefinition } from '../../operator/fleet-control.ts';
 import {
-  blamesAny,
-  isBeforeChange,
-  meaningOf,
+  definitionIn,
+  definitionOutcome,
+  groupedBy,
   paramOfApp,
-  payloadView,
-  readSignedApp,
   shortDigest,
   troublesOf,
+  valueAt,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
-import { type CountedApp, definitionsOf } from './member-apps.ts';
-import { readHistory } from './read-history.ts';
+import type { CountedApp } from './member-apps.ts';
+import { releaseIndex } from './releases.ts';
 import type { Turns } from './turns.ts';
 
 /** Equal definitions are one object, by which they are counted. */
@@ -24,8 +24,7 @@ export interface AppDefinitions {
   readonly hasFailed: boolean;
 }
 
-/** By a report about an earlier version: what that version assigned to its author. */
-const assignedEarlier = new WeakMap<object, ReadonlyMap<string, SignedDefinition>>();
+const labelsMax = 3;
 
 // i[impl fleet.definitions]
 export async function readDefinitions(
@@ -34,97 +33,66 @@ export async function readDefinitions(
   apps: readonly CountedApp[],
   turns: Turns,
 ): Promise<(app: CountedApp) => AppDefinitions> {
-  const signed = apps.filter(({ definition, listed }) => definition ?? listed?.digest);
-  const published = signed.length === 0 ? undefined : await publishedDefinitions(parts, current);
+  const definitionsFor = reportedDefinitions(parts.store, current);
+  const reportedBy = ({ app, fingerprint, definition, member: { evidence } }: CountedApp) =>
+    evidence.heard && evidence.heard.report.seq < current.seq
+      ? definitionsFor(fingerprint, evidence.heard.report).get(app)
+      : definition;
+  // Reads the earlier versions now, in order and in turns, so that the returned function finds them cached.
+  const seqOf = ({ member }: CountedApp) => member.evidence.heard?.report.seq ?? current.seq;
+  const behind = apps.filter((one) => seqOf(one) < current.seq);
+  for (const one of behind.sort((left, right) => seqOf(left) - seqOf(right))) {
+    reportedBy(one);
+    if (turns.isOver()) await turns.pause();
+  }
+  const isAnySigned = apps.some((one) => one.definition ?? one.listed?.digest ?? reportedBy(one));
+  const published = isAnySigned ? await releaseIndex(parts) : undefined;
   const named = new Map<string, SignedDefinition>();
   const withName = (definition: SignedDefinition | undefined) => {
     if (definition === undefined) return undefined;
     const key = definition.digest + definition.signer;
-    if (!named.has(key)) named.set(key, { ...published?.get(shortDigest(definition.digest)), ...definition });
+    if (!named.has(key))
+      named.set(key, { ...published?.get(shortDigest(definition.digest))?.definition, ...definition });
     return named.get(key);
   };
-  await readEarlier(parts, current, signed, turns);
-  return ({ app, member, state, definition, listed }) => {
+  return (one) => {
+    const { app, member, state, definition, listed } = one;
     const report = member.evidence.heard?.report;
     const troubles = report === undefined ? [] : troublesOf(report, app);
-    const reported =
-      report && assignedEarlier.has(report) ? assignedEarlier.get(report)?.get(app) : definition;
-    const isBlamed =
-      state === 'refused' ||
-      troubles.some((one) => one.code !== 'app-unhealthy' && blamesAny(one, [paramOfApp(app)]));
-    const isHeldBack =
-      isBlamed || troubles.some((one) => one.fetch || meaningOf(one).isIdle || one.code === 'param-missing');
-    const hasRun = listed !== undefined && (listed.seq !== null || !isHeldBack);
+    const reported = reportedBy(one);
+    const { isInPlace, hasFailed } = definitionOutcome(app, listed, troubles, state === 'refused');
     const earlier =
       listed?.digest === undefined
         ? undefined
-        : (published?.get(listed.digest) ?? { digest: listed.digest, signer: 'an unknown key' });
+        : (published?.get(listed.digest)?.definition ?? { digest: listed.digest, signer: 'an unknown key' });
     return {
       assigned: withName(definition),
-      running: withName(earlier ?? (hasRun ? reported : undefined)),
-      hasFailed:
-        isBlamed &&
-        (listed === undefined || reported?.digest === definition?.digest) &&
-        !troubles.some(isBeforeChange),
+      running: withName(isInPlace ? reported : earlier),
+      hasFailed: hasFailed && (listed === undefined || reported?.digest === definition?.digest),
     };
   };
 }
 
-/** A member that is off or behind runs what an earlier version assigned. Each such version is read once. */
-async function readEarlier(
-  { store }: ControlSources,
+// i[impl release.running]
+/** Newest first. `running` has what each member of one app runs, in the order of the labels. */
+export function runningReleases(
   current: Payload,
-  apps: readonly CountedApp[],
-  turns: Turns,
-): Promise<void> {
-  const behind = apps.flatMap(
-    ({
-      fingerprint,
-      member: {
-        evidence: { heard },
-      },
-    }) => (heard && heard.report.seq < current.seq ? { fingerprint, report: heard.report } : []),
-  );
-  let payload: Payload | null = null;
-  for (const { fingerprint, report } of behind.sort((left, right) => left.report.seq - right.report.seq)) {
-    if (assignedEarlier.has(report)) continue;
-    if (payload?.seq !== report.seq) {
-      const stored = store.payloadAt(report.seq);
-      payload = stored && payloadView(stored.signed.payload);
-    }
-    assignedEarlier.set(report, payload === null ? new Map() : definitionsOf(payload, fingerprint));
-    if (turns.isOver()) await turns.pause();
-  }
-}
-
-const publishedMax = 4_096;
-/** What the history held up to a version. The page asks often, and then only newer versions are read. */
-const searched = new WeakMap<
-  object,
-  { readonly term: string; readonly seq: number; readonly found: readonly [string, SignedDefinition][] }
->();
-
-/** By short digest. The first message names a release: later ones are about a revert, or a further group. */
-async function publishedDefinitions(parts: ControlSources, { grove_id, leader_fp, seq }: Payload) {
-  const [term, last] = [`${grove_id} ${leader_fp}`, searched.get(parts.system)];
-  const known = last?.term === term && last.seq <= seq ? last : { seq: 0, found: [] };
-  const found = new Map(known.found);
-  const entries = await readHistory(parts, { limit: seq - known.seq, beforeSeq: seq + 1 });
-  for (const { changes, message } of entries.toReversed())
-    for (const change of changes) {
-      if (!('kind' in change) || change.kind !== 'app') continue;
-      for (const value of [change.old_value, change.new_value]) {
-        const read = readSignedApp(value ?? '');
-        if (!read.ok) continue;
-        const { digest, signer } = read.value;
-        if (!found.has(shortDigest(digest)))
-          found.set(shortDigest(digest), {
-            digest,
-            signer,
-            ...(value === change.new_value && message && { message }),
-          });
-      }
-    }
-  searched.set(parts.system, { term, seq, found: [...found].slice(-publishedMax) });
-  return found;
+  running: readonly (readonly [CountedApp, SignedDefinition | undefined])[],
+): readonly RunningRelease[] {
+  const rows = running.flatMap(([{ app, member }, release]) => {
+    if (release === undefined) return [];
+    const own = valueAt(current, { name: paramOfApp(app), on: member.fp });
+    const isOwn = own !== undefined && definitionIn(current, own.value)?.digest === release.digest;
+    return [{ release, label: member.label, isOwn }];
+  });
+  return [...groupedBy(rows, ({ release, isOwn }) => `${release.digest} ${isOwn}`).values()]
+    .flatMap((alike) =>
+      alike.slice(0, 1).map(({ release, isOwn }) => ({
+        ...release,
+        members_count: alike.length,
+        members: alike.slice(0, labelsMax).map(({ label }) => label),
+        ...(isOwn && { is_own: true as const }),
+      })),
+    )
+    .sort((left, right) => (right.seq ?? 0) - (left.seq ?? 0));
 }

@@ -23,7 +23,7 @@ import type { ChangeProgress } from '../../protocol/rollouts/change-progress.ts'
 import type { AppDifferenceView, AppSummary, MappingView, OverwrittenView } from '../app-control.ts';
 import type { GroveStatus, Rollout, UndoneVersion } from '../control.ts';
 import { expiresSecondsDefault, expiresSecondsMax, usesMax } from '../enrolment/limits.ts';
-import type { Fleet } from '../fleet-control.ts';
+import type { Fleet, Release } from '../fleet-control.ts';
 import { auditLinesMax, debugSecondsMax, historyEntriesMax } from '../limits.ts';
 import { type Role, roles } from '../roles.ts';
 import {
@@ -71,6 +71,7 @@ import {
   requestIdSchema,
   resumeParams,
   revertParams,
+  rollbackParams,
   setParams,
   settingsOptions,
   sourceParams,
@@ -112,6 +113,7 @@ import type {
   Reloaded,
   Renamed,
   Revoked,
+  RolledBack,
   Scheduled,
   ServerStatus,
   ShownApp,
@@ -273,6 +275,13 @@ export const contract = {
         name: paramNameSchema.optional(),
       }),
     result: result<readonly ListedVersion[], 'actor' | 'user'>(),
+  },
+  /** The releases of an app, newest first. */
+  '/grove/releases': {
+    role: 'read',
+    paged: 'releases',
+    params: () => z.strictObject({ app: paramNameSchema }),
+    result: result<{ readonly app: string; readonly releases: readonly Release[] }>(),
   },
   /** A version as it was signed. Default: the one in force. */
   '/grove/payload': {
@@ -495,6 +504,12 @@ export const contract = {
   },
   /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
   '/grove/undo': { role: 'publish', params: undoParams, result: result<Undone>() },
+  /** Publishes an earlier release of an app. Default: the last good one, at the one place where the app is set. */
+  '/grove/rollback': {
+    role: 'publish',
+    params: rollbackParams,
+    result: result<RolledBack>(),
+  },
   /** Asks members to try again what they undid or failed. Default: all apps on all members. */
   '/grove/retry': {
     role: 'publish',

@@ -224,5 +224,14 @@ export const renameGroupParams = () =>
 export const undoParams = () =>
   z.strictObject({ seq: seqSchema.optional(), failed_on: nameSchema.optional(), ...settingsOptions });
 
+export const rollbackParams = () =>
+  z.strictObject({
+    app: paramNameSchema,
+    to: z.union([seqSchema, hashSchema]).optional(),
+    on: nameSchema.optional(),
+    on_all: z.boolean().optional(),
+    ...settingsOptions,
+  });
+
 export const progressParams = () =>
   z.strictObject({ seq: seqSchema, values: listOf(z.strictObject(placeShape())).optional() });

@@ -12,9 +12,9 @@ import type {
   ParamStatus,
   PeerStatus,
 } from '../control.ts';
-import type { MemberApps } from '../fleet-control.ts';
+import type { JudgedRelease, MemberApps, Release } from '../fleet-control.ts';
 import type { Role } from '../roles.ts';
-import type { LevelParam, NamedMember, Published } from '../settings/types.ts';
+import type { LevelParam, NamedMember, Published, ValueSource } from '../settings/types.ts';
 
 export type { Membership, MissingSecret } from '../../protocol/index.ts';
 
@@ -193,7 +193,21 @@ export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
 
 export interface ListedParam extends LevelParam, Pick<ParamStatus, 'followers' | 'followers_unknown'> {}
 
-export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {}
+export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
+  readonly changes: readonly ListedChange[];
+}
+
+export type ListedChange = HistoryChange & {
+  readonly old_release?: JudgedRelease;
+  readonly new_release?: JudgedRelease;
+};
+
+export interface RolledBack extends Published {
+  readonly release: Release;
+  /** The release that was in force at the place. */
+  readonly replaced?: Release;
+  readonly place: ValueSource;
+}
 
 export interface StoredPayload {
   readonly payload: Json;

@@ -14,14 +14,13 @@ import type { Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { change, execute, joined, membership, numbered } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
-import type { HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { findMember, findRevoked } from '../find-member.ts';
 import { pauseAfter } from '../member-lists.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
+import { listHistory } from '../settings/history.ts';
 import { readMembers } from '../settings/read.ts';
 import { hasSignedApps } from '../signer-notes.ts';
-import { whoAsked } from '../who-asked.ts';
 
 const joinMethod = implement('/grove/join', async (call, params) => {
   const way = wayInOf(params);
@@ -106,19 +105,10 @@ export const groveMethods = [
     await pauseAfter(rollout.members);
     return { ok: true, value: rollout };
   }),
-  implement('/grove/history', async (call, { limit, before_seq, name }) => {
-    const history = await call.control.history({
-      ...(limit === undefined ? {} : { limit }),
-      ...(before_seq === undefined ? {} : { beforeSeq: before_seq }),
-    });
-    if (!history.ok) return history;
-    return {
-      ok: true,
-      value: (name === undefined ? history.value : historyOfParam(history.value, name)).map((entry) => ({
-        ...entry,
-        ...whoAsked(entry.actor),
-      })),
-    };
+  implement('/grove/history', ({ control }, request) => listHistory(control, request)),
+  implement('/grove/releases', async ({ control }, { app }) => {
+    const held = control.version();
+    return held.ok ? { ok: true, value: { app, releases: await control.releases(app) } } : held;
   }),
   implement('/grove/payload', (call, { seq, hash }) => call.control.payload(hash ?? seq)),
 ] satisfies Method[];
@@ -137,15 +127,4 @@ function findPeer({ control }: MethodCall, name: string): Result<{ readonly fing
   if (revoked.ok) return revoked;
   const message = `${member.reason.message}. Name a hub that this node does not know yet by its whole fingerprint`;
   return { ok: false, reason: { ...member.reason, message } };
-}
-
-// i[impl settings.history-of-param]
-/** The versions that change the param on any level, each with only these changes and the steps of trials. */
-function historyOfParam(entries: readonly HistoryEntry[], name: string): readonly HistoryEntry[] {
-  return entries.flatMap((entry) => {
-    const changes = entry.changes.filter((change) =>
-      'name' in change ? change.name === name : 'trial' in change,
-    );
-    return changes.some((change) => 'name' in change) ? [{ ...entry, changes }] : [];
-  });
 }

@@ -1,4 +1,5 @@
 /** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the params on their three levels, and trials. */
+
 import { implement, type Method } from '../method.ts';
 import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
 import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
@@ -6,6 +7,7 @@ import { readGroups, readParams, readProgress, readValues } from '../settings/re
 import { renameGroup } from '../settings/rename-group.ts';
 import { restartApp, retryApps } from '../settings/retry.ts';
 import { revertSettings } from '../settings/revert.ts';
+import { rollBack } from '../settings/rollback.ts';
 import { readTrial, takeStep } from '../settings/trial.ts';
 import { undoVersion } from '../settings/undo.ts';
 
@@ -25,6 +27,7 @@ export const settingsMethods = [
   implement('/grove/undo', undoVersion),
   implement('/grove/rollout/change', ({ control }, request) => readProgress(control, request)),
   implement('/grove/revert', revertSettings),
+  implement('/grove/rollback', rollBack),
   implement('/grove/trial', readTrial),
   ...(['promote', 'abort'] as const).map((step) =>
     implement(`/grove/trial/${step}`, (call, request) => takeStep(call, step, request)),

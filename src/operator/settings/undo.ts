@@ -30,6 +30,7 @@ import { Names } from './names.ts';
 import { publishChange, publishSettings } from './publish.ts';
 import { renameBetween, renameGroup } from './rename-group.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
+import { refuseFailedReleases } from './rollback.ts';
 import type { Published, Undone } from './types.ts';
 
 type UndoRequest = ParamsOf<'/grove/undo'>;
@@ -239,7 +240,8 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
       'requirements_invalid',
       `${later}: undo the later version first, or run \`seedling-ctl revert ${before.seq} NAME\``,
     );
-  const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues };
+  const objections = await refuseFailedReleases(control, held, values.set, options);
+  const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
   const published = await publishSettings(
     call,
     held,

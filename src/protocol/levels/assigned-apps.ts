@@ -1,5 +1,7 @@
 /** Which signed apps a payload assigns to which member. */
+
 import { memoized } from '../memoized.ts';
+import { appOfParam, readSignedApp, type SignedApp } from '../payload/signed-app.ts';
 import type { Payload, Value } from '../types.ts';
 import { likenessIn, valuesOf } from './member-values.ts';
 import { withOnly } from './narrowed.ts';
@@ -66,4 +68,30 @@ export type FollowedBy = (definition: string) => readonly string[];
 /** The params that reach a member through these apps, their own included. No report can name them before the apps arrive. */
 export function paramsOfApps(apps: AssignedApps, followedBy: FollowedBy): readonly string[] {
   return [...apps].flatMap(([param, definition]) => [param, ...followedBy(definition)]);
+}
+
+type Definition = Pick<SignedApp, 'digest' | 'signer'>;
+
+/** By payload and signed text. */
+const readDefinitions = new WeakMap<Payload, Map<string, Definition | null>>();
+
+/** Hashes each value once for as long as the payload is held. Null for a value that is no signed definition. */
+export function definitionIn(payload: Payload, value: string): Definition | null {
+  const known = readDefinitions.get(payload) ?? new Map<string, Definition | null>();
+  readDefinitions.set(payload, known);
+  if (!known.has(value)) {
+    const read = readSignedApp(value);
+    known.set(value, read.ok ? { digest: read.value.digest, signer: read.value.signer } : null);
+  }
+  return known.get(value) ?? null;
+}
+
+/** A member's definitions, by the names of their apps. */
+export function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, Definition> {
+  const definitions = new Map<string, Definition>();
+  for (const [param, value] of assignedApps(payload, fingerprint)) {
+    const [app, definition] = [appOfParam(param), definitionIn(payload, value)];
+    if (app !== null && definition !== null) definitions.set(app, definition);
+  }
+  return definitions;
 }

@@ -21,7 +21,10 @@ export interface GuardEntry {
 export const guardTable = {
   // Values
   'failed-value': {
-    words: ({ failures }: { failures: string }) => say`${failures}. Try it again with --try-on`,
+    words: ({ failures, wayBack }: { failures: string; wayBack?: Wording }) =>
+      wayBack === undefined
+        ? say`${failures}. Try it again with --try-on`
+        : say`${failures}. Go back to a good release with ${wayBack}, or try this one again with --try-on`,
     risk: 'members get it without a trial, and it may fail on all of them',
     button: 'Publish the failed value',
     // A job previews its file without `--try-on` before it tries the file.

@@ -1,0 +1,75 @@
+/**
+ * On the leader: the list of releases that have failed.
+ *
+ * Reports blame a definition only while the grove assigns it. So the leader judges a definition in the transaction of the version that
+ * replaces it, and keeps the result in its notes. The list decides nothing on a member.
+ */
+import type { CompleteStore, GroveNotes } from '../../src/ports/index.ts';
+import {
+  appOfParam,
+  appValues,
+  definitionIn,
+  definitionOutcome,
+  groupedBy,
+  type KnownReport,
+  listedApp,
+  placeKey,
+  shortDigest,
+  troublesOf,
+} from '../../src/protocol/index.ts';
+import type { Payload, Value } from '../../src/protocol/types.ts';
+import { reportedDefinitions } from './reported-definitions.ts';
+
+interface Evidence {
+  readonly store: CompleteStore;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+}
+
+/** More than the history has versions. */
+const failedMax = 256;
+
+// i[impl release.failed]
+/** The notes that change in the transaction of `after`. */
+export function releaseNotesAfter(evidence: Evidence, before: Payload | null, after: Payload): GroveNotes {
+  if (before === null) return {};
+  const staying = new Map(appValues(after).map((value) => [placeKey(value), value.value]));
+  const replaced = appValues(before).filter((value) => staying.get(placeKey(value)) !== value.value);
+  return replaced.length === 0 ? {} : { failedReleases: failedReleases(evidence, before, replaced) };
+}
+
+/** The noted digests, oldest first, corrected by what the reports say now about these definitions of `held`. */
+export function failedReleases(
+  evidence: Evidence,
+  held: Payload,
+  judged: readonly Value[],
+): readonly string[] {
+  const failed = new Set(evidence.store.notes().failedReleases);
+  for (const [name, values] of groupedBy(judged, (one) => one.name)) {
+    const witnesses = witnessesOf(evidence, held, name);
+    for (const digest of new Set(values.flatMap(({ value }) => definitionIn(held, value)?.digest ?? []))) {
+      const isBlamed = witnesses.some((one) => one.hasFailed && one.assigned() === digest);
+      if (!isBlamed && !failed.has(digest)) continue;
+      if (witnesses.some((one) => one.hasSucceeded && one.assigned() === digest)) failed.delete(digest);
+      else if (!witnesses.some((one) => one.runsInstead === shortDigest(digest))) failed.add(digest);
+    }
+  }
+  return [...failed].slice(-failedMax);
+}
+
+/** `assigned` may read a stored version, so it is called only when a release is in doubt. */
+function witnessesOf({ store, reportOf }: Evidence, held: Payload, param: string) {
+  const app = appOfParam(param) ?? param;
+  const definitionsFor = reportedDefinitions(store, held);
+  return held.members
+    .flatMap(({ fp }) => {
+      const report = reportOf(fp)?.report;
+      const listed = listedApp(report, app);
+      return report && listed ? [{ fp, report, listed }] : [];
+    })
+    .sort((left, right) => right.report.seq - left.report.seq)
+    .map(({ fp, report, listed }) => ({
+      ...definitionOutcome(app, listed, troublesOf(report, app)),
+      runsInstead: listed.digest,
+      assigned: () => definitionsFor(fp, report).get(app)?.digest,
+    }));
+}

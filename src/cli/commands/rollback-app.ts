@@ -1,0 +1,58 @@
+/** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { paramOfApp } from '../../protocol/index.ts';
+import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
+import { levelText } from '../change-lines.ts';
+import type { CommandContext } from '../context.ts';
+import { finishChange } from '../finish-change.ts';
+import { type Run, withExamples } from '../help.ts';
+import { safe, sentenceCharactersMax } from '../output.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
+import { levelOption } from './params.ts';
+
+interface RollbackOptions extends PublishOptions {
+  readonly to?: number | string;
+  readonly on?: string;
+  readonly onAll?: true;
+  readonly dryRun?: true;
+}
+
+export function addRollbackCommand(apps: Command, run: Run): void {
+  const command = apps
+    .command('rollback')
+    .description('go back to the last good release of an app, and wait until it runs (leader only)')
+    .argument('<app>')
+    .addOption(new Option('--to <release>', 'this release, as `history APP` lists it').argParser(releaseIn))
+    .addOption(levelOption('for this member or group (default: where the app is set)'))
+    .addOption(new Option('--on-all', 'for the whole grove').conflicts('on'))
+    .option('--dry-run', 'name the release, and publish nothing');
+  withExamples(addPublishOptions(command), 'shop', 'shop --to 14 --on sites').action(run(rollBack));
+}
+
+// i[impl release.rollback]
+async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {
+  const { to, on, onAll, dryRun } = options;
+  const answer = await context.request('/grove/rollback', {
+    app,
+    to,
+    on,
+    on_all: onAll,
+    dry_run: dryRun,
+    ...(await publishParams(context, options)),
+  });
+  const { release, replaced, place } = answer;
+  const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
+  const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
+  context.output.line(safe(heading, sentenceCharactersMax));
+  const values = [{ name: paramOfApp(app), on: place.member?.fingerprint ?? place.group }];
+  await finishChange(context, answer, { ...options, wait: true, values });
+}
+
+/** A digest may consist of decimal digits alone, so its length tells it from a version. */
+function releaseIn(text: string): number | string {
+  if (text.length >= releaseDigits && /^[0-9a-f]+$/i.test(text)) return text.toLowerCase();
+  if (/^[1-9][0-9]*$/.test(text)) return Number(text);
+  throw new InvalidArgumentError(
+    'It must be the number or the digest of a release, as `history APP` lists it.',
+  );
+}
