@@ -20,6 +20,7 @@ const { values: flags, positionals } = parseArgs({
 });
 /** @param {number} count the seeds or rounds of a whole run */
 const share = (count) => String(flags.tenth ? Math.ceil(count / 10) : count);
+const newSeed = () => String(1 + Math.floor(Math.random() * 1e9));
 
 /**
  * How many seeds of each scenario of changing leaders are played, from 1 on: 10,000 runs in all.
@@ -75,10 +76,16 @@ const steps = [
     env: { SECRET_RUNS: share(25), TEMPLATE_VALUES: share(5_000) },
   },
   {
+    title: 'releases, undos, repairs and kills of a carried directory',
+    script: vitest,
+    options: ['run', 'test/apps/carried-directories'],
+    env: { DIRECTORY_RUNS: share(300), DIRECTORY_SEED: newSeed() },
+  },
+  {
     title: 'walks through the models of the machines',
     script: vitest,
     options: ['run', 'test/models', '-t', 'walks by chance'],
-    env: { MODEL_WALKS: share(2_000), MODEL_SEED: String(1 + Math.floor(Math.random() * 1e9)) },
+    env: { MODEL_WALKS: share(2_000), MODEL_SEED: newSeed() },
   },
   {
     title: 'leaks after a thousand links, connections and commands',

@@ -161,6 +161,17 @@ it('with on_drift: report, a release and its undo leave an edit unless the relea
 });
 
 // g[verify copies.emptied]
+it('removes the directory of a dropped file that is missing already, but not in a comparison', async () => {
+  const { at, site, release, compare, tree } = carriedApp();
+  await release({ 'old/deep/a': '1' });
+  rmSync(at('old/deep/a'));
+  await compare(site({ b: '1' }));
+  expect(existsSync(at('old/deep'))).toBe(true);
+  await release({ b: '1' });
+  expect(tree()).toEqual({ b: '644 1' });
+});
+
+// g[verify copies.emptied]
 it('an undo brings an emptied directory back with its mode, and leaves an empty one of the site', async () => {
   const { at, site, release, change, undo, tree } = carriedApp();
   const good = await release({ 'old/deep/a': '1' });

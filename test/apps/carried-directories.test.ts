@@ -39,7 +39,7 @@ function expectedTree(files: Release) {
 
 // g[verify copies.directory] g[verify copies.emptied] g[verify copies.links] g[verify copies.keep] g[verify copies.set-aside]
 it('the target equals the release in force after any releases, undos, repairs and kills', {
-  timeout: 600_000,
+  timeout: 1_800_000,
 }, async () => {
   const property = fc.asyncProperty(fc.array(steps, { minLength: 4, maxLength: 6 }), async (series) => {
     const { at, site, change, accept, undo, recover, compare, killedAfter, tree, setAside } = carriedApp();
@@ -89,10 +89,10 @@ it('the target equals the release in force after any releases, undos, repairs an
     for (const [path, texts] of edits)
       expect(await setAside(path)).toEqual(expect.arrayContaining([texts[0], texts.at(-1)]));
   });
-  const { DIRECTORY_RUNS = 6, DIRECTORY_SEED = 1 } = process.env;
+  const { DIRECTORY_RUNS = 6, DIRECTORY_SEED } = process.env;
   await fc.assert(property, {
     numRuns: Number(DIRECTORY_RUNS),
-    seed: Number(DIRECTORY_SEED),
+    ...(DIRECTORY_SEED !== undefined && { seed: Number(DIRECTORY_SEED) }),
     endOnFailure: true,
   });
 });

@@ -20,7 +20,7 @@ import type {
 import { directoriesAbove, directoriesAboveAll, fileNameOf, isSamePlace, isWithin } from '../rules/index.ts';
 import { digestOf, hasSameBytes } from './contents.ts';
 import { placedLinkAbove } from './placed-links.ts';
-import { depthOf, withKeepAdvice } from './source-directories.ts';
+import { depthOf, directoriesOf, removeEmptied, withKeepAdvice } from './source-directories.ts';
 import { unwrittenCopy } from './task-ledger.ts';
 import { type Steps, type TaskRun, wait } from './task-run.ts';
 
@@ -43,20 +43,37 @@ export interface DroppedFiles {
 }
 
 // g[impl signed.dropped-files]
-/** The dropped files that are still there. While `mayNote`, the ledger is brought up to date on the way. */
-export function* droppedFiles(run: TaskRun, mayNote: () => boolean = () => true): Steps<DroppedFiles> {
-  const [removable, left]: [RemovableFile[], string[]] = [[], []];
+/** The dropped files that are still there. A comparison passes `mayNote`: it changes only the ledger, and only while that holds. */
+export function* droppedFiles(run: TaskRun, mayNote?: () => boolean): Steps<DroppedFiles> {
   const own = new Set(run.targets);
   // Without its manifest, every file below a directory may be the app's.
   const reserved = [...run.filesOfOthers, ...(run.copied === null ? own : [])];
   const entries = [...(run.ledger.entries?.values() ?? []), ...unlisted(run)];
   for (const entry of entries)
-    if (mayNote() && run.ledger.entryOf(entry.target) === null) run.ledger.note(entry.target, entry);
+    if (mayNote?.() !== false && run.ledger.entryOf(entry.target) === null)
+      run.ledger.note(entry.target, entry);
   const dropped = entries.filter(
     ({ target, isKept }) =>
       !own.has(target) && !isKept && !run.isKept(target) && !isAmong(run, target, reserved),
   );
-  if (dropped.length === 0) return { removable, left };
+  if (dropped.length === 0) return { removable: [], left: [] };
+  const { missing, ...present } = yield* sortOut(run, dropped, own);
+  // g[impl copies.emptied]
+  // No deletion follows that would remove the directories of a copy that is gone already. Its entry stays until they are removed.
+  const lost = new Set(missing.filter(({ copy }) => copy?.seal !== undefined));
+  const problem = mayNote ? null : yield* removeEmptied(run, directoriesOf(run, [...lost]), run.targets);
+  if (problem !== null) run.remarks.push(problem);
+  for (const entry of missing)
+    if (!mayNote || (mayNote() && !lost.has(entry))) noteDeleted(run, entry.target);
+  return present;
+}
+
+function* sortOut(
+  run: TaskRun,
+  dropped: readonly LedgerFile[],
+  own: ReadonlySet<string>,
+): Steps<DroppedFiles & { readonly missing: readonly LedgerFile[] }> {
+  const [removable, left, missing]: [RemovableFile[], string[], LedgerFile[]] = [[], [], []];
   const names = new Set(dropped.map(({ target }) => fileNameOf(target)));
   const namesakes = [...own].filter(
     (path) => names.has(fileNameOf(path)) && placedLinkAbove(run, path) === null,
@@ -68,22 +85,29 @@ export function* droppedFiles(run: TaskRun, mayNote: () => boolean = () => true)
     if (places.has(run.parts.actions.placeOf(target))) continue;
     const found = yield* readTarget(run, target);
     if (!found.ok) left.push(target);
-    else if (found.result === null) {
-      if (mayNote()) noteDeleted(run, target);
-    } else {
-      const { content } = found.result;
+    else if (found.result === null) missing.push(entry);
+    else {
       const isInTheWay = directories.has(target) || directoriesAbove(target).some((path) => own.has(path));
-      const isForeign = !holds(entry, content);
-      const givesWay =
-        isInTheWay &&
-        'blocks' in content &&
-        (!isForeign || run.copies.canSetAside(content.size, content.size));
-      if (givesWay || (entry.isCreated && !isForeign))
-        removable.push({ target, content, isInTheWay, isForeign });
-      else left.push(target);
+      const file = asRemovable(run, entry, found.result.content, isInTheWay);
+      if (file === null) left.push(target);
+      else removable.push(file);
     }
   }
-  return { removable, left };
+  return { removable, left, missing };
+}
+
+function asRemovable(
+  run: TaskRun,
+  entry: LedgerFile,
+  content: AppContent,
+  isInTheWay: boolean,
+): RemovableFile | null {
+  const isForeign = !holds(entry, content);
+  const givesWay =
+    isInTheWay && 'blocks' in content && (!isForeign || run.copies.canSetAside(content.size, content.size));
+  return givesWay || (entry.isCreated && !isForeign)
+    ? { target: entry.target, content, isInTheWay, isForeign }
+    : null;
 }
 
 // g[impl signed.moved-files]
