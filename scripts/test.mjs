@@ -116,6 +116,8 @@ async function runTests(title, options, run) {
       '--allowOnly=false',
       '--reporter=dot',
       '--silent=passed-only',
+      // In a log, each dot would take twenty bytes for its colour.
+      ...(process.stdout.isTTY ? [] : ['--no-color']),
       '--reporter=json',
       `--outputFile.json=${report}`,
       ...options,
