@@ -1,4 +1,4 @@
-# Runs the README's tests. For a tag such as v1.2.3, it also builds the packages and offers them as a release.
+# Runs the checks and both suites of tests. If they pass for a tag such as v1.2.3, it builds the packages and offers them as a release.
 name: Test and release
 
 on:
@@ -19,11 +19,24 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: lts/*
-      - run: npm ci && npm test
+      - run: npm ci && npm run check && npm test
+
+  system:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # These tests need root and Debian's packages. They mount disks, make network namespaces, and need an init that reaps orphans.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --volume /dev:/dev
+    steps:
+      - uses: actions/checkout@v5
+      - run: bash .ci/install-needs
+      # The workspace belongs to the runner's user, and a node refuses to run that user's files as root.
+      - run: cp -r . /srv/grove && cd /srv/grove && npm ci && npm run test:system
 
   packages:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, system]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     # A package needs the C library that it was compiled with, so it is built on the oldest supported Debian.
