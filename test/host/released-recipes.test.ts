@@ -9,10 +9,11 @@ import { definitionText } from '../../src/apps/rules/definition-change.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { unpackReleased } from '../released/program.ts';
 
-/** The files that the recipes of 0.6.0 carry, and that operators must supply. */
+/** The files that the released recipes carry, and that operators must supply. */
 const carried = [
   'amd64/node_exporter',
   'arm64/node_exporter',
+  'image.tar',
   'site/index.html',
   'grove-node_amd64.deb',
   'grove-node_arm64.deb',
@@ -21,6 +22,7 @@ const carried = [
 it.each([
   ['0.5.0', '5100b3b7'],
   ['0.6.0', '694e7caf'],
+  ['0.7.0', '344fd88c'],
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (_, commit) => {

@@ -15,7 +15,16 @@ afterEach(() => place.clear());
 
 // g[verify healing.record]
 it.each(
-  variations<Release>('57524ec9', '694e7caf', '5100b3b7', 'aa2637cd', '961862f5', 'ea6f906', 'f6b46d1'),
+  variations<Release>(
+    '57524ec9',
+    '344fd88c',
+    '694e7caf',
+    '5100b3b7',
+    'aa2637cd',
+    '961862f5',
+    'ea6f906',
+    'f6b46d1',
+  ),
 )(
   'a member of the release %s has its record after the first start, and then heals under a leader of that release',
   async (release) => {
@@ -33,7 +42,7 @@ it.each(
     expect(healed.fingerprint).toBe(old.fingerprint);
     await publishTo(place, leader, [healed], 'back again');
     // The leader takes the report with its new field, and has no new member.
-    if (['57524ec9', 'aa2637cd', '5100b3b7', '694e7caf'].includes(release))
+    if (['57524ec9', 'aa2637cd', '5100b3b7', '694e7caf', '344fd88c'].includes(release))
       await leader.ask('grove', 'rollout', '--wait');
     expect(await leader.ask('grove', 'status')).toMatchObject({ members_count: 2, connected_peers: 1 });
   },

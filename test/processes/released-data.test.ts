@@ -6,6 +6,7 @@
  * - Format 27, of 0.5.0, with a backup: the capacity is raised, and versions are stored compressed. The apps are signed. `vault` was restarted,
  *   `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of a trial that has passed.
  * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
+ * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the service has changed a kept file.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -23,6 +24,19 @@ function placeWith(format: number, directory = '.'): Place {
   mkdirSync(target, { recursive: true });
   execFileSync('tar', ['-xzf', fileOf(format, 'data.tar.gz'), '--no-same-owner', '-C', target]);
   return place;
+}
+
+/** Puts the recorded target directory at the path that the signed definition names. */
+function targetOf(place: Place, format: number) {
+  const site = `/var/tmp/grove-format-${format}`;
+  const remove = () => rmSync(site, { recursive: true, force: true });
+  remove();
+  onTestFinished(remove);
+  const www = `${site}/www`;
+  cpSync(place.directory('www'), www, { recursive: true, verbatimSymlinks: true });
+  const pages = () =>
+    execFileSync('grep', ['-R', ''], { cwd: www, encoding: 'utf8' }).trim().split('\n').sort();
+  return { www, pages };
 }
 
 const answersOf = (format: number): Record<string, object> =>
@@ -100,24 +114,29 @@ it('a backup of 0.5.0 is restored, and its signed app runs with the secret', asy
 // g[verify store.migrations]
 it('a leader of 0.6.0 runs nothing for the upgrade, and repairs and undoes its carried files', async () => {
   const place = placeWith(30);
-  // The signed definition names this path.
-  const site = '/var/tmp/grove-format-30';
-  const remove = () => rmSync(site, { recursive: true, force: true });
-  remove();
-  onTestFinished(remove);
-  cpSync(place.directory('www'), `${site}/www`, { recursive: true });
-  const pages = () =>
-    execFileSync('grep', ['-r', ''], { cwd: `${site}/www`, encoding: 'utf8' })
-      .trim()
-      .split('\n')
-      .sort();
+  const { www, pages } = targetOf(place, 30);
   const leader = await startOutsideWindow(place, 'office');
   await leader.ask('rollout', '--wait');
   for (const [command, answer] of Object.entries(answersOf(30)))
     await answerOf(leader, command).toMatchObject(answer);
 
-  rmSync(`${site}/www/style.css`);
+  rmSync(`${www}/style.css`);
   await expect.poll(pages).toEqual(['cake.html:cake', 'index.html:2', 'style.css:plain']);
   await leader.ask('undo', '--wait');
   expect(pages()).toEqual(['index.html:1', 'old/soup.html:soup', 'style.css:plain']);
+});
+
+// g[verify store.migrations]
+it('a leader of 0.7.0 runs nothing for the upgrade, repairs its link, and goes back without touching the kept file', async () => {
+  const place = placeWith(31);
+  const { www, pages } = targetOf(place, 31);
+  const leader = await startOutsideWindow(place, 'office');
+  await leader.ask('rollout', '--wait');
+  for (const [command, answer] of Object.entries(answersOf(31)))
+    await answerOf(leader, command).toMatchObject(answer);
+
+  rmSync(`${www}/current`);
+  await expect.poll(pages).toEqual(['current/index.html:2', 'data/orders:two cakes', 'v2/index.html:2']);
+  await leader.ask('apps', 'rollback', 'shop');
+  expect(pages()).toEqual(['current/index.html:1', 'data/orders:two cakes', 'v1/index.html:1']);
 });

@@ -44,7 +44,7 @@ describe('the modules of the releases', () => {
   const kept = Object.keys(released.modules);
   let today: Record<string, string[] | string> = {};
   beforeAll(async () => {
-    today = await exportsOf(kept);
+    today = await exportsOf([...kept, 'src/simulation/index']);
   });
 
   it('export every value and every type of 0.2.0', () => {
@@ -54,12 +54,13 @@ describe('the modules of the releases', () => {
     ]).toEqual([]);
   });
 
-  // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. Later releases add exports only to `grove-node` itself.
+  // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. Later releases add exports only to the package's entries.
   it.each([
     ['0.3.0', '57524ec9'],
     ['0.4.0', 'aa2637cd'],
     ['0.5.0', '5100b3b7'],
     ['0.6.0', '694e7caf'],
+    ['0.7.0', '344fd88c'],
   ])('export what %s promises', (_version, commit) => {
     const { modules, types = {} } = recorded(commit);
     expect([

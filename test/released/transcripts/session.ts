@@ -56,12 +56,23 @@ user: {user}
 render: [{source: menu.html, target: ~/www/menu.html, make_directory: true}]
 confirm: {command: [/bin/true], within: 60s}`,
   'menu.html': 'soup of the day',
+  'cafe.yaml': cafe('menu.html', '/bin/true'),
+  'cafe-next.yaml': cafe('value.txt', '/bin/true'),
+  'cafe-broken.yaml': cafe('menu.html', '/bin/false'),
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
   'value.txt': 'a long enough value',
   passphrase: 'correct horse battery staple',
 };
+
+function cafe(source: string, command: string): string {
+  return `app: cafe
+user: {user}
+render: [{source: ${source}, target: ~/cafe/index.html, make_directory: true}]
+on_change: [${command}]
+confirm: {command: [/bin/true], within: 60s}`;
+}
 
 function steps(text: string): readonly string[] {
   return text.trim().split(/\s*\n\s*/);
@@ -347,6 +358,25 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       clinic-7: apps overwritten menu
       office: set quiet-hours 9pm-5am --on north --dry-run
       office: unset app-menu --on clinic-7 --wait
+    `),
+  ],
+  [
+    '344fd88c',
+    steps(`
+      office: apps new hello --in ~/new
+      office: apps new hello --in ~/new
+      office: apps new proxy --from nginx --in ~/new
+      office: check ~/new/hello.yaml
+      office: apps deploy ~/cafe.yaml --key ~/daily
+      office: apps deploy ~/cafe.yaml --key ~/daily --on clinic-7 --dry-run
+      office: apps deploy ~/cafe.yaml --key ~/daily --on clinic-7 --message "Open the cafe"
+      office: apps deploy ~/cafe.yaml --key ~/daily
+      office: apps deploy ~/cafe-next.yaml --key ~/daily --try-on clinic-7 --bake 1s --promote
+      office: apps fleet cafe
+      office: apps deploy ~/cafe-broken.yaml --key ~/daily
+      office: undo --wait
+      office: history app-cafe
+      office: invite {spare} spare --signer ~/daily.pub
     `),
   ],
 ];
