@@ -4,6 +4,7 @@ import { makeSigningKey } from '../apps/signing-key.ts';
 import { goTo } from './browser.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
+import { shopGrove } from './shop-grove.ts';
 
 // i[verify signing.shown] i[verify signing.line]
 it('publishes a pasted signed file, shows its digest and changed lines, and gives a line with the signers', async ({
@@ -50,4 +51,34 @@ it('asks before it publishes a value that a signed app will refuse', async ({ pl
   await dialog.getByRole('button', { name: 'Publish anyway' }).click();
   await dialog.waitFor({ state: 'detached' });
   expect((await leader.ctl('get', 'port')).stdout).toBe('eighty\n');
+});
+
+// w[verify view.releases]
+it('names the release that a member runs, and rolls back past a failed one', async ({ place, browser }) => {
+  const { leader, release, lastStarted } = await shopGrove(place, ['site-1']);
+  await release('shop', 'Fix <b>totals</b>');
+  await release('shop', 'A broken basket');
+  const page = await browser.open(leader, { view: 'overview' });
+  const rows = () =>
+    page.getByRole('list', { name: 'Releases of shop' }).getByRole('listitem').allTextContents();
+  const first = expect.stringMatching(/^release 4 Fix <b>totals<\/b>.* agosite-1$/);
+  await expect
+    .poll(rows)
+    .toEqual([first, expect.stringMatching(/^release 5 A broken basket.*not running on 1 of 1$/)]);
+
+  await release('shop', 'A wrong fix');
+  await goTo(page, 'Apps');
+  await page.getByRole('button', { name: 'Roll back shop' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('A new version publishes release 4').waitFor();
+  await dialog.getByLabel('Back to').selectOption('release 6 "A wrong fix"');
+  await dialog.getByText('Nothing would change.').waitFor();
+  await dialog.getByLabel('Back to').selectOption('the last good release');
+  await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await expect.poll(rows).toEqual([first]);
+  expect(lastStarted('shop')).toBe('Fix <b>totals</b>');
+
+  await goTo(page, 'History');
+  expect(await page.locator('[data-version="7"] .becomes').textContent()).toBe('release 4 Fix <b>totals</b>');
+  expect(await page.locator('[data-version="5"] .chip.bad').textContent()).toBe('failed');
 });

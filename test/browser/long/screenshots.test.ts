@@ -17,6 +17,7 @@ import {
 } from '../../processes/support.ts';
 import { type Browser, launchBrowser, type PageOptions } from '../browser.ts';
 import { growGrove } from '../nodes.ts';
+import { shopGrove } from '../shop-grove.ts';
 
 const folder = process.env.GROVE_SCREENSHOTS;
 const bytesMax = 256 * 1_024;
@@ -204,6 +205,37 @@ describe('with a member that reaches the leader only through another', () => {
     () => far,
   );
   picture('reports-leader', 'machines', (page) => openGossip(page, 'Reports', 'through other members'));
+});
+
+describe('with three signed apps, and a site that keeps an older release', () => {
+  let office: Daemon;
+  beforeAll(async () => {
+    const { leader, release } = await shopGrove(place, ['site-1', 'site-2', 'site-3']);
+    office = leader;
+    await release('backup', '77d02be Keep 30 days');
+    await release('till', 'c41e9a0 Round to five cents');
+    await release('shop', 'a01b7c4 Fix totals', 'site-1');
+    await release('shop', '3f9c2e1 Add receipts');
+    await release('till', '90ab1f3 Skip a broken printer');
+    await office.ask('apps', 'rollback', 'till');
+  });
+  for (const view of ['overview', 'apps', 'history'] as const)
+    picture(
+      `releases-${view}`,
+      view,
+      (page) => page.getByText('release 9').first().waitFor(),
+      () => office,
+    );
+  picture(
+    'releases-rollback',
+    'apps',
+    async (page) => {
+      await page.getByRole('button', { name: 'Roll back shop' }).click();
+      await page.getByLabel('Back to').selectOption({ index: 2 });
+      await page.getByText('This would change').waitFor();
+    },
+    () => office,
+  );
 });
 
 let patch = 1;

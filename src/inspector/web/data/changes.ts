@@ -36,6 +36,7 @@ const withdrawable: ReadonlySet<MethodName> = new Set([
   '/grove/params/apply',
   '/grove/revert',
   '/grove/undo',
+  '/grove/rollback',
   '/grove/retry',
   '/grove/restart',
   '/grove/apply-file',
@@ -51,6 +52,7 @@ const checkedFirst: ReadonlySet<MethodName> = new Set([
   '/grove/groups/remove',
   '/grove/revert',
   '/grove/undo',
+  '/grove/rollback',
 ]);
 
 export function canWithdraw(method: MethodName): boolean {

@@ -6,6 +6,7 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
+import { ReleaseTitle } from './releases.tsx';
 
 type MemberApp = ResultOf<'/grove/members/show'>['apps'][number];
 
@@ -48,6 +49,7 @@ export function AppLine({
     state,
     since,
     runs,
+    values,
     reason,
     cause_seq,
     output,
@@ -67,16 +69,8 @@ export function AppLine({
         {since != null && <span class="faint"> since {momentText(since)}</span>}
       </span>
       <span>
-        <bdi class="mono">{runs}</bdi>
-        {running && (
-          <span class="faint">
-            {' '}
-            ·{' '}
-            {running.message === undefined
-              ? `definition ${running.digest.slice(0, 12)}`
-              : `“${running.message}”`}
-          </span>
-        )}
+        {running && <ReleaseTitle release={running} />}{' '}
+        {(!running || values.length > 0) && <bdi class="mono">{runs}</bdi>}
       </span>
       <span class="app-buttons">
         {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}

@@ -6,12 +6,14 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
 import { query } from '../data/query.ts';
-import type { Membership } from '../grove/leader-only.tsx';
+import { openDialog } from '../grove/dialog-state.ts';
+import { leads, type Membership } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { Pages } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { AppLine, RetryButton, StateChip } from './app-line.tsx';
+import { AppReleases, hasReleases } from './releases.tsx';
 
 type Fleet = ResultOf<'/grove/apps'>;
 type FleetApp = Fleet['apps'][number];
@@ -78,7 +80,7 @@ function hasRetriable({ states }: FleetApp): boolean {
 }
 
 function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Membership }) {
-  const { app: name, members_count, states, definitions } = app;
+  const { app: name, members_count, states } = app;
   const isOpen = route.value.options.open === name;
   const running = app.running.slice(0, runningShownMax);
   const others = members_count - running.reduce((sum, one) => sum + one.members_count, 0);
@@ -109,41 +111,26 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
           ))}
           {others > 0 && <span class="faint">{others.toLocaleString('en')} × other values</span>}
         </span>
-        <span>{hasRetriable(app) && <RetryButton status={status} app={name} />}</span>
+        <span class="app-buttons">
+          {hasRetriable(app) && <RetryButton status={status} app={name} />}
+          {hasReleases(app) && leads(status, '/grove/rollback') && (
+            <button
+              type="button"
+              aria-label={`Roll back ${name}`}
+              onClick={() => (openDialog.value = { kind: 'rollback', app: name })}
+            >
+              Roll back…
+            </button>
+          )}
+        </span>
       </div>
-      <Definitions counted={definitions} />
-      <Definitions counted={app.waiting_definitions} lead="waiting for " />
-      <Definitions counted={app.failed_definitions} lead="not running " />
+      {hasReleases(app) && <AppReleases app={app} />}
       {isOpen ? (
         <AllMembers app={name} status={status} />
       ) : (
         <Members members={app.members.filter(({ reason }) => reason !== null)} status={status} />
       )}
     </li>
-  );
-}
-
-function Definitions({
-  counted = [],
-  lead,
-}: {
-  readonly counted: FleetApp['waiting_definitions'];
-  readonly lead?: string;
-}) {
-  return (
-    <>
-      {counted.map(({ digest, signer, message, members_count }) => (
-        <p key={digest + signer} class="note">
-          {members_count.toLocaleString('en')} × {lead}
-          {message !== undefined && (
-            <strong>
-              “<bdi>{message}</bdi>”{' '}
-            </strong>
-          )}
-          definition <code>{digest.slice(0, 12)}</code>, signed by <code>{signer}</code>
-        </p>
-      ))}
-    </>
   );
 }
 

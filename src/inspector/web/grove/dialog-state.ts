@@ -28,6 +28,7 @@ export type OpenDialog =
   | { readonly kind: 'undo'; readonly target: UndoTarget }
   | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: Member }
   | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: Member | undefined }
+  | { readonly kind: 'rollback'; readonly app: string }
   | { readonly kind: 'revert'; readonly seq: number }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
   /** One request, after a question. */

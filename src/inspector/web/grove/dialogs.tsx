@@ -1,5 +1,6 @@
 /** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
+import { RollbackDialog } from '../fleet/rollback-dialog.tsx';
 import { DiagnoseDialog, RestartDialog } from '../fleet/site-dialogs.tsx';
 import { RevertDialog } from '../history/revert-dialog.tsx';
 import { UndoDialog } from '../history/undo-dialog.tsx';
@@ -32,6 +33,8 @@ function dialogOf(open: OpenDialog) {
       return <UndoDialog {...open} />;
     case 'revert':
       return <RevertDialog {...open} />;
+    case 'rollback':
+      return <RollbackDialog app={open.app} />;
     case 'restart':
       return <RestartDialog app={open.app} member={open.member} />;
     case 'diagnose':

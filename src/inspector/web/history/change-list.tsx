@@ -4,11 +4,13 @@ import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { comparedValue } from '../../../protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
+import { ReleaseTitle } from '../fleet/releases.tsx';
 import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
 
 /** `hidden`: in the preview of a file, the value looks like a password. */
-type ParamChange = Extract<ResultOf<'/grove/apply-file'>['changes'][number], { readonly name: string }>;
+type ParamChange = Extract<ResultOf<'/grove/apply-file'>['changes'][number], { readonly name: string }> &
+  Pick<ResultOf<'/grove/history'>[number]['changes'][number], 'old_release' | 'new_release'>;
 
 interface ChangeListProps {
   readonly changes: readonly HistoryChange[];
@@ -62,8 +64,39 @@ function ParamLine({ change, isTried }: { readonly change: ParamChange; readonly
         </span>
       )}
       {isTried && <span class="chip busy">on trial</span>}
-      <OldAndNew change={change} />
+      {(change.old_release ?? change.new_release) ? (
+        <Releases change={change} />
+      ) : (
+        <OldAndNew change={change} />
+      )}
     </li>
+  );
+}
+
+function Releases({ change }: { readonly change: ParamChange }) {
+  const { old_release: from, new_release: to } = change;
+  return (
+    <>
+      {from && (
+        <span class="was">
+          <ReleaseTitle release={from} />
+        </span>
+      )}
+      <span aria-hidden="true">→</span>
+      <span class="unseen">becomes</span>
+      {to ? (
+        <span class="becomes">
+          <ReleaseTitle release={to} />
+        </span>
+      ) : (
+        <em class="faint">no release</em>
+      )}
+      {to?.failed && <span class="chip bad">failed</span>}
+      <details>
+        <summary class="faint">Definition</summary>
+        <OldAndNew change={change} />
+      </details>
+    </>
   );
 }
 

@@ -1,4 +1,4 @@
-/** The first view: how the grove stands, what needs an operator, and the newest versions. */
+/** The first view: how the grove stands, what needs an operator, which releases run, and the newest versions. */
 import { untoldProblems } from '../../../text/index.ts';
 import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
@@ -10,6 +10,7 @@ import { Loaded } from '../parts/loaded.tsx';
 import { Ago } from '../parts/time.tsx';
 import { Outside } from './outside.tsx';
 import { Advices, Problems } from './problems.tsx';
+import { RunningApps } from './running-apps.tsx';
 import { Standing } from './standing.tsx';
 
 export function OverviewView() {
@@ -48,6 +49,7 @@ function Overview({ status, standing }: OverviewProps) {
         <Problems
           status={{ ...status, problems: untoldProblems(status.problems, standing.brief?.failures) }}
         />
+        {leads(status, '/grove/apps') && <RunningApps />}
         <Advices status={status} />
       </div>
       <div class="overview-side">

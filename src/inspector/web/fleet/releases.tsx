@@ -1,0 +1,49 @@
+/** The releases of an app by their names, for the overview, the apps and the history. */
+import { releaseMembers, releaseName, releaseOrigin } from '../../../text/index.ts';
+import type { ResultOf } from '../../contract.ts';
+import { now } from '../parts/time.tsx';
+
+type FleetApp = ResultOf<'/grove/apps'>['apps'][number];
+type Release = Omit<FleetApp['definitions'][number], 'members_count'>;
+
+export function ReleaseTitle({ release }: { readonly release: Release }) {
+  return (
+    <span title={`definition ${release.digest.slice(0, 12)}, signed by ${release.signer}`}>
+      <strong>{releaseName(release)}</strong> <bdi>{release.message}</bdi>
+    </span>
+  );
+}
+
+/** Only a signed app has releases. */
+export function hasReleases({ definitions, waiting_definitions, failed_definitions }: FleetApp): boolean {
+  return definitions.length > 0 || (waiting_definitions ?? failed_definitions) !== undefined;
+}
+
+// w[impl view.releases]
+export function AppReleases({ app }: { readonly app: FleetApp }) {
+  const counted = (releases: FleetApp['waiting_definitions'], words: string) =>
+    (releases ?? []).map((release) => ({
+      release,
+      who: `${words} on ${release.members_count.toLocaleString('en')} of ${app.members_count.toLocaleString('en')}`,
+    }));
+  // A leader before 0.8.0 counts the members of a release, and does not name them.
+  const running =
+    app.releases?.map((release) => ({ release, who: releaseMembers(release) })) ??
+    counted(app.definitions, 'running');
+  const rows = [
+    ...running.map((row) => ({ ...row, tone: '' })),
+    ...counted(app.waiting_definitions, 'waiting').map((row) => ({ ...row, tone: 'chip busy' })),
+    ...counted(app.failed_definitions, 'not running').map((row) => ({ ...row, tone: 'chip bad' })),
+  ];
+  return (
+    <ul class="releases" aria-label={`Releases of ${app.app}`}>
+      {rows.map(({ release, who, tone }, place) => (
+        <li key={place}>
+          <ReleaseTitle release={release} />
+          <bdi class="faint">{releaseOrigin(release, now.value)}</bdi>
+          <bdi class={tone}>{who}</bdi>
+        </li>
+      ))}
+    </ul>
+  );
+}
