@@ -1,0 +1,98 @@
+/**
+ * Sends the payloads of one link. A slow peer must not make the node queue a line for each version. So while the link has unsent
+ * bytes, or the node has no free send slot, the sender holds back one payload, and a newer payload replaces it.
+ */
+
+import type { SendVersion } from '../../machines/peer/peer-events.ts';
+import type { Link } from '../../src/ports/index.ts';
+import {
+  announceFirstBytesMax,
+  closeCodes,
+  countedValues,
+  jsonValuesMax,
+  lineBytesMax,
+  payloadBytesMax,
+  readCapacity,
+  tooOldForCapacity,
+} from '../../src/protocol/index.ts';
+import type { HelloMessage } from '../../src/protocol/types.ts';
+import type { Inbox } from '../inbox.ts';
+import type { CachedPayload, PayloadCache } from '../payloads/payload-cache.ts';
+import type { SendSlots } from './send-slots.ts';
+
+interface SenderParts {
+  readonly link: Link;
+  readonly wire: { readonly greeting: HelloMessage | null; readonly hasEnded: boolean };
+  readonly cache: PayloadCache;
+  readonly slots: SendSlots;
+  readonly inbox: Inbox;
+}
+
+export class PayloadSender {
+  readonly #parts: SenderParts;
+  #held: SendVersion | null = null;
+
+  constructor(parts: SenderParts) {
+    this.#parts = parts;
+  }
+
+  // g[impl gossip.one-queued]
+  send(wanted: SendVersion): void {
+    const held = this.#held;
+    // The peer never receives a held payload that is superseded, so the newer payload keeps the held one's patch base.
+    if (held !== null && wanted.base === held.hash)
+      this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
+    else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;
+    else this.#write(wanted, { needsSlot: true });
+  }
+
+  /** The link has drained, or a slot is free. */
+  readonly sendHeld = (): void => {
+    const held = this.#held;
+    this.#held = null;
+    if (held !== null) this.send(held);
+  };
+
+  /** Before a close: the held payload goes behind the unsent bytes, or is dropped if it needs a slot and gets none. */
+  sendLast(options: { readonly needsSlot: boolean }): void {
+    if (this.#held !== null) this.#write(this.#held, options);
+    this.#held = null;
+  }
+
+  #write(wanted: SendVersion, { needsSlot }: { readonly needsSlot: boolean }): void {
+    const { link, wire, cache, slots, inbox } = this.#parts;
+    const payload = cache.get(wanted);
+    // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
+    if (payload === null) return;
+    const isOlder = wire.greeting?.large !== true;
+    // g[impl capacity.older-programs]
+    if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
+      const isJoining = wire.greeting?.our_seq === 0;
+      if (isJoining) link.close(closeCodes.aborted, tooOldForCapacity);
+      // An older peer closes the link on an oversized payload, and then could not report its release to the leader.
+      if (isJoining || !fitsDefault(payload)) return;
+    }
+    const { line, size } = this.#lineOf(payload, wanted, isOlder);
+    if (needsSlot && !slots.ask(link.id, size, inbox.callback('slot.freed', this.sendHeld))) {
+      this.#held = wanted;
+      return;
+    }
+    if (line.length > lineBytesMax && payload.roster !== null) link.send(payload.roster);
+    link.send(line);
+    if (!wire.hasEnded && link.waitingBytes > 0) slots.take(link, size);
+  }
+
+  /** A patch from the peer's version where there is one, and else the whole payload. */
+  #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion, isOlder: boolean) {
+    const { cache } = this.#parts;
+    const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
+    const line = patch ?? payload.line;
+    // After an outage all members catch up together, so a long patch from an older base needs a send slot like a whole payload.
+    const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
+    return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
+  }
+}
+
+function fitsDefault({ canonical, payload }: CachedPayload): boolean {
+  return canonical.length <= payloadBytesMax && countedValues(payload) <= jsonValuesMax;
+}
