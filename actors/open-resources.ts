@@ -1,0 +1,144 @@
+/** The start of a node before any actor runs: makes the caches and tables that the actors share, and reads the stored grove. */
+
+import type { SupervisorInput } from '../machines/supervisor/supervisor-context.ts';
+import type { GroveStore } from '../src/ports/index.ts';
+import { formatTimestamp, isLater, parseTimestamp, refusedPayloadMs } from '../src/protocol/index.ts';
+import type { Version } from '../src/protocol/types.ts';
+import { type CreateUndo, createAppResources } from './apps/app-resources.ts';
+import { reasonSeals } from './apps/reason-seals.ts';
+import { readingSources } from './apps/source-objects.ts';
+import { EarlierSources } from './files/earlier-sources.ts';
+import { FetchTurns } from './files/fetch-turns.ts';
+import { FileLinks } from './files/file-links.ts';
+import { NodeSources } from './files/node-sources.ts';
+import { Reporter } from './gossip/reporter.ts';
+import type { GroveCounters, NodePorts } from './grove-ports.ts';
+import { WiredEnrolmentLines } from './links/enrolment-lines.ts';
+import { createLinkTable } from './links/link-table.ts';
+import type { NodeResources } from './node-resources.ts';
+import type { Notices } from './notice-board.ts';
+import { restoreOwnRows } from './payloads/own-values.ts';
+import { createPayloadCache, type PayloadCache } from './payloads/payload-cache.ts';
+import { plainWork } from './payloads/payload-work.ts';
+import { storedGrove } from './payloads/stored-grove.ts';
+import { floorOf } from './payloads/verify-candidate.ts';
+import type { GroveSystemOptions } from './system-types.ts';
+import { triedApps } from './trial/tried-apps.ts';
+
+/** `notices` may be called only once the supervisor exists. `input` is the supervisor's. */
+export function openResources(
+  options: GroveSystemOptions,
+  given: NodePorts,
+  notices: () => Readonly<Notices>,
+  createUndo: CreateUndo,
+): { readonly resources: NodeResources; readonly input: SupervisorInput } {
+  const { log } = options;
+  const ports: NodePorts = {
+    ...given,
+    changes: readingSources(given.changes, {
+      read: (sha256) => sources.read(sha256),
+      isPinned: () => given.blocks.isPinned(),
+    }),
+  };
+  const work = options.work ?? plainWork;
+  const cache = createPayloadCache(ports.store, ports.signer, work);
+  const links = createLinkTable();
+  const enrolments: WiredEnrolmentLines = new WiredEnrolmentLines(() => notices().supervisor.standing);
+  const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
+  const filesOptions = options.files ?? {};
+  const sources = new NodeSources(ports, filesOptions);
+  const apps = createAppResources(ports, log, links, sources);
+  const reporter: Reporter = new Reporter({
+    ports,
+    shelf: cache,
+    triedApps: (trial) => triedApps({ ...apps, ports }, trial),
+    healthRecords: apps.healthRecords,
+    leftFiles: () => apps.files.leftFiles(),
+    notices: () => apps.files.notices(),
+    windows: apps.windows,
+    fetches: apps.fetches,
+    sealReason: reasonSeals(ports),
+    program: options.program ?? 'unknown',
+    inboundLinksMax: options.inboundLinksMax,
+    supervisor: () => ({ input, ...notices().supervisor, ...notices().links }),
+  });
+  const input = supervisorInput(options, { ports, shelf: cache, work, reporter });
+  const stored = input.standing === null ? null : cache.get(input.standing.version);
+  if (stored !== null) restoreOwnRows(ports, stored.payload);
+  reporter.beginWith(input.standing);
+  const lost = input.standing === null ? null : lostVersion(ports.store, cache, input.standing.version);
+  const resources: NodeResources = {
+    ports,
+    work,
+    links,
+    enrolments,
+    shelf: cache,
+    reporter,
+    lost,
+    sources,
+    earlierSources: new EarlierSources(ports, sources),
+    filesOptions,
+    fileLinks: new FileLinks(ports.clock),
+    fetchTurns: new FetchTurns(ports.clock, filesOptions.bytesPerSecond),
+    carriesFiles: options.ports.blocks !== undefined,
+    diagnoses: new Map(),
+    reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
+    createUndo,
+    reportOf: (fingerprint) => notices().reports?.known.get(fingerprint),
+    counters,
+    log,
+    patches: new WeakMap(),
+    secretInputs: new Map(),
+    metered: options.metered ?? false,
+    ...apps,
+  };
+  return { resources, input };
+}
+
+/** The floor of the grove lies above the payload in force when a damaged disk lost the newest one. */
+function lostVersion(store: GroveStore, cache: PayloadCache, held: Version): Version | null {
+  const signed = cache.get(held)?.signed;
+  const floor = signed === undefined ? null : floorOf(store, signed.payload);
+  if (floor === null) return null;
+  const { seqMax: seq, line } = floor;
+  const version: Version = line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
+  return isLater(version, held) ? version : null;
+}
+
+/** The supervisor's input at the start: the stored grove, the options, and a random seed. */
+function supervisorInput(
+  options: GroveSystemOptions,
+  { ports, shelf: cache, work, reporter }: Pick<NodeResources, 'ports' | 'shelf' | 'work' | 'reporter'>,
+): SupervisorInput {
+  const { store, random, signer, clock, transport } = ports;
+  const at = formatTimestamp(clock.now());
+  return {
+    ...storedGrove({ ports, shelf: cache, work, reporter }),
+    ownFingerprint: signer.fingerprint,
+    boot: bootNumber(random.bytes(7)),
+    wasInterrupted: store.wasInterrupted,
+    // The clock may have been set back since a refusal was stored.
+    refused: store.refused(at).map(({ hash, until }) => ({
+      hash,
+      untilMs: Math.min(parseTimestamp(until) ?? 0, clock.now() + refusedPayloadMs),
+    })),
+    ownAddresses: transport.addresses(),
+    listensOnLoopback: options.listensOnLoopback,
+    seed: random.uuid(),
+    at,
+    strictTimestampWindow: options.strictTimestampWindow ?? false,
+    mayFillUp: options.inboundLinksMax !== undefined,
+    ...(options.metered ? { metered: true } : {}),
+    ...(options.work === undefined ? {} : { limits: options.work.limits }),
+    ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
+  };
+}
+
+/**
+ * The boot number: random, below 2^53 and never 0. Each start draws a new one, which reveals two processes with the
+ * same key.
+ */
+function bootNumber(bytes: Uint8Array): string {
+  const number = bytes.reduce((sum, byte) => (sum * 256n + BigInt(byte)) % (2n ** 53n - 1n), 0n);
+  return (number + 1n).toString();
+}
