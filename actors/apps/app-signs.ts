@@ -30,6 +30,17 @@ export interface SeenApps {
   readonly safety: ReturnType<CompleteAppStore['safety']>;
 }
 
+/** The lists that several steps need, read once. */
+interface Survey extends Omit<SeenApps, 'signs'> {
+  readonly apps: CompleteAppStore;
+  readonly live: LiveApps;
+  readonly followers: ReturnType<CompleteAppStore['followingApps']>;
+  readonly running: ReturnType<CompleteAppStore['running']>;
+  /** The apps whose definition is about to be replaced. */
+  readonly awaited: ReadonlySet<string>;
+  readonly mark: (app: string, more: AppSigns) => void;
+}
+
 // g[impl actuation.touched-only]
 export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   const signs = new Map<string, AppSigns>();
@@ -41,14 +52,28 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   const awaited = new Set(
     assigned.flatMap((one) => (isAwaited(one) || isMoveDue(one, live.tried) ? [one.app] : [])),
   );
-  // Skip apps whose definition is about to be replaced: a value that misfits now may fit the new definition.
-  const ofPresent = (mappings: readonly MappingRow[]) =>
-    paramsByApp(mappings.filter(({ app }) => !awaited.has(app)));
+  const survey: Survey = { apps, live, followers, following, assigned, safety, running, awaited, mark };
+  // The order matters: a later step may replace a sign of an earlier one.
+  markHoldsAndRefusals(survey);
+  markFaults(survey);
+  markUndelivered(survey);
+  markWindows(survey);
+  markFetches(survey);
+  for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
+  return { signs, following, assigned, safety };
+}
 
+function markHoldsAndRefusals({ live, assigned, safety, mark }: Survey): void {
   for (const { app, isHeldByOperator: isHeld, isOnProbation } of safety)
     if (isHeld || isOnProbation) mark(app, { isHeld, isOnProbation });
   for (const one of assigned) if (one.is === 'refused') mark(one.app, { refusal: refusalOf(one) });
   for (const { app } of live.refusedFiles) mark(app, { isFileRefused: true });
+}
+
+function markFaults({ apps, followers, following, safety, running, awaited, mark }: Survey): void {
+  // Skip apps whose definition is about to be replaced: a value that misfits now may fit the new definition.
+  const ofPresent = (mappings: readonly MappingRow[]) =>
+    paramsByApp(mappings.filter(({ app }) => !awaited.has(app)));
   for (const [app, missing] of ofPresent(apps.missingFollows()))
     if (following.has(app)) mark(app, { missing });
   for (const { app, ...failure } of failedApps(apps, safety)) mark(app, { failure });
@@ -56,6 +81,9 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
   for (const app of apps.differingApps()) mark(app, { filesDiffer: true });
   for (const { app, installed } of followers)
     if (!installed) mark(app, running.has(app) ? { isDue: true } : { lacksInstall: true });
+}
+
+function markUndelivered({ apps, safety, awaited, mark }: Survey): void {
   // Values that fail in a trial were delivered, and the store says so until the steps of their undo have ended.
   const behind = [...apps.pending(), ...safety.filter(({ isUndoing }) => isUndoing)];
   const undelivered = new Set([
@@ -70,6 +98,9 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
       isUndelivered: true,
       lacksValue: mayLackValue.has(app) && !awaited.has(app) && lacksOwnValue(apps, app),
     });
+}
+
+function markWindows({ apps, live, running, mark }: Survey): void {
   for (const [app, window] of live.windows ?? []) {
     const isUnreadable = window.state.is === 'unreadable';
     const row = window.wait !== null || isUnreadable ? apps.app(app) : null;
@@ -83,6 +114,9 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
     if (!isAsked || isUnreadable) mark(app, windowSigns(window));
     if (isUnreadable && (isAsked || running.has(app))) mark(app, { isDue: true });
   }
+}
+
+function markFetches({ apps, live, running, mark }: Survey): void {
   for (const [app, fetch] of live.fetches ?? []) {
     const row = apps.app(app);
     if (row === null) continue;
@@ -95,8 +129,6 @@ export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
     // The app decides about its window when the files have come.
     mark(app, { ...lastingFailure(row), fetch, isDue, closedWindow: undefined, overdueWindow: undefined });
   }
-  for (const [app, health] of healthSigns(apps, live, signs)) mark(app, health);
-  return { signs, following, assigned, safety };
 }
 
 // g[impl window.reported]
