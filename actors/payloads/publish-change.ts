@@ -22,16 +22,16 @@ import {
   unacceptedGuards,
   versionOf,
 } from '../../src/protocol/index.ts';
-import type { Change, Payload, Refusal, Version } from '../../src/protocol/types.ts';
+import type { Change, Payload, Refusal, Result, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { messageOf, trialNotesAfter } from '../trial/trial-memory.ts';
-import { baseOfChange } from './base-of-change.ts';
+import { baseOfChange, type ChangeBase } from './base-of-change.ts';
 import { summaryOf } from './change-summary.ts';
 import { noteChosenLabel } from './chosen-labels.ts';
 import { commitPayload } from './commit.ts';
 import { releaseNotesAfter } from './failed-releases.ts';
-import { guardDraft } from './guard-draft.ts';
+import { type GuardedDraft, guardDraft } from './guard-draft.ts';
 import type { CachedPayload } from './payload-cache.ts';
 import { keysForDraft } from './prepare-keys.ts';
 import { leaderSealer } from './secret-sealer.ts';
@@ -44,9 +44,25 @@ type PublishNeeds = Needs<
 /** The work on one change. It yields where it pauses, and signs and stores nothing before its last step. */
 type Publishing = Generator<void, PublishDone>;
 
+/** The payload that this process has signed last. */
+type LastSigned = { cached: CachedPayload | null };
+
+/** What a change is applied to: mostly the payload in force, and nothing when a grove is founded. */
+interface Base extends Omit<ChangeBase, 'payload'> {
+  readonly payload: Payload | null;
+  readonly inForce: { readonly version: Version; readonly payload: Payload } | null;
+}
+
+interface SignedDraft extends Pick<GuardedDraft, 'notes'> {
+  readonly payload: Payload;
+  readonly cached: CachedPayload;
+  readonly version: Version;
+  readonly now: number;
+}
+
 /** Each call takes one step of a request. A request begins anew if another payload has been stored during its pause. */
 export function publishChange(needs: PublishNeeds) {
-  const begin = publishInSteps(needs);
+  const last: LastSigned = { cached: null };
   const paused = new WeakMap<
     PublishRequest,
     { readonly baseHash?: string | undefined; readonly steps: Publishing }
@@ -55,7 +71,10 @@ export function publishChange(needs: PublishNeeds) {
     const { request, current } = input;
     const begun = paused.get(request);
     paused.delete(request);
-    const steps = begun !== undefined && begun.baseHash === current?.hash ? begun.steps : begin(input);
+    const steps =
+      begun !== undefined && begun.baseHash === current?.hash
+        ? begun.steps
+        : publishInSteps(needs, last, input);
     const step = steps.next();
     if (step.done) return step.value;
     paused.set(request, { baseHash: current?.hash, steps });
@@ -63,97 +82,120 @@ export function publishChange(needs: PublishNeeds) {
   };
 }
 
-function publishInSteps(needs: PublishNeeds) {
-  const { ports, shelf: cache, lost } = needs;
-  /** This program knows every part of a payload that it drafted itself. */
-  let drafted: CachedPayload | null = null;
-  return function* ({ request, current }: PublishInput): Publishing {
-    // g[impl leader.expect-seq]
-    const seqs = { current: current?.seq ?? 0, expected: request.expectSeq ?? current?.seq ?? 0 };
-    if (seqs.current !== seqs.expected) return refused(refusalOf('came-first', seqs));
-    const before = current === null ? null : cache.get(current);
-    assert(current === null || before !== null, 'the payload in force is at hand');
-    const isPlain = before === null || (before === drafted && request.change.kind !== 'take-over');
-    const chosen = isPlain ? null : baseOfChange(request.change, before, ports);
-    if (chosen?.ok === false) return { type: 'draft.refused', refusal: chosen.reason };
-    const base = { payload: before?.payload ?? null, ...chosen?.value };
-    if (chosen !== null && before !== null) openReserve(chosen.value.payload, before.payload);
-    const isBehindLost = lost !== null && current !== null && isLater(lost, current);
-    const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
-    const secretValues = [value].flat();
-    const wanted = changeOf(request, ports, base.after);
-    // A member may bring a replaced payload during a pause, so the draft asks again.
-    const leavesOut = () =>
-      base.leavesOut === true || (before !== null && isKeyExposed(ports, before.payload));
-    // In a pause, a stolen leader could end a recovery with a removal, or restart it with each new version.
-    if (base.payload !== null && wanted.kind !== 'init' && !overridesMembers({ change: wanted }))
-      yield* keysForDraft(needs, base.payload, { change: wanted, secretValues, leavesOut: leavesOut() });
-    const now = ports.clock.now();
-    const taken: Uint8Array[] = [];
-    const draft = draftPayload(base.payload, wanted, {
-      now,
-      signer: ports.signer,
-      limits: needs.work.limits,
-      leavesOut: leavesOut(),
-      sealer: { prepared: keys, taken, ...leaderSealer(ports, base.payload, needs.reportedKey) },
-      secretValues,
-      formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
-      ...(isBehindLost ? { seqAbove: lost.seq } : {}),
-    });
-    const after = draft.ok && !draft.value.unchanged ? draft.value.payload : null;
-    const { objections, notes } = guardDraft(
-      needs,
-      request,
-      current && before && { version: current, payload: before.payload },
-      after,
-    );
-    const objection = unacceptedGuards(request, objections);
-    if (objection !== null) return refused(objection);
-    if (!draft.ok) return refused(draft);
-    const failure = whenStoreFails<PublishDone | null>(() => {
-      noteChosenLabel(ports.store, request.change, base.payload);
-      return null;
-    }, notStored);
-    if (failure !== null) return failure;
-    // g[impl leader.unchanged]
-    if (draft.value.unchanged) return { type: 'draft.unchanged' };
-    const { payload, json } = draft.value;
-    const { change } = request;
-    for (const key of taken) keyCache.spent.add(key);
-    const { signed, digest } = signPayload(json, ports.signer);
-    const cached = cache.put(signed, digest);
-    drafted = cached;
-    const version = versionOf(payload, payload.seq, digest.hash);
-    if (current !== null && !isLater(version, current))
-      return { type: 'draft.refused', refusal: grantIsGone };
-    const patch = current === null ? null : cache.patch(cached, current);
-    const audit = {
-      at: formatTimestamp(now),
-      actor: request.actor,
-      method: 'publish',
-      summary: summaryOf(change),
-    };
-    return whenStoreFails<PublishDone>(() => {
-      const committed = commitPayload(needs, {
-        version,
-        previous: current,
-        revokesUs: false,
-        replacesSameSeq: false,
-        audit,
-        notes: {
-          ...notes,
-          ...trialNotesAfter(ports, request, before?.payload ?? null, payload, needs.reportOf),
-          ...releaseNotesAfter({ store: ports.store, reportOf: needs.reportOf }, base.payload, payload),
-        },
-        message: messageOf(ports, request),
-      });
-      return {
-        type: 'publish.stored',
-        patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
-        ...committed,
-      };
-    }, notStored);
+/** Chooses the base, drafts, asks the guards, signs and stores. */
+function* publishInSteps(needs: PublishNeeds, last: LastSigned, input: PublishInput): Publishing {
+  const chosen = chooseBase(needs, last, input);
+  if (!chosen.ok) return refused(chosen);
+  const base = chosen.value;
+  const { draft, now, taken } = yield* draftChange(needs, input, base);
+  const after = draft.ok && !draft.value.unchanged ? draft.value.payload : null;
+
+  const { request, current } = input;
+  const { objections, notes } = guardDraft(needs, request, base.inForce, after);
+  const objection = unacceptedGuards(request, objections);
+  if (objection !== null) return refused(objection);
+  if (!draft.ok) return refused(draft);
+  const failure = whenStoreFails<PublishDone | null>(() => {
+    noteChosenLabel(needs.ports.store, request.change, base.payload);
+    return null;
+  }, notStored);
+  if (failure !== null) return failure;
+  // g[impl leader.unchanged]
+  if (draft.value.unchanged) return { type: 'draft.unchanged' };
+
+  const { payload, json } = draft.value;
+  for (const key of taken) keyCache.spent.add(key);
+  const { signed, digest } = signPayload(json, needs.ports.signer);
+  const cached = needs.shelf.put(signed, digest);
+  last.cached = cached;
+  const version = versionOf(payload, payload.seq, digest.hash);
+  if (current !== null && !isLater(version, current)) return refused({ reason: grantIsGone });
+  return storeSigned(needs, input, base, { payload, cached, version, notes, now });
+}
+
+function chooseBase(
+  { ports, shelf: cache }: PublishNeeds,
+  last: LastSigned,
+  { request, current }: PublishInput,
+): Result<Base, Refusal> {
+  // g[impl leader.expect-seq]
+  const seqs = { current: current?.seq ?? 0, expected: request.expectSeq ?? current?.seq ?? 0 };
+  if (seqs.current !== seqs.expected) return refusalOf('came-first', seqs);
+  if (current === null) return { ok: true, value: { inForce: null, payload: null } };
+  const before = cache.get(current);
+  assert(before !== null, 'the payload in force is at hand');
+  const inForce = { version: current, payload: before.payload };
+  // This program knows every part of a payload that it drafted itself.
+  if (before === last.cached && request.change.kind !== 'take-over')
+    return { ok: true, value: { inForce, payload: before.payload } };
+  const chosen = baseOfChange(request.change, before, ports);
+  if (!chosen.ok) return chosen;
+  openReserve(chosen.value.payload, before.payload);
+  return { ok: true, value: { inForce, ...chosen.value } };
+}
+
+/** Pauses while it prepares the keys of secrets. `taken`: the prepared keys that the draft has used. */
+function* draftChange(needs: PublishNeeds, { request, current }: PublishInput, base: Base) {
+  const { ports, lost } = needs;
+  const isBehindLost = lost !== null && current !== null && isLater(lost, current);
+  const { value = [], keys } = needs.secretInputs.get(request.requestId) ?? {};
+  const secretValues = [value].flat();
+  const wanted = changeOf(request, ports, base.after);
+  // A member may bring a replaced payload during a pause, so the draft asks again.
+  const leavesOut = () =>
+    base.leavesOut === true || (base.inForce !== null && isKeyExposed(ports, base.inForce.payload));
+  // In a pause, a stolen leader could end a recovery with a removal, or restart it with each new version.
+  if (base.payload !== null && wanted.kind !== 'init' && !overridesMembers({ change: wanted }))
+    yield* keysForDraft(needs, base.payload, { change: wanted, secretValues, leavesOut: leavesOut() });
+  const now = ports.clock.now();
+  const taken: Uint8Array[] = [];
+  const draft = draftPayload(base.payload, wanted, {
+    now,
+    signer: ports.signer,
+    limits: needs.work.limits,
+    leavesOut: leavesOut(),
+    sealer: { prepared: keys, taken, ...leaderSealer(ports, base.payload, needs.reportedKey) },
+    secretValues,
+    formerLabels: request.change.kind === 'enrol' ? ports.store.formerLabels() : [],
+    ...(isBehindLost ? { seqAbove: lost.seq } : {}),
+  });
+  return { draft, now, taken };
+}
+
+function storeSigned(
+  needs: PublishNeeds,
+  { request, current }: PublishInput,
+  base: Base,
+  { payload, cached, version, notes, now }: SignedDraft,
+): PublishDone {
+  const { ports, shelf: cache } = needs;
+  const patch = current === null ? null : cache.patch(cached, current);
+  const audit = {
+    at: formatTimestamp(now),
+    actor: request.actor,
+    method: 'publish',
+    summary: summaryOf(request.change),
   };
+  return whenStoreFails<PublishDone>(() => {
+    const committed = commitPayload(needs, {
+      version,
+      previous: current,
+      revokesUs: false,
+      replacesSameSeq: false,
+      audit,
+      notes: {
+        ...notes,
+        ...trialNotesAfter(ports, request, base.inForce?.payload ?? null, payload, needs.reportOf),
+        ...releaseNotesAfter({ store: ports.store, reportOf: needs.reportOf }, base.payload, payload),
+      },
+      message: messageOf(ports, request),
+    });
+    return {
+      type: 'publish.stored',
+      patch: patch === null ? null : { base: patch.base, lineBytes: patch.line.length },
+      ...committed,
+    };
+  }, notStored);
 }
 
 function isKeyExposed({ store }: PublishNeeds['ports'], payload: Payload): boolean {

@@ -137,9 +137,20 @@ async function applyFile(
   options: ApplyOptions,
   onPlan: OnPlan,
 ): Promise<void> {
-  const { output } = context;
   if (options.exitCode === true && options.dryRun !== true)
     throw usageError('--exit-code says whether a dry run found changes: add --dry-run');
+  const file = await submitFile(context, path, options, onPlan);
+  const summary = summarise(file, options);
+  showChanges(context, file, summary, options);
+  if (options.dryRun === true) finishDryRun(context, file, summary, options);
+  else await finishApply(context, file, summary, options);
+}
+
+type SubmittedFile = Awaited<ReturnType<typeof submitFile>>;
+type Summary = ReturnType<typeof summarise>;
+
+/** Reads the file, uploads the sources of its apps, and gets the leader's answer. */
+async function submitFile(context: CommandContext, path: string, options: ApplyOptions, onPlan: OnPlan) {
   const definitions: ReadDefinitions = new Map();
   const parsed = await withAppFiles(
     context.io,
@@ -166,8 +177,24 @@ async function applyFile(
   const answer = withSkipped(withSourceDoubts(sent, definitions), payload, plan);
   // A site that the file has dropped is to be revoked, so it still fails the job.
   for (const { fp } of plan.dropped) absent.delete(fp);
+  return {
+    path,
+    parsed,
+    payload,
+    plan,
+    followed,
+    answer,
+    regrouped,
+    uploads,
+    absent,
+    acceptsAbsent,
+    optionsNow,
+  };
+}
 
-  const { seq, first_values_seq } = answer;
+/** What the command says of the answer, in text and with `--json`. */
+function summarise(file: SubmittedFile, options: ApplyOptions) {
+  const { path, parsed, payload, plan, followed, answer, regrouped, absent, acceptsAbsent } = file;
   const closing = options.dryRun === true ? closingAdvice(plan) : null;
   const notes = [
     ...(answer.notes ?? []),
@@ -184,20 +211,7 @@ async function applyFile(
     ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
   ];
-  for (const { from, to } of plan.renamed) output.line(`${safe(from)} becomes ${to}`);
-  for (const name of plan.sealed)
-    output.line(`${name} becomes a secret; --plain ${name} would publish it as text`);
-  const isStart = ({ change }: ChangeAnswer) => change === 'trial-started';
-  const settingsChanges = shown.filter((change) => !isStart(change));
-  showApplied(output, inTense(settingsChanges, options), allValues(payload));
-  // The end of the wait names the members of the trial.
-  const isNamedLater =
-    output.style.terminal !== undefined && options.wait === true && options.dryRun !== true;
-  for (const { members = [] } of changes.filter(isStart))
-    if (members.length > 0 && !isNamedLater)
-      output.line(
-        `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
-      );
+  const settingsChanges = shown.filter((change) => !isTrialStart(change));
   const amount = count(settingsChanges.length, 'change');
   const result = {
     ...answer,
@@ -208,38 +222,81 @@ async function applyFile(
     ...(plan.renamed.length > 0 ? { renamed: plan.renamed } : {}),
     ...(plan.sealed.length > 0 ? { sealed: plan.sealed } : {}),
   };
-  if (options.dryRun !== true) {
-    const showOutcome = outcomeLine(
-      output,
-      changes.length === 0
-        ? `nothing ${answer.left_out === undefined ? 'differs' : 'can be tried'}: nothing published`
-        : `published ${amount} as version ${seq}`,
-    );
-    showWarnings(output, warnings);
-    if (payload.trial !== undefined && answer.trial === payload.trial.id)
-      await promoteWhenPassed(context, answer.trial, optionsNow);
-    const values = await awaitedValues(context, plan.request.set, answer, options);
-    // Only a promotion needs the members outside the trial, so a first value that skips the trial needs them no sooner.
-    const isExcused = acceptsAbsent || (first_values_seq !== undefined && options.promote !== true);
-    const waiting = () => ({ ...optionsNow(), absent: isExcused ? absent : undefined });
-    const awaitRest = async () => {
-      try {
-        await finishPublish(context, result as Json, seq, { ...waiting(), values, showOutcome }, warnings);
-      } catch (error) {
-        if (error instanceof CtlError && error.exitCode === exitCodes.awaitsWindow)
-          await awaitVersion(context, first_values_seq, { ...optionsNow(), absent });
-        throw error;
-      }
-      for (const earlier of [regrouped?.seq, first_values_seq])
-        await awaitVersion(context, earlier, waiting());
-      // Without a trial, nothing else shows that some member has confirmed each value of the grove or a group.
-      const shared = acceptsAbsent && options.tryOn === undefined ? sharedPlaces(changes) : [];
-      if (shared.length > 0) await awaitVersion(context, seq, { ...optionsNow(), values: shared });
-    };
-    const unawaited = trialsOfFile(payload, plan.request).filter((id) => id !== answer.trial);
-    await failIfFrozen(answer, () => failIfStalled(context, unawaited, options, awaitRest));
-    return failIfLeftOut(answer);
-  }
+  return { changes, settingsChanges, amount, notes, warnings, result };
+}
+
+function isTrialStart({ change }: ChangeAnswer): boolean {
+  return change === 'trial-started';
+}
+
+function showChanges(
+  { output }: CommandContext,
+  { payload, plan }: SubmittedFile,
+  { changes, settingsChanges }: Summary,
+  options: ApplyOptions,
+): void {
+  for (const { from, to } of plan.renamed) output.line(`${safe(from)} becomes ${to}`);
+  for (const name of plan.sealed)
+    output.line(`${name} becomes a secret; --plain ${name} would publish it as text`);
+  showApplied(output, inTense(settingsChanges, options), allValues(payload));
+  // The end of the wait names the members of the trial.
+  const isNamedLater =
+    output.style.terminal !== undefined && options.wait === true && options.dryRun !== true;
+  for (const { members = [] } of changes.filter(isTrialStart))
+    if (members.length > 0 && !isNamedLater)
+      output.line(
+        `${options.dryRun === true ? 'would be tried' : 'tried'} on ${labelList(members.map(({ label }) => label))}`,
+      );
+}
+
+/** Prints the outcome. With `--wait`, it waits for the trial and for each version that the file has led to. */
+async function finishApply(
+  context: CommandContext,
+  { payload, plan, answer, regrouped, absent, acceptsAbsent, optionsNow }: SubmittedFile,
+  { changes, amount, warnings, result }: Summary,
+  options: ApplyOptions,
+): Promise<void> {
+  const { output } = context;
+  const { seq, first_values_seq } = answer;
+  const showOutcome = outcomeLine(
+    output,
+    changes.length === 0
+      ? `nothing ${answer.left_out === undefined ? 'differs' : 'can be tried'}: nothing published`
+      : `published ${amount} as version ${seq}`,
+  );
+  showWarnings(output, warnings);
+  if (payload.trial !== undefined && answer.trial === payload.trial.id)
+    await promoteWhenPassed(context, answer.trial, optionsNow);
+  const values = await awaitedValues(context, plan.request.set, answer, options);
+  // Only a promotion needs the members outside the trial, so a first value that skips the trial needs them no sooner.
+  const isExcused = acceptsAbsent || (first_values_seq !== undefined && options.promote !== true);
+  const waiting = () => ({ ...optionsNow(), absent: isExcused ? absent : undefined });
+  const awaitRest = async () => {
+    try {
+      await finishPublish(context, result as Json, seq, { ...waiting(), values, showOutcome }, warnings);
+    } catch (error) {
+      if (error instanceof CtlError && error.exitCode === exitCodes.awaitsWindow)
+        await awaitVersion(context, first_values_seq, { ...optionsNow(), absent });
+      throw error;
+    }
+    for (const earlier of [regrouped?.seq, first_values_seq]) await awaitVersion(context, earlier, waiting());
+    // Without a trial, nothing else shows that some member has confirmed each value of the grove or a group.
+    const shared = acceptsAbsent && options.tryOn === undefined ? sharedPlaces(changes) : [];
+    if (shared.length > 0) await awaitVersion(context, seq, { ...optionsNow(), values: shared });
+  };
+  const unawaited = trialsOfFile(payload, plan.request).filter((id) => id !== answer.trial);
+  await failIfFrozen(answer, () => failIfStalled(context, unawaited, options, awaitRest));
+  return failIfLeftOut(answer);
+}
+
+function finishDryRun(
+  context: CommandContext,
+  { path, parsed, payload, plan, answer, uploads }: SubmittedFile,
+  { changes, amount, notes, warnings, result }: Summary,
+  options: ApplyOptions,
+): void {
+  const { output } = context;
+  const { seq } = answer;
   showConcerned(output, answer);
   showBakeTime(context);
   const added = newAmongSkipped(payload, plan);
@@ -258,7 +315,7 @@ async function applyFile(
   if (differences.length === 0) output.line('nothing differs');
   for (const note of notes) output.note(`note: ${safe(note, sentenceCharactersMax)}`);
   showWarnings(output, warnings);
-  output.result(withWarnings({ ...releasedFields(shown, parsed), ...result } as Json, warnings));
+  output.result(withWarnings({ ...releasedFields(result.changes, parsed), ...result } as Json, warnings));
   // i[impl settings.exit-code]
   if (options.exitCode === true && differences.length > 0) {
     const message = `version ${seq} differs from ${inputName(path)}: ${differences.join('; ')}`;

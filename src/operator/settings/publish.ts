@@ -18,7 +18,7 @@ import {
   secretsOf,
   unacceptedGuards,
 } from '../../protocol/index.ts';
-import type { Change, Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
+import type { Change, Json, Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import {
   type Caller,
   type ChangeOptions,
@@ -166,6 +166,32 @@ export async function publishChange(
   const introduced = newSources(control, wanted);
   const lacking = introduced.length > 0 ? await secureSources(control, introduced, options) : null;
   if (lacking !== null) return lacking;
+  const outdated = await findOutdated(control, wanted);
+  const isPreviewed = options.dry_run === true || outdated.hasAny;
+  if (isPreviewed) await control.prepare(wanted, secretValues);
+  const held = control.version();
+  const objections = [...met, ...(held.ok ? refuseUnclearHours(outdated.windows, held.value, wanted) : [])];
+  const request = { call, wanted, options, outdated };
+  if (isPreviewed) {
+    if (!held.ok) return held;
+    const after = preview(call, held.value, wanted, secretValues, options);
+    if (!after.ok) return after;
+    objections.push(...refuseOutdated(request, held.value, after.value));
+    if (options.dry_run === true) return answerDryRun(request, held.value, after.value, objections);
+  }
+  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
+  return outcome.ok ? answerPublished(request, held, outcome.value) : outcome;
+}
+
+interface ChangeRequest {
+  readonly call: Caller;
+  readonly wanted: Change;
+  readonly options: PublishOptions;
+  readonly outdated: Awaited<ReturnType<typeof findOutdated>>;
+}
+
+/** The members whose release may be too old for the change, by what they lack. Only a preview tells whether the change reaches them. */
+async function findOutdated(control: Caller['control'], wanted: Change) {
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];
   const behind = (await membersBehindDefinitions(control, wanted)).filter(
@@ -173,43 +199,47 @@ export async function publishChange(
   );
   const windows = windowParams(control, wanted);
   const behindHours = await membersBehindHours(control, windows, wanted);
-  const hasOlder = older.length + withoutApps.length + behind.length + behindHours.length > 0;
-  const isPreviewed = options.dry_run === true || hasOlder;
-  if (isPreviewed) await control.prepare(wanted, secretValues);
-  const held = control.version();
-  const objections = [...met, ...(held.ok ? refuseUnclearHours(windows, held.value, wanted) : [])];
-  if (isPreviewed) {
-    if (!held.ok) return held;
-    const after = preview(call, held.value, wanted, secretValues, options);
-    if (!after.ok) return after;
-    if (after.value !== null && hasOlder)
-      objections.push(
-        refuseOlderApps(withoutApps, held.value, after.value),
-        refuseNewerDefinitions(control, behind, held.value, after.value),
-        refuseNewerHours(control, behindHours, held.value, after.value),
-        refuseOlder(older, after.value, listChanges(diffPayloads(held.value, after.value))),
-      );
-    if (options.dry_run === true) {
-      const foreseen = foresee(call, wanted, after.value, options, objections);
-      if (!foreseen.ok) return foreseen;
-      const summary =
-        after.value === null
-          ? await unchangedAnswer(call, wanted, held.value)
-          : await describe(
-              call,
-              wanted,
-              held.value,
-              after.value,
-              { older, windows },
-              options,
-              foreseen.value,
-            );
-      return { ok: true, value: { seq: held.value.seq, ...summary } };
-    }
-  }
-  const outcome = await change(call, wanted, options, [...answered, 'unchanged'], secretValues, objections);
-  if (!outcome.ok) return outcome;
-  const { unchanged, ...fields } = outcome.value;
+  const hasAny = older.length + withoutApps.length + behind.length + behindHours.length > 0;
+  return { older, withoutApps, behind, behindHours, windows, hasAny };
+}
+
+function refuseOutdated(
+  { call: { control }, outdated }: ChangeRequest,
+  held: Payload,
+  after: Payload | null,
+): Objections {
+  const { older, withoutApps, behind, behindHours, hasAny } = outdated;
+  if (after === null || !hasAny) return [];
+  return [
+    refuseOlderApps(withoutApps, held, after),
+    refuseNewerDefinitions(control, behind, held, after),
+    refuseNewerHours(control, behindHours, held, after),
+    refuseOlder(older, after, listChanges(diffPayloads(held, after))),
+  ];
+}
+
+async function answerDryRun(
+  { call, wanted, options, outdated }: ChangeRequest,
+  held: Payload,
+  after: Payload | null,
+  objections: Objections,
+): Promise<PublishResult> {
+  const foreseen = foresee(call, wanted, after, options, objections);
+  if (!foreseen.ok) return foreseen;
+  const summary =
+    after === null
+      ? await unchangedAnswer(call, wanted, held)
+      : await describe(call, wanted, held, after, outdated, options, foreseen.value);
+  return { ok: true, value: { seq: held.seq, ...summary } };
+}
+
+/** `held`: the version that was in force when the change was sent to the publisher. */
+async function answerPublished(
+  { call, wanted, options, outdated }: ChangeRequest,
+  held: Result<Payload, Refusal>,
+  { unchanged, ...fields }: { readonly [field: string]: Json },
+): Promise<PublishResult> {
+  const { control } = call;
   const seq = Number(fields.seq);
   if (unchanged === true)
     return {
@@ -233,7 +263,7 @@ export async function publishChange(
       ...fields,
       seq,
       ...trial,
-      ...(await describe(call, wanted, before.value, after.value, { older, windows }, options, null)),
+      ...(await describe(call, wanted, before.value, after.value, outdated, options, null)),
     },
   };
 }
