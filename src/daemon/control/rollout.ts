@@ -271,30 +271,79 @@ const outside: Rollout = {
 
 function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {}): MemberStanding {
   const { fp: fingerprint, label, evidence, verdict } = member;
-  const { heard, link } = evidence;
-  const { state, cause, lostAfter } = verdict;
-  const leads = scene.standing.role === 'leader';
-  const sinceMs = state === 'invited' && leads ? invitedMs(scene, fingerprint) : verdict.sinceMs;
-  const { newest, versions } = scene.verdicts.wanted;
+  const { heard } = evidence;
+  const { state, lostAfter } = verdict;
+  const { newest } = scene.verdicts.wanted;
   const details = heard === null ? null : detailsOf(heard.report);
   const isOlder = runsOlderProgram(member);
-  const problems = heard?.report.problems ?? [];
-  const { troubles, causes, likely } = blameOf(scene, member);
-  const held = [heard?.report, link?.holds].filter((version) => version !== undefined);
+  const facts = factsOf(scene, member);
+  const { sinceMs, seq, troubles, causes, likely } = facts;
+  const described = describedOf(scene, member, facts, isHere);
+  const { problems } = described;
+  const words = describeMember(described);
+  const isInFailures = collectFailures(scene, member, described);
+  return {
+    fingerprint,
+    label,
+    is_leader: fingerprint === scene.standing.leaderFingerprint,
+    is_self: fingerprint === scene.parts.ownFingerprint,
+    state,
+    lost: lostAfter?.seq === newest.seq,
+    lost_after: lostAfter?.seq ?? null,
+    cause_seq: likely?.seq ?? null,
+    since: sinceMs === null ? null : scene.dateOf(sinceMs),
+    seq,
+    heard_at: heard === null ? null : scene.dateOf(heard.heardMs),
+    problems: evidence.hasConflict ? [...problems, 'identity-conflict'] : problems,
+    apps: heard?.report.apps ?? null,
+    troubles: troubles.map((trouble) => ({
+      ...trouble,
+      text: troubleWords(trouble).reason,
+      ...causeField(causes, trouble.app),
+    })),
+    program: details?.program ?? null,
+    features: details?.features ?? null,
+    is_older: isOlder,
+    takes_seconds: details?.takesSeconds ?? 0,
+    ...optionalFields(scene, member, described, isInFailures),
+    ...words,
+    text: isOlder ? `${words.text} (older program)` : words.text,
+  };
+}
+
+/** Since when the member is in its state, the version that it holds, and its troubles. */
+function factsOf(scene: Scene, member: JudgedMember) {
+  const { fp, evidence, verdict } = member;
+  const { newest } = scene.verdicts.wanted;
+  const isInvitedHere = verdict.state === 'invited' && scene.standing.role === 'leader';
+  const sinceMs = isInvitedHere ? invitedMs(scene, fp) : verdict.sinceMs;
+  const held = [evidence.heard?.report, evidence.link?.holds].filter((version) => version !== undefined);
   const seq = held.some(({ hash }) => hash === newest.hash)
     ? newest.seq
     : Math.max(...held.map((version) => version.seq));
-  const askedMs = () => (versions.find((version) => version.seq > seq) ?? newest).publishedMs;
+  return { sinceMs, seq: held.length === 0 ? null : seq, ...blameOf(scene, member) };
+}
+
+/** All that the sentence about the member and its next step depend on. */
+function describedOf(
+  scene: Scene,
+  member: JudgedMember,
+  { sinceMs, seq, troubles, causes, likely }: ReturnType<typeof factsOf>,
+  isHere: boolean,
+): Described {
+  const { fp: fingerprint, label } = member;
+  const { heard, link } = member.evidence;
+  const { state, cause } = member.verdict;
+  const { newest, versions } = scene.verdicts.wanted;
+  const leads = scene.standing.role === 'leader';
+  const askedMs = () => (versions.find((version) => seq === null || version.seq > seq) ?? newest).publishedMs;
   const current = heard?.report.hash === newest.hash ? troubles : [];
-  const groups = scene.groups.get(fingerprint);
-  const healing = heard === null ? null : healingOf(heard.report);
-  const outcome = outcomeOf(member, { wait: 'rollout', hash: newest.hash });
-  const described: Described = {
-    healing,
+  return {
+    healing: heard === null ? null : healingOf(heard.report),
     state,
     fingerprint,
     label,
-    problems,
+    problems: heard?.report.problems ?? [],
     cause,
     troubles: current,
     failedParams: scene.failedParams,
@@ -313,7 +362,12 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
   };
-  const words = describeMember(described);
+}
+
+/** Adds the member's failures to those that the rollout shows by cause. False when it adds none. */
+function collectFailures(scene: Scene, member: JudgedMember, described: Described): boolean {
+  const { isHere } = described;
+  const leads = scene.standing.role === 'leader';
   const failures =
     scene.payload && (leads ? !isHere : isHere)
       ? failuresOfMember(described, scene.payload, (trouble) =>
@@ -323,29 +377,22 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
   // A member cannot open its own sealed reasons, and has stored only those of failed steps.
   const isInFailures = failures.length > 0 && (leads || failures.every(({ trouble }) => trouble.step));
   if (isInFailures) scene.failures.push(...failures);
+  return isInFailures;
+}
+
+/** The fields that are absent for most members, which keeps the answer of a large grove short. */
+function optionalFields(
+  scene: Scene,
+  member: JudgedMember,
+  { fingerprint, troubles: current = [], problems, healing = null }: Described,
+  isInFailures: boolean,
+) {
+  const { heard } = member.evidence;
+  const { newest } = scene.verdicts.wanted;
+  const leads = scene.standing.role === 'leader';
+  const groups = scene.groups.get(fingerprint);
+  const outcome = outcomeOf(member, { wait: 'rollout', hash: newest.hash });
   return {
-    fingerprint,
-    label,
-    is_leader: fingerprint === scene.standing.leaderFingerprint,
-    is_self: fingerprint === scene.parts.ownFingerprint,
-    state,
-    lost: lostAfter?.seq === newest.seq,
-    lost_after: lostAfter?.seq ?? null,
-    cause_seq: likely?.seq ?? null,
-    since: sinceMs === null ? null : scene.dateOf(sinceMs),
-    seq: held.length === 0 ? null : seq,
-    heard_at: heard === null ? null : scene.dateOf(heard.heardMs),
-    problems: evidence.hasConflict ? [...problems, 'identity-conflict'] : problems,
-    apps: heard?.report.apps ?? null,
-    troubles: troubles.map((trouble) => ({
-      ...trouble,
-      text: troubleWords(trouble).reason,
-      ...causeField(causes, trouble.app),
-    })),
-    program: details?.program ?? null,
-    features: details?.features ?? null,
-    is_older: isOlder,
-    takes_seconds: details?.takesSeconds ?? 0,
     ...(groups !== undefined && { groups }),
     ...(scene.trialMembers.has(fingerprint) && { is_in_trial: true }),
     ...(current.some(({ code }) => code === 'on-probation') && { is_on_probation: true }),
@@ -357,9 +404,7 @@ function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {})
     ...(healing !== null && {
       healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
     }),
-    ...words,
-    text: isOlder ? `${words.text} (older program)` : words.text,
-  };
+  } satisfies Partial<MemberStanding>;
 }
 
 /** The member's troubles in display order, the cause of each, and the likely cause of its loss or of its first trouble. */
