@@ -12,7 +12,7 @@ import type {
   RestartRequest,
   StopUnitsRequest,
 } from '../ports/index.ts';
-import { deliver } from './action-failure.ts';
+import { deliver, failed } from './action-failure.ts';
 import { flushDisks } from './flush-disks.ts';
 import { probeHttp } from './http-probe.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -37,6 +37,8 @@ export interface AppActionsOptions {
   readonly candidates?: string;
   /** Asked at each use of a target. Default: with the rights of this process. */
   readonly filesAt?: ((target: string) => TargetFiles) | undefined;
+  /** For system apps: why somebody other than root, this process's user and `user` can change one of the paths. */
+  readonly untrustedPath?: (paths: readonly string[], user?: string) => string | null;
 }
 
 export interface LocalActions extends AppActions {
@@ -52,6 +54,7 @@ export function createAppActions({
   unitDirectories = systemUnitDirectories,
   candidates,
   filesAt = () => ownFiles,
+  untrustedPath = () => null,
 }: AppActionsOptions): LocalActions {
   const renderer = new FileRenderer(kept, filesAt);
   const units = ownUnits();
@@ -65,7 +68,10 @@ export function createAppActions({
     watchFiles,
     placeOf,
     probeHttp,
-    signalProcess: (signal, done) => deliver(() => signalProcess(signal), done),
+    signalProcess(signal, done) {
+      const unsafe = signal.process_name === null ? untrustedPath([signal.pid_file]) : null;
+      return deliver(async () => (unsafe === null ? signalProcess(signal) : failed('file', unsafe)), done);
+    },
     restartsNode: (command) => restartsOneOf(units, command, path),
     compareUnit: (request, done) => deliver(() => unitStanding(runner, activeUnits, request), done),
     unitInvocation: (request, done) => deliver(() => unitInvocation(runner, request), done),

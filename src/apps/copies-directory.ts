@@ -183,7 +183,7 @@ function entryAt(path: string): PathEntry | null {
   }
 }
 
-function withoutLinks(path: string): string {
+export function withoutLinks(path: string): string {
   try {
     return realpathSync.native(path);
   } catch {

@@ -1,6 +1,13 @@
 /** What a change of `keep`, `owner` or a target means for a service's data. Pure, for the signer and the leader. */
 import { pathMatcher } from './patterns/index.ts';
-import { type AppDefinition, type AppRender, fileNameOf, isDirectoryTarget } from './rules/index.ts';
+import {
+  type AppDefinition,
+  type AppRender,
+  chownPrepare,
+  entriesAt,
+  fileNameOf,
+  isDirectoryTarget,
+} from './rules/index.ts';
 
 /** A sentence for each target that `next` still writes, without a pattern of its earlier `keep`. */
 export function droppedKeepWarnings(earlier: AppDefinition, next: AppDefinition): readonly string[] {
@@ -39,14 +46,12 @@ export function keepDoubts(earlier: AppDefinition | null, next: AppDefinition): 
 
 /** A member gives a new owner only the files that it places, so a service could still not write its data. */
 export function ownerWarnings(earlier: AppDefinition, next: AppDefinition): readonly string[] {
-  return next.render.flatMap(({ target, keep, owner = next.user, group = '' }) => {
+  return next.render.flatMap((entry) => {
+    const { target, keep, owner = next.user } = entry;
     const before = entryAt(earlier, target);
     if (before === undefined || owner === (before.owner ?? next.user)) return [];
     if (!isDirectoryTarget(target) && keep === undefined) return [];
-    const path = shellWord(target.replace(/\/$/, ''));
-    // A new site has no such path yet.
-    const script = JSON.stringify(`test ! -e ${path} || chown -R ${shellWord(`${owner}:${group}`)} ${path}`);
-    return `the \`owner\` of ${target} becomes ${owner}, but existing directories and kept files do not change hands: let \`prepare\` do that, as in \`prepare: [sh, -c, ${script}]\``;
+    return `the \`owner\` of ${target} becomes ${owner}, but existing directories and kept files do not change hands: let \`prepare\` do that, as in \`${chownPrepare(entry, target)}\``;
   });
 }
 
@@ -59,14 +64,7 @@ function isAbsolute(pattern: string, target: string): boolean {
   return target !== '/' && `${pattern}/`.startsWith(target);
 }
 
-/** Of several entries that cover a path, the one with the longest target decides. */
-function mayReplace({ render }: AppDefinition, path: string): boolean {
-  const [entry] = render
-    .filter(({ target }) => (isDirectoryTarget(target) ? path.startsWith(target) : path === target))
-    .sort((one, other) => other.target.length - one.target.length);
+function mayReplace(definition: AppDefinition, path: string): boolean {
+  const [entry] = entriesAt(definition, path);
   return entry !== undefined && !pathMatcher(entry.keep)(path.slice(entry.target.length) || fileNameOf(path));
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

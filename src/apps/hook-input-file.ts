@@ -4,14 +4,14 @@
  * must not reach a disk.
  */
 import { randomBytes } from 'node:crypto';
-import { closeSync, constants, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, constants, fchownSync, openSync, rmSync, writeSync } from 'node:fs';
 
 /** Where Linux has its file system in memory. */
 export const memoryDirectoryDefault = '/dev/shm';
 
 // i[impl app.stdin]
 /** Opens a file descriptor with these bytes, which the caller closes; null where no memory file system exists. */
-export function openInputFile(bytes: Uint8Array, memoryDirectory: string): number | null {
+export function openInputFile(bytes: Uint8Array, memoryDirectory: string, uid?: number): number | null {
   if (process.platform !== 'linux') return null;
   const path = `${memoryDirectory}/grove-${randomBytes(12).toString('hex')}`;
   let writer: number | null = null;
@@ -20,6 +20,8 @@ export function openInputFile(bytes: Uint8Array, memoryDirectory: string): numbe
     writer = openSync(path, 'wx', 0o600);
     reader = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
     rmSync(path);
+    // Only the file's owner can open /dev/stdin.
+    if (uid !== undefined) fchownSync(reader, uid, -1);
     for (let at = 0; at < bytes.length; ) at += writeSync(writer, bytes, at);
     return reader;
   } catch {

@@ -21,6 +21,8 @@ const readPauseMs = 50;
 export interface HookProcessOptions {
   readonly clock: Clock;
   readonly environment: { readonly [name: string]: string };
+  /** The other user that the program becomes. */
+  readonly uid?: number | undefined;
   /** A file system in memory, for standard input. */
   readonly memoryDirectory: string;
   /** The value of the variable that marks every process of this run. */
@@ -86,7 +88,7 @@ export class HookProcess {
   #start(options: HookProcessOptions): void {
     const { command, workingDirectory, umask } = this.#run;
     const [program = '', ...words] = command;
-    const input = openInputFile(this.#run.stdin, options.memoryDirectory);
+    const input = openInputFile(this.#run.stdin, options.memoryDirectory, options.uid);
     // Node has no option for the umask of a child, which inherits ours during the synchronous start.
     const ownUmask = umask === undefined ? null : process.umask(umask);
     try {

@@ -4,6 +4,7 @@ import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { HookProcess } from './hook-process.ts';
 import { killMarked, runVariable } from './leftover-processes.ts';
 import { proxySecrets, proxyVariables } from './proxy-variables.ts';
+import { asItsUser } from './run-as-user.ts';
 import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
 import { refuseRun } from './start-failure.ts';
 
@@ -55,16 +56,18 @@ export function createHookRunner({
         closed === null
           ? refuseRun(run, seen)
           : ({ kind: 'shutting_down', message: 'the node is stopping' } as const);
-      if (refused !== null) {
-        const timer = clock.setTimeout(() => handler.cannotStart(refused), 0);
+      const launch = refused ?? asItsUser({ run, environment: seen });
+      if ('kind' in launch) {
+        const timer = clock.setTimeout(() => handler.cannotStart(launch), 0);
         return () => clock.clearTimeout(timer);
       }
       // i[impl app.proxy]
       // A command without the proxy may still print a log or a file that has its password.
       const secrets = run.isVerbatim ? [] : [...run.secrets, ...passwords];
-      const process: HookProcess = new HookProcess({ ...run, secrets }, handler, {
+      const process: HookProcess = new HookProcess({ ...launch.run, secrets }, handler, {
         clock,
-        environment: seen,
+        environment: launch.environment,
+        uid: launch.uid,
         memoryDirectory,
         mark,
         gone: () => {

@@ -21,7 +21,8 @@ export {
   type MembersProblem,
   uncheckedFinding,
 } from './check-apps.ts';
-export { commandPaths } from './command-paths.ts';
+export { pathsOfCommand } from './command-paths.ts';
+export { withoutLinks } from './copies-directory.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
 export { droppedKeepWarnings, keepDoubts, ownerWarnings } from './data-warnings.ts';
 export { definitionDoubts } from './definition-doubts.ts';

@@ -22,6 +22,7 @@ import type {
 import { failed, failedFile } from './action-failure.ts';
 import { type AppActionsOptions, createAppActions } from './app-actions.ts';
 import { type AppChangesParts, type ClosableChanges, createAppChanges } from './changes/index.ts';
+import { pathsOfCommand } from './command-paths.ts';
 import { type CopiesOptions, openCopies } from './copies-directory.ts';
 import { hashOf, ownCopies } from './copy-file.ts';
 import { ownFiles } from './replace-file.ts';
@@ -45,6 +46,7 @@ export function openAppChanges({
   warn,
   systemFilesAt = () => ownFiles,
   systemCopiesAt = () => ownCopies,
+  untrustedPath = () => null,
   ...options
 }: OpenChangesOptions): ClosableChanges {
   const candidates = join(directory, 'candidates');
@@ -53,10 +55,14 @@ export function openAppChanges({
   } catch (error) {
     warn('expired copies of overwritten files cannot be deleted', { directory, detail: fileReason(error) });
   }
+  // A check's `{{file}}` is this process's own copy.
+  const isOfMachine = (path: string) => !path.startsWith(`${resolve(candidates)}/`);
   return createAppChanges({
     runner: options.runner,
     actions: createAppActions({ ...options, candidates }),
-    systemActions: createAppActions({ ...options, candidates, filesAt: systemFilesAt }),
+    systemActions: createAppActions({ ...options, candidates, filesAt: systemFilesAt, untrustedPath }),
+    whyUnsafe: (command) =>
+      untrustedPath(pathsOfCommand(command, options.path).filter(isOfMachine), command.user),
     journal: openJournal(join(directory, 'journal'), openSecretBox(directory)),
     seals: seals ?? openSeals(join(directory, 'seals')),
     ledger: openLedger(join(directory, 'ledger')),

@@ -66,6 +66,14 @@ export function startFailure(error: unknown, run: HookRun, searchPath?: string):
   }
 }
 
+/** For a run that another program starts, which would report a missing program or directory only by an exit code. */
+export function missingPart(run: HookRun, searchPath?: string): HookStartFailure | null {
+  const [program = ''] = run.command;
+  const isThere = program.includes('/') ? existsSync(program) : !isMissingFrom(searchPath, run);
+  if (isThere && isDirectory(run.workingDirectory ?? '/')) return null;
+  return startFailure(Object.assign(new Error('missing'), { code: 'ENOENT' }), run);
+}
+
 function isMissingFrom(
   searchPath: string | undefined,
   { command: [name = ''], workingDirectory }: HookRun,

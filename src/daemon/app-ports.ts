@@ -9,7 +9,7 @@ import {
   openAppChanges,
   openSecretBox,
 } from '../apps/index.ts';
-import { systemCopiesAt, systemFilesAt } from '../helper/index.ts';
+import { systemCopiesAt, systemFilesAt, untrustedPath } from '../helper/index.ts';
 import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';
@@ -52,6 +52,7 @@ export function createAppPorts(
     directory: dataDir,
     systemCopiesAt: systemCopiesAt(systemClock, helperProgram()),
     systemFilesAt: systemFilesAt(helperProgram()),
+    untrustedPath,
     warn: (message, details) => log.warn(details, message),
   });
   const system = new SystemApps({

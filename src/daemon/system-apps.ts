@@ -14,6 +14,7 @@ import {
   type InstalledApps,
   InstalledAppsReader,
   judgeSystemApp,
+  NotedOwners,
   offerRequestOf,
   type Perform,
   performOn,
@@ -57,6 +58,7 @@ export class SystemApps {
   readonly dpkg = new DpkgWatch(systemClock);
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
+  readonly #owners: NotedOwners;
   readonly #users: UserChanges;
   readonly #usersDirectory: string;
   readonly #isSandboxed = isSandboxed(process.env);
@@ -71,7 +73,9 @@ export class SystemApps {
     // Not in the data directory, which is closed to other users.
     const place = helper === undefined ? join('nodes', fingerprint.slice(0, 16)) : 'users';
     this.#usersDirectory = join(helperDirectoryDefault, place);
+    this.#owners = new NotedOwners(dataDir ?? this.#usersDirectory);
     this.#users = new UserChanges({
+      owners: this.#owners,
       own,
       directory: this.#usersDirectory,
       program: helperProgram(),
@@ -82,6 +86,7 @@ export class SystemApps {
     this.#signed = new SignedApps({
       directory: join(dataDir ?? this.#usersDirectory, 'signed-apps'),
       environment: process.env,
+      owners: this.#owners,
       perform: this.#users.perform,
       warn,
     });
@@ -147,7 +152,8 @@ export class SystemApps {
     const wanted = 'definition' in ask ? ask.definition : null;
     if (wanted?.user === undefined && userOf(apps, app) === undefined) return null;
     if (this.#helper !== null) return this.#helper.installed().then((found) => mismatch(found, app, wanted));
-    const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, process.env);
+    const occasion = { is: 'other', noted: this.#owners.of(app) } as const;
+    const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, process.env, occasion);
     return typeof judged === 'string'
       ? { code: 'requirements_invalid', message: judged, details: { app } }
       : null;

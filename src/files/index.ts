@@ -25,4 +25,13 @@ export {
   withSafePath,
 } from './root-access.ts';
 export { isScratchName, makeScratchDirectory, removedAfter } from './scratch.ts';
-export { groupName, groupNamed, groupsOfUser, type Owner, userName, userNamed } from './users.ts';
+export {
+  type Account,
+  findAccount,
+  groupName,
+  groupNamed,
+  groupsOfUser,
+  type Owner,
+  userName,
+  userNamed,
+} from './users.ts';

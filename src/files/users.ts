@@ -6,6 +6,26 @@ export interface Owner {
   readonly gid: number;
 }
 
+export interface Account {
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+  readonly home: string;
+}
+
+const lookUpMsMax = 10_000;
+
+/** Null when the machine has no such user. `user` is a name or a number. */
+export function findAccount(user: string): Account | null {
+  const { status, stdout } = spawnSync('getent', ['passwd', '--', user], {
+    encoding: 'utf8',
+    timeout: lookUpMsMax,
+  });
+  const [name, , uid, gid, , home] = status === 0 ? stdout.trim().split(':') : [];
+  if (name === undefined || home === undefined) return null;
+  return { name, uid: Number(uid), gid: Number(gid), home };
+}
+
 /** Null when the system has no name for the number. */
 export function userName(uid: number): string | null {
   return askSystem('-un', String(uid));
@@ -35,13 +55,16 @@ export function groupNamed(name: string): number | null {
 function groupEntry(group: string): readonly string[] {
   const { status, stdout } = spawnSync('getent', ['group', '--', group], {
     encoding: 'utf8',
-    timeout: 10_000,
+    timeout: lookUpMsMax,
   });
   return status === 0 ? stdout.split(':') : [];
 }
 
 function askSystem(question: '-un' | '-u' | '-g' | '-G', user: string): string | null {
-  const { status, stdout } = spawnSync('id', [question, '--', user], { encoding: 'utf8', timeout: 10_000 });
+  const { status, stdout } = spawnSync('id', [question, '--', user], {
+    encoding: 'utf8',
+    timeout: lookUpMsMax,
+  });
   const answer = status === 0 ? stdout.trim() : '';
   return answer === '' ? null : answer;
 }

@@ -1,28 +1,9 @@
 /** The users of this machine, as its name service knows them. */
-import { spawnSync } from 'node:child_process';
 import { systemCalls } from '../apps/index.ts';
-import { groupsOfUser } from '../files/index.ts';
+import { type Account, findAccount, groupsOfUser } from '../files/index.ts';
 import { assert } from '../protocol/index.ts';
 
-export interface Account {
-  readonly name: string;
-  readonly uid: number;
-  readonly gid: number;
-  readonly home: string;
-}
-
-const lookUpMsMax = 10_000;
-
-/** Null when the machine has no such user. `user` is a name or a number. */
-export function findAccount(user: string): Account | null {
-  const { status, stdout } = spawnSync('getent', ['passwd', '--', user], {
-    encoding: 'utf8',
-    timeout: lookUpMsMax,
-  });
-  const [name, , uid, gid, , home] = status === 0 ? stdout.trim().split(':') : [];
-  if (name === undefined || home === undefined) return null;
-  return { name, uid: Number(uid), gid: Number(gid), home };
-}
+export { type Account, findAccount };
 
 const remembered = new Map<string, Account | null>();
 

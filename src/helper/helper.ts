@@ -23,6 +23,7 @@ import {
 } from './calls.ts';
 import { InstalledAppsReader } from './installed-apps.ts';
 import { type AppRequest, callOf, digestOf, nodeRequestSchema } from './node-requests.ts';
+import { NotedOwners } from './noted-owners.ts';
 import { SignedApps } from './signed-apps.ts';
 import {
   type OwnChangesOptions,
@@ -69,11 +70,11 @@ export class Helper {
     mkdirSync(users, { recursive: true, mode: 0o755 });
     for (const path of [directory, join(options.directory, 'apps')])
       mkdirSync(path, { recursive: true, mode: 0o700 });
-    const shared = { ...options, node: 'helper' };
+    const shared = { ...options, node: 'helper', owners: new NotedOwners(options.directory) };
     this.#own = openOwnChanges({ ...shared, directory });
     this.#users = new UserChanges({ ...shared, directory: users, own: this.#own.perform });
     this.#signed = new SignedApps({
-      ...options,
+      ...shared,
       directory: join(options.directory, 'signed'),
       perform: this.#perform,
     });

@@ -13,7 +13,9 @@ export {
 } from './install-app.ts';
 export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 export { offerRequestOf, requestOf } from './node-requests.ts';
+export { NotedOwners } from './noted-owners.ts';
 export { systemCopiesAt } from './owners-copies.ts';
 export { systemFilesAt } from './owners-files.ts';
 export { isSetAside, SignedApps } from './signed-apps.ts';
+export { untrustedPath } from './trusted-paths.ts';
 export { judgeSystemApp, UserChanges } from './user-changes.ts';

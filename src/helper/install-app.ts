@@ -23,7 +23,9 @@ import {
   withSafePath,
 } from '../files/index.ts';
 import { ownUsers } from './accounts.ts';
+import { helperDirectoryDefault } from './helper.ts';
 import { InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
+import { NotedOwners, ownersIn } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { type Environment, judgeSystemApp } from './user-changes.ts';
 
@@ -95,7 +97,16 @@ export function uninstallApp(app: string, environment: Environment): Installatio
 /** Templates are copied, so it does not matter who can write the originals. The helper has systemd's `PATH`. */
 function judge(definition: AppDefinition, environment: Environment) {
   const render = definition.render.map((file) => ({ ...file, template_file: null }));
-  return judgeSystemApp({ ...definition, render }, { ...environment, PATH: undefined });
+  const { apps } = new InstalledAppsReader(systemAppsDirectory(environment)).read();
+  const noted = [
+    ...new NotedOwners(helperDirectoryDefault).of(definition.name),
+    ...apps.flatMap((app) => (app.definition.name === definition.name ? ownersIn(app.definition) : [])),
+  ];
+  return judgeSystemApp(
+    { ...definition, render },
+    { ...environment, PATH: undefined },
+    { is: 'other', noted },
+  );
 }
 
 function pending(directory: string, app: string, path: string): Installation {

@@ -48,6 +48,7 @@ import {
   withReader,
 } from './calls.ts';
 import { type AppRequest, callOf, digestOf, type OfferRequest } from './node-requests.ts';
+import type { NotedOwners } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { type Environment, judgeSystemApp } from './user-changes.ts';
 
@@ -55,6 +56,7 @@ export interface SignedAppsOptions {
   /** Only this process's user can write it. */
   readonly directory: string;
   readonly environment: Environment;
+  readonly owners?: NotedOwners;
   readonly perform: Perform;
   readonly warn: (message: string) => void;
 }
@@ -217,7 +219,9 @@ export class SignedApps {
     { definition, verified }: Admitted,
     local: LocalApp | null,
   ): Offered {
-    const account = judgeSystemApp(definition, this.#options.environment);
+    const { owners, environment } = this.#options;
+    this.#noteHeldOwners(app, held);
+    const account = judgeSystemApp(definition, environment, { is: 'other', noted: owners?.of(app) ?? [] });
     if (typeof account === 'string') return refuse('app-refused', `cannot run: ${account}`);
     const record = this.#read(app);
     if (local !== null) {
@@ -233,6 +237,16 @@ export class SignedApps {
       if (held !== undefined) this.#passExemption(held, { definition, verified });
     }
     return { ok: true, value: definitionToJson(definition) };
+  }
+
+  /** The held definition may have run before owners were noted. Only a recorded text is parsed. */
+  #noteHeldOwners(app: string, heldValue = ''): void {
+    const held = readSignedApp(heldValue);
+    if (!held.ok || !textsOf(this.#read(app)?.running).some(({ digest }) => digest === held.value.digest))
+      return;
+    const file = parseDefinitionFile(held.value.text, 'signed');
+    const problem = file.ok && this.#options.owners?.note(file.definition);
+    if (problem) this.#options.warn(problem);
   }
 
   // g[impl signed.signed-again] g[impl signed.removed-key]

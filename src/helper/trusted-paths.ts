@@ -5,11 +5,12 @@
 
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
-import { commandPaths } from '../apps/index.ts';
+import { pathsOfCommand, withoutLinks } from '../apps/index.ts';
 import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
-import { someFileOf } from '../apps/rules/index.ts';
-import { fileReason } from '../files/index.ts';
-import { type Account, accountOf, forgetAccounts, ownUsers } from './accounts.ts';
+import { chownPrepare, commandsOf, entriesAt, someFileOf, trustedFilesOf } from '../apps/rules/index.ts';
+import { fileReason, groupNamed } from '../files/index.ts';
+import { type Account, accountOf, forgetAccounts, groupsOf, noAccount, ownUsers } from './accounts.ts';
+import type { NotedOwner } from './noted-owners.ts';
 
 /** As many as Linux follows. */
 const linksMax = 40;
@@ -17,18 +18,81 @@ const writableByOthers = 0o022;
 /** Everybody may add a name to such a directory, as to /tmp, and nobody may replace the name of another user. */
 const sticky = 0o1000;
 
+export interface Occasion {
+  /**
+   * `new`: a definition that is not confirmed here is about to place files, and notes excuse nothing. `back`: a good state comes back as far as
+   * it can, so its commands are judged only when they start. `other`: no file is placed.
+   */
+  readonly is: 'new' | 'back' | 'other';
+  readonly noted: readonly NotedOwner[];
+}
+
 // i[impl helper.trusted-paths]
 /** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
-export function untrustedPart(definition: AppDefinition, account: Account, searched?: string): string | null {
+export function untrustedPart(
+  definition: AppDefinition,
+  account: Account,
+  searched?: string,
+  occasion: Occasion = { is: 'other', noted: [] },
+): string | null {
   const users = [...ownUsers(), account.uid];
   forgetAccounts();
+  const excused = occasion.is === 'new' ? [] : uidsOf(occasion.noted);
   const problems = [
-    ...commandPaths(definition, searched).map((path) => pathProblem(path, users)),
-    ...definition.render.map((file) => targetProblem({ ...file, target: someFileOf(file.target) }, account)),
+    ...trustedFilesOf({ ...definition, signal: null }).map((path) => pathProblem(path, users)),
+    ...definition.render.map((file) => targetProblem(file, account, occasion)),
+    ...(occasion.is === 'back' ? [] : stepProblems(definition, [...users, ...excused], searched)),
   ];
   const problem = problems.find((found) => found !== null);
   const who = account.uid === 0 ? 'root' : `root and ${account.name}`;
   return problem === undefined ? null : `${problem}. Only ${who} may change what ${definition.name} uses`;
+}
+
+// i[impl helper.unsafe-command]
+/** The judgement that counts: it is made when a command starts or a signal is sent, and excuses nobody. */
+export function untrustedPath(paths: readonly string[], user?: string): string | null {
+  forgetAccounts();
+  const users = withUser(ownUsers(), user);
+  if (users === null) return noAccount(user ?? '');
+  return paths.map((path) => pathProblem(path, users)).find((problem) => problem !== null) ?? null;
+}
+
+/** Foresees what `untrustedPath` will say, so that a task fails before it touches anything. */
+function stepProblems(definition: AppDefinition, trusted: readonly number[], searched?: string) {
+  const ofCommands = commandsOf(definition).flatMap(([, command]) => {
+    const users = withUser(trusted, command.user);
+    // An earlier step may create the user.
+    if (users === null) return [];
+    // A file that the change gives an `owner` may be anybody's until then.
+    const isTarget = (path: string) =>
+      path !== command.working_directory && entriesAt(definition, path)[0]?.owner !== undefined;
+    return pathsOfCommand(command, searched).map((path) =>
+      pathProblem(path, users, { isTarget: isTarget(path) }),
+    );
+  });
+  return [...trustedFilesOf(definition).map((path) => pathProblem(path, trusted)), ...ofCommands];
+}
+
+/** Null when the machine has no such user. */
+function withUser(users: readonly number[], user: string | undefined): readonly number[] | null {
+  if (user === undefined) return users;
+  const account = accountOf(user);
+  return account && [...users, account.uid];
+}
+
+function uidsOf(noted: readonly NotedOwner[]): readonly number[] {
+  return noted.flatMap(({ owner }) => accountOf(owner)?.uid ?? []);
+}
+
+/** In another user's directory, an entry cannot have its `owner`, nor a group that this user is not in. Asking for them would be endless drift. */
+export function withPossibleOwner(file: AppRender): AppRender {
+  const { owner, group, ...rest } = file;
+  const uid = obstacleForRoot(someFileOf(file.target))?.uid;
+  const holder = uid === undefined ? null : accountOf(String(uid));
+  if (holder === null || uid === accountOf(owner ?? 'root')?.uid) return file;
+  return group !== undefined && groupsOf(holder).includes(groupNamed(group) ?? -1)
+    ? { ...rest, group }
+    : rest;
 }
 
 /** The first place on a way that another user can change. */
@@ -42,10 +106,10 @@ interface Trust {
   readonly users: readonly number[];
   /** A target itself may be anybody's: it is replaced, and never followed or run. */
   readonly isTarget: boolean;
-  /** A further user who may own parent directories, but no symbolic link. */
-  readonly owner?: number | undefined;
+  /** Whether a further user may own this parent directory. Such a user may own no symbolic link. */
+  readonly mayOwn?: (directory: string, uid: number) => boolean;
   /** The advice for a directory of another user. */
-  readonly remedy?: (user: string) => string;
+  readonly remedy?: (directory: string, user: Account) => string;
 }
 
 export function pathProblem(
@@ -62,15 +126,24 @@ export function obstacleForRoot(target: string): Obstacle | null {
 }
 
 // i[impl helper.owners-files]
-function targetProblem({ target, owner }: AppRender, { uid }: Account): string | null {
-  if (uid !== 0) return pathProblem(target, [...ownUsers(), uid], { isTarget: true });
+function targetProblem(file: AppRender, account: Account, { is, noted }: Occasion): string | null {
+  const target = someFileOf(file.target);
+  if (account.uid !== 0) return pathProblem(target, [...ownUsers(), account.uid], { isTarget: true });
+  const owner = file.owner === undefined ? null : accountOf(file.owner);
+  const isNoted = (directory: string, uid: number) =>
+    uidsOf(noted.filter((note) => areNested(directory, withoutLinks(note.target)))).includes(uid);
   const obstacle = obstacleOn(target, {
     users: ownUsers(),
     isTarget: true,
-    owner: owner === undefined ? undefined : accountOf(owner)?.uid,
-    remedy: (user) => `give the file \`owner: ${user}\`, or use another place`,
+    mayOwn: (directory, uid) => uid === owner?.uid || (is !== 'new' && isNoted(directory, uid)),
+    remedy: (directory, { name, uid }) =>
+      `give the file \`owner: ${name}\`, or ${isNoted(directory, uid) ? `write \`${chownPrepare(file, directory)}\`` : 'use another place'}`,
   });
   return obstacle?.problem ?? null;
+}
+
+function areNested(one: string, other: string): boolean {
+  return `${one}/`.startsWith(`${other}/`) || other.startsWith(`${one}/`);
 }
 
 function obstacleOn(path: string, trust: Trust): Obstacle | null {
@@ -116,16 +189,18 @@ function walk(path: string, trust: Trust): Obstacle | null {
   return null;
 }
 
-function writerObstacle(path: string, entry: Stats, { users, owner, remedy }: Trust): Obstacle | null {
+function writerObstacle(path: string, entry: Stats, { users, mayOwn, remedy }: Trust): Obstacle | null {
   const { uid, mode } = entry;
   const isDirectory = entry.isDirectory();
-  if (!users.includes(uid) && !(isDirectory && uid === owner)) {
-    const user = accountOf(String(uid))?.name;
-    const ofAccount = (name: string) =>
-      isDirectory && remedy ? remedy(name) : `use another place, chown it, or write \`user: ${name}\``;
-    const advice = user === undefined ? 'use another place, or chown it' : ofAccount(user);
+  if (!users.includes(uid) && !(isDirectory && mayOwn?.(path, uid))) {
+    const user = accountOf(String(uid));
+    const ofAccount = (account: Account) =>
+      isDirectory && remedy
+        ? remedy(path, account)
+        : `use another place, chown it, or write \`user: ${account.name}\``;
+    const advice = user === null ? 'use another place, or chown it' : ofAccount(user);
     return {
-      problem: `${path} belongs to ${user ?? `user ${uid}`} (${advice})`,
+      problem: `${path} belongs to ${user?.name ?? `user ${uid}`} (${advice})`,
       ...(isDirectory && { uid }),
     };
   }

@@ -19,12 +19,13 @@ import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason } from '../files/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
-import { type Account, becomeUser, findAccount, noAccount } from './accounts.ts';
+import { type Account, accountOf, becomeUser, findAccount, noAccount } from './accounts.ts';
 import { type Caller, createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withReader } from './calls.ts';
+import { type NotedOwners, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
 import { systemFilesAt } from './owners-files.ts';
-import { untrustedPart } from './trusted-paths.ts';
+import { type Occasion, untrustedPart, untrustedPath, withPossibleOwner } from './trusted-paths.ts';
 
 export type Environment = { readonly [name: string]: string | undefined };
 
@@ -38,6 +39,8 @@ export interface UserChangesOptions {
   /** Marks the commands among those of other nodes on the machine. */
   readonly node: string;
   readonly environment: Environment;
+  /** Without it, each definition is judged by its own `owner` alone. */
+  readonly owners?: NotedOwners;
 }
 
 export const workerOption = '--worker';
@@ -57,9 +60,15 @@ export class UserChanges {
     const { definition } = call.request;
     // Forgetting an app touches none of its paths.
     const judged = call.method === 'forget' ? { ...definition, ...nothingUsed } : definition;
-    const account = judgeSystemApp(judged, this.#options.environment);
+    const { owners, environment } = this.#options;
+    const unnoted = owners?.note(definition) ?? null;
+    // A `chown` without its note could not be undone. Other tasks go on, as on a full disk, and each tries the note again.
+    if (unnoted !== null && call.method === 'prepare' && !call.request.isGoodPrepare)
+      return refuseCall(hear, unnoted);
+    const occasion = { is: occasionOf(call), noted: owners?.of(definition.name) ?? [] };
+    const account = judgeSystemApp(judged, environment, occasion);
     if (typeof account === 'string') return refuseCall(hear, account);
-    if (account.uid === process.getuid?.()) return this.#options.own(call, hear);
+    if (account.uid === process.getuid?.()) return this.#options.own(withNotes(call, occasion), hear);
     let worker: Caller;
     try {
       worker = this.#workers.get(account.name) ?? this.#addWorker(account);
@@ -127,15 +136,42 @@ export class UserChanges {
 
 const nothingUsed = { install: null, on_change: null, render: [], signal: null } as const;
 
+/** Only the node says that a state was good, so that allows no more than an undo, which the node may ask for at any time. */
+function occasionOf(call: Call): Occasion['is'] {
+  if (call.method === 'change') return call.request.isConfirmed ? 'back' : 'new';
+  if (call.method === 'prepare') return call.request.isGoodPrepare ? 'back' : 'other';
+  return call.method === 'undo' || call.method === 'recover' ? 'back' : 'other';
+}
+
+/** Tells the task what follows from the noted owners. */
+function withNotes(call: Call, { is, noted }: Occasion): Call {
+  if (noted.length === 0 || call.method === 'prepare') return call;
+  const { definition } = call.request;
+  const present = ownersIn(definition).map(({ owner }) => owner);
+  const facts =
+    is === 'new'
+      ? {
+          formerOwners: noted.flatMap(({ owner }) =>
+            present.includes(owner) ? [] : (accountOf(owner) ?? []),
+          ),
+        }
+      : { definition: { ...definition, render: definition.render.map(withPossibleOwner) } };
+  return { ...call, request: { ...call.request, ...facts } } as Call;
+}
+
 /** The user of a system app, or why this process cannot safely carry the app out. */
-export function judgeSystemApp(definition: AppDefinition, environment: Environment): Account | string {
+export function judgeSystemApp(
+  definition: AppDefinition,
+  environment: Environment,
+  occasion?: Occasion,
+): Account | string {
   const { name, user } = definition;
   assert(user !== undefined, 'a system app names its user');
   const account = findAccount(user);
   if (account === null) return noAccount(user);
   if (![0, account.uid].includes(process.getuid?.() ?? -1))
     return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: run it as the service of the Debian package or of the archive, or take \`user\` out`;
-  return untrustedPart(definition, account, environment.PATH) ?? account;
+  return untrustedPart(definition, account, environment.PATH, occasion) ?? account;
 }
 
 export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {
@@ -155,6 +191,7 @@ export function openOwnChanges({ directory, node, environment, program, clock, w
     path: environment.PATH,
     ...(program === undefined ? {} : { systemFilesAt: systemFilesAt(program) }),
     systemCopiesAt: systemCopiesAt(clock, program),
+    untrustedPath,
     warn: (message, details) => warn(`${message}: ${JSON.stringify(details)}`),
   });
   return {

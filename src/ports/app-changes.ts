@@ -58,6 +58,10 @@ export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
 export interface ChangeRequest extends AppTask, ChangeNews {
   readonly values: AppValues;
   readonly operation: 'install' | 'on_change';
+  /** Only the helper sets it, for a new definition: the users that earlier ones named as `owner`, and this one does not. */
+  readonly formerOwners?: readonly { readonly name: string; readonly uid: number }[];
+  /** This machine has confirmed the definition before. */
+  readonly isConfirmed?: boolean | undefined;
   /** The change before failed or was cut short, so every step runs although no file differs. */
   readonly isAfterFailure: boolean;
   /** A new signed definition runs every step and is judged, also when no file differs. */

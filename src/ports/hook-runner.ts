@@ -27,6 +27,8 @@ export interface HookRun {
   readonly secrets: readonly string[];
   /** Absent: that of this process. */
   readonly umask?: number;
+  /** The program gets this user's rights, groups and home, or does not start. Absent: those of this process. */
+  readonly user?: string | undefined;
   /** The program gets the runner's `http_proxy` and its like. */
   readonly usesProxy?: boolean;
   /** Code parses the output, so nothing is hidden in it: a password may be part of a package's name. Only for programs that get no secret. */

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../apps/fixture.ts';
 export const ownUser = userInfo().username;
 export const isRoot = process.getuid?.() === 0;
 
-export function helperPlace() {
+export function helperPlace(program = 'no worker is started') {
   const place = temporaryDirectory();
   const [apps, work] = [join(place, 'apps'), join(place, 'work')];
   for (const directory of [apps, work]) mkdirSync(directory, { mode: 0o755 });
@@ -32,7 +32,7 @@ export function helperPlace() {
       const helper = new Helper({
         appsDirectory: apps,
         directory: join(place, 'state'),
-        program: 'no worker is started',
+        program,
         clock: systemClock,
         environment: { ...environment, SEEDLING_APP_SIGNERS: signers },
         warn: () => {},

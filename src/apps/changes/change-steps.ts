@@ -16,6 +16,7 @@ import { bringBack, putBack } from './bring-back.ts';
 import { nameLeft } from './common-steps.ts';
 import { isWritten, renderRequest } from './drafts.ts';
 import { droppedFiles, putBackForOthers, takenAway } from './dropped-files.ts';
+import { refuseFormerOwners, refuseGivenAway } from './owner-checks.ts';
 import {
   afterUndoSteps,
   forgetPackages,
@@ -37,6 +38,8 @@ type Ending = Steps<ChangeFailure | null>;
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun, isLastGood = false): Ending {
   const { prepare: command } = run.definition;
+  const refusal = isLastGood ? null : yield* refuseGivenAway(run, 'prepare');
+  if (refusal !== null) return refusal;
   yield* collect(run, 'tried', () => readEntry(run));
   const failure = yield* setUpPackages(run, isLastGood);
   if (failure !== null) return failure;
@@ -50,10 +53,13 @@ export function* prepare(run: TaskRun, isLastGood = false): Ending {
 }
 
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
+  const refusal = request.isConfirmed ? null : yield* refuseGivenAway(run, 'render');
+  if (refusal !== null) return refusal;
   if (request.skipsSteps === true) return yield* skipSteps(run);
   yield* collect(run, 'tried', () => readEntry(run));
   if (request.isAfterFailure) yield* installMissing(run);
-  const failure = (yield* listCopies(run)) ?? (yield* putInForce(run, request));
+  const failure =
+    (yield* listCopies(run)) ?? refuseFormerOwners(run, request) ?? (yield* putInForce(run, request));
   const isGood = failure === null && run.definition.confirm === undefined;
   if (isGood) yield* collect(run, 'good', () => readEntry(run));
   run.notices = noticesOf(run);

@@ -60,6 +60,8 @@ export interface AppChangesParts {
   readonly actions: AppActions;
   /** In place of `actions` for apps with `user`. */
   readonly systemActions?: AppActions;
+  /** Why a command of an app with `user` must not start now. */
+  readonly whyUnsafe?: (command: AppCommand) => string | null;
   readonly journal: AppJournal;
   readonly seals: FileSeals;
   /** Without it, the files that a signed definition drops are neither deleted nor named. */
@@ -438,10 +440,14 @@ export class TaskRun {
   /** `what` names the command in a message. */
   *command(
     step: AppStepName,
-    { command, timeout_ms, working_directory, proxy }: AppCommand,
+    asked: AppCommand,
     news: HookNews,
     what: string = step,
   ): Steps<ChangeFailure | null> {
+    // The steps before this one may have changed who owns the command's paths.
+    const unsafe = this.definition.user !== undefined && this.parts.whyUnsafe?.(asked);
+    if (unsafe) return { step, message: `${what} cannot start: ${unsafe}` };
+    const { command, timeout_ms, working_directory, proxy, user } = asked;
     const ofValues = news.operation === 'diagnose' ? [] : secretsIn(this.definition, news);
     const end = yield* this.execute({
       id: step === 'check' ? `${this.#id}-check` : this.#id,
@@ -451,6 +457,7 @@ export class TaskRun {
       timeoutMs: timeout_ms,
       workingDirectory: working_directory,
       secrets: ofValues,
+      ...(user !== undefined && { user }),
       ...(proxy && { usesProxy: true }),
     });
     if ('kind' in end) {

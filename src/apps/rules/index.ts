@@ -12,6 +12,8 @@ export * from './app-sources.ts';
 export * from './app-status.ts';
 export type * from './app-types.ts';
 export * from './change-intake.ts';
+export * from './chown-advice.ts';
+export * from './command-files.ts';
 export * from './confirm-only.ts';
 export * from './declared-params.ts';
 export * from './definition-change.ts';

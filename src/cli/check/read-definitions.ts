@@ -27,7 +27,7 @@ import { describeProblems } from '../../text/yaml/index.ts';
 import type { CtlIo } from '../context.ts';
 import { readInput } from '../read-input.ts';
 import { signedSuffix, sourceOf } from '../signed-files.ts';
-import { changedSources, readLocalSources, withSignedPins } from '../sources/local-sources.ts';
+import { changedSources, givenAwayIn, readLocalSources, withSignedPins } from '../sources/local-sources.ts';
 
 export class Definitions {
   /** Sentences that begin with a file. */
@@ -105,13 +105,15 @@ export class Definitions {
         signed: signed?.definition ?? null,
         acceptsKeys: false,
       });
+      for (const mistake of givenAwayIn(path, definition, sources)) this.mistakes.add(mistake);
       for (const absent of sources.filter(({ here }) => here === null))
         this.notes.add(
           `${path}: the source ${absent.path} is not here, so \`apply\` needs a leader that holds it: \`seedling-ctl apps upload\` sends it`,
         );
-      for (const { path: source, here } of sources)
-        for (const note of here ? sourceModeNotes(definition, source, here.manifest) : [])
-          this.notes.add(note);
+      const modeNotes = sources.flatMap(({ path: source, here }) =>
+        here ? sourceModeNotes(definition, source, here.manifest) : [],
+      );
+      for (const note of modeNotes) this.notes.add(note);
       if (signed !== null)
         for (const note of changedSources(path, withSignedPins(sources, signed.definition)))
           this.notes.add(note.replaceAll('\n  ', '; '));

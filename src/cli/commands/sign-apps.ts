@@ -37,7 +37,7 @@ import { readInput, readsYes } from '../read-input.ts';
 import { refusal, refusing, signedSuffix } from '../signed-files.ts';
 import { fileChangeLines, fileChanges, outwardLinks } from '../sources/file-changes.ts';
 import { listSuffix, writeFileList } from '../sources/file-list.ts';
-import { type LocalSource, readLocalSources, unsignedKeys } from '../sources/local-sources.ts';
+import { givenAwayIn, type LocalSource, readLocalSources, unsignedKeys } from '../sources/local-sources.ts';
 import { sourceDoubts } from '../sources/source-doubts.ts';
 
 export interface SignOptions {
@@ -132,6 +132,7 @@ export async function signDefinitions(
     for (const source of signable.sources)
       for (const doubt of sourceDoubts(context, source, earlier ?? deploying?.published ?? null))
         doubts.push(`${signable.path}: the source ${source.path} ${doubt}`);
+    doubts.push(...givenAwayIn(signable.path, signable.definition, signable.sources));
     const dropped = tellDroppedFiles(context, earlier, signable.definition, definitions);
     // i[impl signing.effect]
     const runs = earlier === null ? 'every-step' : definitionEffect(earlier, signable.definition);

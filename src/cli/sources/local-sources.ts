@@ -1,6 +1,12 @@
 /** The sources of a definition as they lie beside it, compared with its signed text. */
 import { join } from 'node:path';
-import { type AppDefinition, type AppRender, pinnedSource, sourceUses } from '../../apps/rules/index.ts';
+import {
+  type AppDefinition,
+  type AppRender,
+  givenAwayProblems,
+  pinnedSource,
+  sourceUses,
+} from '../../apps/rules/index.ts';
 import { guarded, type Manifest, type ObjectRef, type SourcePin } from '../../protocol/index.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import type { Output } from '../output.ts';
@@ -121,4 +127,17 @@ export function changedSources(file: string, sources: readonly SignedSource[]): 
       );
     return lines.join('\n');
   });
+}
+
+/** The commands that every member would refuse. An absent source counts as it was last signed. */
+export function givenAwayIn(
+  path: string,
+  definition: AppDefinition,
+  sources: readonly LocalSource[],
+): readonly string[] {
+  const filesOf = ({ target }: AppRender) =>
+    sources
+      .filter(({ renders }) => renders.some((render) => render.target === target))
+      .flatMap(({ here, signedFiles }) => (here?.manifest ?? signedFiles)?.files ?? []);
+  return givenAwayProblems(definition, filesOf).map((problem) => `${path}: ${problem}`);
 }
