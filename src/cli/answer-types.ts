@@ -1,7 +1,8 @@
 /** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
+
+import type { ListedChange } from '../operator/contract/results.ts';
 import type { AnswerOf, ValueSource } from '../operator/index.ts';
 import type { NextSteps } from '../protocol/index.ts';
-import type { HistoryChange } from '../protocol/types.ts';
 
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
@@ -15,7 +16,7 @@ export type ParamAnswer = Printed<
   'name' | 'kind' | 'value' | 'version_seq'
 >;
 export type ValueAnswer = Printed<AnswerOf<'/grove/values'>[number], 'name' | 'kind' | 'value'>;
-export type ChangeAnswer = Printed<HistoryChange, 'change'>;
+export type ChangeAnswer = Printed<ListedChange, 'change'>;
 
 /**
  * A row as a printing function takes it: the fields of all its variants, optional unless they are `Needed`. A field with a fixed

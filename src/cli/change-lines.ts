@@ -1,7 +1,8 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
+import { releaseName } from '../text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
-import { valueChange } from './value-change.ts';
+import { briefChange, valueChange } from './value-change.ts';
 
 type Change = ChangeAnswer & { readonly old_label?: string; readonly isForeseen?: true };
 
@@ -21,8 +22,29 @@ export function showChanges(
   linesOf = valueChange,
 ): void {
   for (const change of withRenames(changes).filter((one) => !isOfGroupList(one)))
-    for (const line of describe(change, linesOf)) output.line(`${indent}${line}`);
+    for (const line of describe(change, output.style.terminal ? namingReleases(change, linesOf) : linesOf))
+      output.line(`${indent}${line}`);
   for (const line of groupLists(changes)) output.line(`${indent}${line}`);
+}
+
+// i[impl release.name]
+/** The first line of a changed definition has the names of its releases. */
+function namingReleases(
+  { old_release, new_release }: Change,
+  linesOf: typeof valueChange,
+): typeof valueChange {
+  if (old_release === undefined && new_release === undefined) return linesOf;
+  const nameOf = (release: Change['new_release']) =>
+    release ? `${releaseName(release)}${release.failed ? ' (failed)' : ''}` : 'no release';
+  return (name, from, to, remark) => [
+    ...briefChange(
+      name,
+      from === null ? null : nameOf(old_release),
+      to === null ? null : nameOf(new_release),
+      remark,
+    ),
+    ...linesOf(name, from, to, remark).slice(1),
+  ];
 }
 
 /** Whom a change or a retry concerns. */

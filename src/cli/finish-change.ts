@@ -4,7 +4,7 @@ import { inTense, showChanges, showConcerned } from './change-lines.ts';
 import { answerWarnings, finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
 import { showBakeTime } from './durations.ts';
-import { showNotes, showWarnings } from './output.ts';
+import { showNotes, showWarnings, withWarnings } from './output.ts';
 
 export async function finishChange(
   context: CommandContext,
@@ -15,13 +15,14 @@ export async function finishChange(
   const { seq, changes = [], notes = [] } = answer;
   showChanges(output, inTense(changes, options));
   if (changes.length === 0) output.line('nothing differs: nothing published');
-  showWarnings(output, answerWarnings(answer));
+  const warnings = answerWarnings(answer);
+  showWarnings(output, warnings);
   if (options.dryRun === true) {
     showConcerned(output, answer);
     showBakeTime(context);
     showNotes(output, notes);
-    return output.result(answer);
+    return output.result(withWarnings(answer, warnings));
   }
   if (changes.length > 0) output.line(`published as version ${seq}`);
-  await finishPublish(context, answer, seq, options);
+  await finishPublish(context, answer, seq, options, warnings);
 }

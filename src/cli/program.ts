@@ -54,8 +54,9 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
       } catch (error) {
         // Programs get the node's own name of a field.
         const shown = options.json === true ? error : withFlagName(error, command);
-        if (!(shown instanceof CtlError) || shown.code !== 'not_found') throw shown;
-        throw await (await import('./nearest-name.ts')).withNearestName(shown, command, context);
+        throw shown instanceof CtlError && client !== null
+          ? await withAdvice(shown, command, context)
+          : shown;
       }
     };
   const hangUp = (): void =>
@@ -73,6 +74,14 @@ export async function runCtl(argv: readonly string[], io: CtlIo): Promise<ExitCo
   io.signal?.removeEventListener('abort', hangUp);
   await disposeOf(client);
   return failure === null ? exitCodes.done : await report(failure, io, argv);
+}
+
+/** Asks the node what the operator may have meant. */
+async function withAdvice(error: CtlError, command: Command, context: CommandContext): Promise<CtlError> {
+  if (error.exitCode !== exitCodes.refused) return error;
+  const corrected = await (await import('./working-line.ts')).withWorkingLine(error, command, context);
+  if (corrected !== null || error.code !== 'not_found') return corrected ?? error;
+  return (await import('./nearest-name.ts')).withNearestName(error, command, context);
 }
 
 async function parse(argv: readonly string[], io: CtlIo, run: Run): Promise<void> {

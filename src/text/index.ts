@@ -38,4 +38,5 @@ export {
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';
+export { shellWord } from './shell-word.ts';
 export { showingValue, showsValue } from './wrong-value.ts';

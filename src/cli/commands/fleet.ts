@@ -2,8 +2,16 @@
 
 import type { Command } from 'commander';
 import type { AnswerOf, SharedFailure } from '../../operator/index.ts';
-import { ctlStep, membersMax, shortDigest, signersText } from '../../protocol/index.ts';
-import { fleetStateWord, isRetriable, momentText } from '../../text/index.ts';
+import { ctlStep, groupedBy, membersMax, shortDigest, signersText } from '../../protocol/index.ts';
+import {
+  fleetStateWord,
+  isRetriable,
+  momentText,
+  releaseMembers,
+  releaseName,
+  releaseOrigin,
+  releaseTitle,
+} from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { furtherOutputs, showFailure } from '../failure-lines.ts';
 import { type Run, withExamples } from '../help.ts';
@@ -45,7 +53,14 @@ async function showFleet(context: CommandContext, app: string | undefined): Prom
   });
   if (output.json) return output.result(await withAllMembers(context, fleet));
   if (fleet.apps.length === 0) output.line(absenceText(fleet, app));
-  else output.line(table(output.style, ['APP', 'MEMBERS', 'STATE', 'RUNS'], fleet.apps.map(summaryRow)));
+  else
+    output.line(
+      table(
+        output.style,
+        ['APP', 'MEMBERS', 'STATE', 'RUNS'],
+        fleet.apps.map((one) => summaryRow(output, one)),
+      ),
+    );
   const rollout = output.style.terminal && (await request('/grove/rollout'));
   const failures = rollout?.brief?.failures.filter(({ trial }) => trial === undefined) ?? [];
   for (const one of fleet.apps)
@@ -112,41 +127,46 @@ async function withAllMembers({ request }: CommandContext, fleet: Fleet): Promis
   return { ...fleet, apps, gaps };
 }
 
-function summaryRow({ app, members_count, states, running }: FleetApp): readonly string[] {
+function summaryRow(
+  { style }: Output,
+  { app, members_count, states, running, releases }: FleetApp,
+): readonly string[] {
+  const stateCells = Object.entries(states).map(([state, members]) => `${members} ${fleetStateWord(state)}`);
+  const named =
+    style.terminal &&
+    releases &&
+    [...groupedBy(releases, releaseName)].map(([runs, alike]) => ({
+      runs,
+      members_count: alike.reduce((sum, one) => sum + one.members_count, 0),
+    }));
+  const runs = named
+    ? countedText(named, members_count, 'another or none')
+    : countedText(running, members_count);
+  return [app, String(members_count), stateCells.join(', '), runs];
+}
+
+function countedText(running: FleetApp['running'], members_count: number, rest = 'other values'): string {
   const shown = running.slice(0, runningShownMax);
   const others = members_count - shown.reduce((sum, one) => sum + one.members_count, 0);
-  const stateCells = Object.entries(states).map(([state, members]) => `${members} ${fleetStateWord(state)}`);
   const runCell = (textOf: (runs: string) => string) =>
     [
       ...shown.map((one) => `${one.members_count} × ${textOf(one.runs)}`),
-      ...(others === 0 ? [] : [`${others} × other values`]),
+      ...(others === 0 ? [] : [`${others} × ${rest}`]),
     ].join('; ');
   // A long cell is cut at its end, which would hide the second release. So each entry gets its share.
   const share = Math.floor((valueCharactersMax - runCell(() => '…').length) / shown.length);
   const whole = runCell((runs) => runs);
   const isCut = shown.length > 1 && whole.length > valueCharactersMax;
-  return [
-    app,
-    String(members_count),
-    stateCells.join(', '),
-    isCut ? runCell((runs) => safe(runs, share)) : whole,
-  ];
+  return isCut ? runCell((runs) => safe(runs, share)) : whole;
 }
 
 function showApp(
   output: Output,
-  {
-    app,
-    members,
-    members_count,
-    states,
-    definitions,
-    waiting_definitions = [],
-    failed_definitions = [],
-  }: FleetApp,
+  fleetApp: FleetApp,
   listsAll: boolean,
   failures: readonly SharedFailure[],
 ): void {
+  const { app, members, members_count, states, definitions } = fleetApp;
   if (listsAll) {
     output.line();
     output.line(
@@ -161,12 +181,7 @@ function showApp(
   if (troubled.length + definitions.length === 0) return;
   output.line();
   output.line(output.style.strong(safe(app)));
-  for (const definition of definitions)
-    output.line(`  ${count(definition.members_count, 'member')}: ${definitionText(definition)}`);
-  for (const one of waiting_definitions)
-    output.line(`  ${count(one.members_count, 'member')} waiting for ${definitionText(one)}`);
-  for (const one of failed_definitions)
-    output.line(`  not running on ${count(one.members_count, 'member')}: ${definitionText(one)}`);
+  showDefinitions(output, fleetApp);
   const untold = troubled.filter((member) => !isTold(member, failures));
   for (const member of untold) showReason(output, member.label, member);
   for (const failure of failures) {
@@ -180,6 +195,25 @@ function showApp(
   const shown = failures.reduce((sum, one) => sum + one.members_count, untold.length);
   const more = members_count - (states.healthy ?? 0) - (states.unwatched ?? 0) - shown;
   if (more > 0) output.line(`  and ${more} more: see \`seedling-ctl apps fleet ${safe(app)}\``);
+}
+
+// i[impl release.running]
+function showDefinitions(output: Output, fleetApp: FleetApp): void {
+  const { releases, definitions, waiting_definitions = [], failed_definitions = [] } = fleetApp;
+  if (output.style.terminal && releases) {
+    for (const one of releases) {
+      const parts = [releaseTitle(one), releaseOrigin(one, Date.now()), releaseMembers(one)];
+      output.line(`  ${safe(parts.filter(Boolean).join('  '), sentenceCharactersMax)}`);
+    }
+    if (fleetApp.members.some(({ values }) => values.length > 0))
+      output.line(`  values: ${safe(countedText(fleetApp.running, fleetApp.members_count))}`);
+  } else
+    for (const one of definitions)
+      output.line(`  ${count(one.members_count, 'member')}: ${definitionText(output, one)}`);
+  for (const one of waiting_definitions)
+    output.line(`  ${count(one.members_count, 'member')} waiting for ${definitionText(output, one)}`);
+  for (const one of failed_definitions)
+    output.line(`  not running on ${count(one.members_count, 'member')}: ${definitionText(output, one)}`);
 }
 
 export async function showMember({ request, output }: CommandContext, name: string): Promise<void> {
@@ -217,8 +251,10 @@ export async function showMember({ request, output }: CommandContext, name: stri
   if (apps.some(({ reason, definition }) => reason !== null || definition !== undefined)) output.line();
   for (const one of apps) {
     showReason(output, one.app, one);
-    if (one.definition !== undefined) output.line(`  ${safe(one.app)}: ${definitionText(one.definition)}`);
-    if (one.running_definition) output.line(`    still runs ${definitionText(one.running_definition)}`);
+    if (one.definition !== undefined)
+      output.line(`  ${safe(one.app)}: ${definitionText(output, one.definition)}`);
+    if (one.running_definition)
+      output.line(`    still runs ${definitionText(output, one.running_definition)}`);
   }
 }
 
@@ -227,9 +263,22 @@ function columnsOf({ style }: Output): readonly string[] {
   return ['STATE', ...(style.terminal === undefined ? [] : ['SINCE']), 'VERSION', 'RUNS'];
 }
 
-function cellsOf({ style }: Output, { state, since, seq, runs }: MemberApp): readonly string[] {
+function cellsOf({ style }: Output, app: MemberApp): readonly string[] {
+  const { state, since, seq, runs } = app;
   const dated = style.terminal === undefined ? [] : [sinceText(since)];
-  return [fleetStateWord(state), ...dated, String(seq ?? '-'), runs];
+  return [fleetStateWord(state), ...dated, String(seq ?? '-'), style.terminal ? releaseAndValues(app) : runs];
+}
+
+function releaseAndValues({
+  definition,
+  running_definition: running = definition,
+  state,
+  values,
+  runs,
+}: MemberApp): string {
+  if (running === undefined) return runs;
+  if (running === null) return state === 'unknown' ? runs : 'no release';
+  return values.length === 0 ? releaseTitle(running) : `${releaseName(running)}, ${runs}`;
 }
 
 function sinceText(since: string | null | undefined): string {
@@ -260,6 +309,9 @@ function showOutput({ line }: Pick<Output, 'line'>, printed = ''): void {
   for (const text of terminalText(printed.trim()).split('\n')) line(`    | ${text}`);
 }
 
-function definitionText({ digest, signer, message }: NonNullable<MemberApp['definition']>): string {
-  return `definition ${safe(shortDigest(digest))}, signed by ${safe(signer)}${message === undefined ? '' : ` ("${safe(message)}")`}`;
+function definitionText({ style }: Output, definition: NonNullable<MemberApp['definition']>): string {
+  const { digest, signer, message, seq } = definition;
+  if (style.terminal) return `${safe(releaseTitle(definition))}, signed by ${safe(signer)}`;
+  const [quoted, name] = [message ? ` ("${safe(message)}")` : '', seq ? `, ${releaseName(definition)}` : ''];
+  return `definition ${safe(shortDigest(digest))}, signed by ${safe(signer)}${quoted}${name}`;
 }

@@ -2,26 +2,32 @@
 
 import { type Command, Option } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
-import { type Folded, foldTrials } from '../../protocol/index.ts';
+import { historyEntriesMax } from '../../operator/limits.ts';
+import { type Folded, foldTrials, isName, paramOfApp } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
+import { releaseName, releaseOrigin } from '../../text/index.ts';
 import type { ChangeAnswer, Shown } from '../answer-types.ts';
-import { showChanges } from '../change-lines.ts';
-import type { CommandContext } from '../context.ts';
+import { showChanges, sourceText } from '../change-lines.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { type Output, safe, sentenceCharactersMax, short } from '../output.ts';
+import { type Output, safe, sentenceCharactersMax, short, table } from '../output.ts';
 import { briefChange, valueChange } from '../value-change.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
+import { allValues } from './params.ts';
 
 export function addHistoryCommand(parent: Command, run: Run): void {
   const command = parent
     .command('history')
     .description('the published versions, newest first, and what each changed')
-    .argument('[param]', 'show only the changes of this param, with the changed lines of a long value')
+    .argument(
+      '[param]',
+      'show only the changes of this param, with the changed lines of a long value; or the releases of this app',
+    )
     .option('--steps', 'on a terminal, list each version of a trial')
     .addOption(new Option('--limit <n>', 'at most this many versions').argParser(wholeNumber))
     .addOption(new Option('--before <version>', 'only versions before this one').argParser(wholeNumber));
-  withExamples(command, '--limit 5', 'ntp-server').action(run(history));
+  withExamples(command, '--limit 5', 'ntp-server', 'shop').action(run(history));
 }
 
 export function addHistoryCommands(grove: Command, run: Run): void {
@@ -39,17 +45,62 @@ export function addHistoryCommands(grove: Command, run: Run): void {
     .action(run(payload));
 }
 
+interface HistoryOptions {
+  readonly steps?: true;
+  readonly limit?: number;
+  readonly before?: number;
+}
+
 async function history(
-  { request, output }: CommandContext,
+  context: CommandContext,
   name: string | undefined,
-  { limit, before, steps }: { readonly steps?: true; readonly limit?: number; readonly before?: number },
+  options: HistoryOptions,
 ): Promise<void> {
+  const { request, output } = context;
+  const { limit, before, steps } = options;
   const answer = await request('/grove/history', { name, limit, before_seq: before });
+  if (name !== undefined && (await mayBeApp(context, name, answer)))
+    return historyOfApp(context, name, options);
   output.result(answer);
   if (output.json) return;
   const isBrief = output.style.terminal !== undefined && name === undefined;
   if (isBrief && !steps) for (const folded of foldTrials(answer)) showFolded(output, folded);
   else for (const version of answer) showVersion(output, version, isBrief ? briefChange : valueChange);
+}
+
+async function mayBeApp(
+  { request }: CommandContext,
+  name: string,
+  entries: readonly Entry[],
+): Promise<boolean> {
+  const wasParam = entries.some(({ changes }) => changes.some((one) => 'name' in one && one.name === name));
+  return !wasParam && isName(paramOfApp(name)) && (await allValues(request, name))?.length === 0;
+}
+
+// i[impl release.list]
+/** JSON is a list of versions, as for a param. So is the text from an older node, which names no releases. */
+async function historyOfApp(
+  { request, output }: CommandContext,
+  app: string,
+  { limit = historyEntriesMax, before }: HistoryOptions,
+): Promise<void> {
+  const known = await ifKnown(request('/grove/releases', { app }));
+  if (known?.releases.length === 0) return output.result([]);
+  if (output.json || known === null) {
+    const versions = await request('/grove/history', { name: paramOfApp(app), limit, before_seq: before });
+    for (const version of versions) showVersion(output, version, briefChange);
+    return output.result(versions);
+  }
+  const rows = known.releases
+    .filter(({ since_seq }) => before === undefined || since_seq < before)
+    .slice(0, limit)
+    .map((release) => [
+      `${releaseName(release)}${release.failed ? ' (failed)' : ''}`,
+      release.message ?? '-',
+      releaseOrigin(release, Date.now()) || '-',
+      release.places.map((place) => sourceText(place, '')).join('; ') || '-',
+    ]);
+  output.line(table(output.style, ['RELEASE', 'MESSAGE', 'PUBLISHED', 'SET FOR'], rows));
 }
 
 /** The entry has the number of its last version, which `undo` takes. */

@@ -1,9 +1,11 @@
 /** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
+import { CtlError, usageError } from '../exit.ts';
 import { finishChange } from '../finish-change.ts';
 import { type Run, withExamples } from '../help.ts';
 import { safe, sentenceCharactersMax } from '../output.ts';
@@ -32,14 +34,19 @@ export function addRollbackCommand(apps: Command, run: Run): void {
 // i[impl release.rollback]
 async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {
   const { to, on, onAll, dryRun } = options;
-  const answer = await context.request('/grove/rollback', {
-    app,
-    to,
-    on,
-    on_all: onAll,
-    dry_run: dryRun,
-    ...(await publishParams(context, options)),
-  });
+  const answer = await context
+    .request('/grove/rollback', {
+      app,
+      to,
+      on,
+      on_all: onAll,
+      dry_run: dryRun,
+      ...(await publishParams(context, options)),
+    })
+    .catch((error: unknown) => {
+      // The exit code is that of `apps deploy`.
+      throw error instanceof CtlError && error.details?.needs_place ? usageError(error.message) : error;
+    });
   const { release, replaced, place } = answer;
   const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
   const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;

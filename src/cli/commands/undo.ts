@@ -1,14 +1,15 @@
 /** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
+import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
 import { showApplied, showDifference } from '../apply/show-applied.ts';
 import { inTense, levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { finishChange } from '../finish-change.ts';
 import { example, type Run, withExamples } from '../help.ts';
-import { count, type Output, safe, showNotes, showWarnings } from '../output.ts';
+import { count, type Output, safe, showNotes, showWarnings, withWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
@@ -21,10 +22,23 @@ export function addUndoCommand(parent: Command, run: Run): void {
     .argument(
       '[version]',
       'the version, as `history` shows it (default: the newest that a person made)',
-      wholeNumber,
+      advisingRollback(wholeNumber),
     )
     .option('--dry-run', 'show what would change and publish nothing');
   addPublishOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
+}
+
+// i[impl ctl.working-line]
+function advisingRollback<Version>(parse: (text: string) => Version): (text: string) => Version {
+  return (text) => {
+    try {
+      return parse(text);
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError) || !isName(text)) throw error;
+      const rollback = ctlStep('apps rollback', appOfParam(text) ?? text).text;
+      throw new InvalidArgumentError(`${error.message} An app goes back with ${rollback}.`);
+    }
+  };
 }
 
 async function undoVersion(
@@ -49,7 +63,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .argument(
       '<version>',
       'the version, or the hash of a set-aside one, as `history` shows them',
-      versionName,
+      advisingRollback(versionName),
     )
     .argument('[param...]', 'only these params (default: all; params that came later are unset)')
     .option('--groups', 'put back the members of the groups too')
@@ -107,17 +121,18 @@ async function revertParams(
   if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
   else showApplied(output, inTense(changes, options), current);
   showSecretsLeft(output, answer, version);
-  showWarnings(output, answerWarnings(answer));
+  const warnings = answerWarnings(answer);
+  showWarnings(output, warnings);
   if (options.dryRun === true) {
     showConcerned(output, answer);
     showBakeTime(context);
     showNotes(output, answer.notes ?? []);
-    return output.result(answer);
+    return output.result(withWarnings(answer, warnings));
   }
   const published =
     changes?.filter(({ change }) => !change.startsWith('trial-')).length ?? set.length + unset.length;
   if (published > 0) output.line(`published ${count(published, 'change')} as version ${seq}`);
-  await finishPublish(context, answer, seq, options);
+  await finishPublish(context, answer, seq, options, warnings);
 }
 
 /** The operator may have meant another version, and must read that before a long list of changes. Returns what is left to show. */

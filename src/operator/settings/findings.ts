@@ -2,6 +2,7 @@
  * The mistakes of a change that the leader can see before any member meets them. They are warnings, and stop no publish. An answer
  * has those that the change brings about or whose param it names: a mistake elsewhere would otherwise follow every publish.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import {
   assignedDefinition,
@@ -34,6 +35,7 @@ import { describeProblems } from '../../text/yaml/index.ts';
 import type { Caller } from '../change.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
 import { asPromoted } from './older-apps.ts';
+import { droppedByGoingBack } from './revert-warnings.ts';
 import type { Published } from './types.ts';
 
 interface Changed {
@@ -57,9 +59,12 @@ export async function findingsOf(
   wanted: Change,
   changed: Changed,
 ): Promise<Pick<Published, 'findings'>> {
-  const edit = wanted.kind === 'settings' ? wanted : {};
+  const edit: SettingsEdit = wanted.kind === 'settings' ? wanted : {};
   const findings = [
     ...emptyGroups(call, changed),
+    ...(edit.derivedFrom === 'history'
+      ? droppedByGoingBack(asPromoted(changed.before), asPromoted(changed.after))
+      : []),
     ...doubtsOf(edit),
     ...call.control.changes.windowFindings(
       changed.after,

@@ -1,8 +1,10 @@
-/** Two ways in which a revert does not bring back what its operator expects. */
-import type { Finding } from '../../apps/rules/index.ts';
+/** The ways in which a revert, an undo or a rollback does not bring back what its operator expects. */
+import { assignedDefinition, droppedKeepWarnings } from '../../apps/index.ts';
+import { type AppDefinition, type Finding, isCarriedPackage, readPackage } from '../../apps/rules/index.ts';
 import {
   allValues,
   appOfParam,
+  arrivingApps,
   assignedApps,
   byPlace,
   inPlaceOrder,
@@ -101,4 +103,42 @@ function withValues(held: Payload, restored: readonly (Param & Place)[]): Payloa
     params: all.filter(({ on }) => on === undefined),
     values: all.filter(({ on }) => on !== undefined),
   };
+}
+
+// i[impl release.dropped]
+/** What members do not get back, or no longer protect, when `after` gives them earlier definitions. */
+export function droppedByGoingBack(before: Payload, after: Payload): readonly Finding[] {
+  // Members with the same levels share one map of arriving apps.
+  const alike = new Map(after.members.map(({ fp }) => [arrivingApps(before, after, fp), fp]));
+  const findings = [...alike].flatMap(([arriving, fp]) =>
+    [...arriving].flatMap(([name, value]): Finding[] => {
+      const left = assignedDefinition(assignedApps(before, fp).get(name) ?? '');
+      const restored = assignedDefinition(value);
+      if (!left.ok || !restored.ok) return [];
+      const app = restored.definition.name;
+      return [droppedKeepWarnings, stayingPackages]
+        .flatMap((warningsOf) => warningsOf(left.definition, restored.definition))
+        .map((text) => ({ code: 'definition', app, name, message: `${app}: ${text}` }));
+    }),
+  );
+  return [...new Map(findings.map((one) => [one.message, one])).values()];
+}
+
+/** Any installed version satisfies an entry without one, and a dropped entry removes nothing. */
+function stayingPackages(
+  { packages: left = [] }: AppDefinition,
+  { packages: restored = [] }: AppDefinition,
+): readonly string[] {
+  const decided = restored.map(readPackage).filter(({ version, isRemoval }) => version !== null || isRemoval);
+  // Only the file says which package it holds, so another file is taken for the earlier build.
+  const hasOtherFile = restored.some((entry) => isCarriedPackage(entry) && !left.includes(entry));
+  return left.flatMap((entry) => {
+    if (isCarriedPackage(entry))
+      return hasOtherFile || restored.includes(entry)
+        ? []
+        : `the package of ${entry} stays at its version where it is installed, unless this release names another`;
+    const { name, version } = readPackage(entry);
+    if (version === null || decided.some((one) => one.name === name)) return [];
+    return `${name} stays at version ${version} where that is installed, because this release names no version of it`;
+  });
 }

@@ -4,6 +4,7 @@
  * The choice needs no record of earlier rollbacks. Walking back through the history, a release counts only if it is older than every
  * release that followed it at that place. So a release that somebody has gone back from, by whatever command, is passed over.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import {
   allValues,
@@ -16,6 +17,7 @@ import {
   labelWord,
   type Objections,
   paramOfApp,
+  placeKey,
   placeOf,
   refusalOf,
   refuseField,
@@ -32,8 +34,8 @@ import type { RolledBack } from '../contract/results.ts';
 import type { CompleteControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { Release } from '../fleet-control.ts';
+import { keptValueNotes } from './kept-values.ts';
 import { Names } from './names.ts';
-import { asPromoted } from './older-apps.ts';
 import type { TryOptions } from './plan-trial.ts';
 import { publishSettings } from './publish.ts';
 import { renameBetween } from './rename-group.ts';
@@ -81,12 +83,14 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
   );
   if (!published.ok) return published;
   const findings = [...(published.value.findings ?? []), ...untrustedDefinitions(control, held, set)];
+  const notes = [...(published.value.notes ?? []), ...keptValueNotes(held, place.name, place.on)];
   const replaced = inForce(search.value, held)?.release;
   return {
     ok: true,
     value: {
       ...published.value,
       ...(findings.length > 0 && { findings }),
+      ...(notes.length > 0 && { notes }),
       release,
       ...(replaced && { replaced }),
       place: sourceOf(held, place),
@@ -108,7 +112,7 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
   if (releases.length === 0) {
     const apps = appValues(held).flatMap(({ name }) => appOfParam(name) ?? []);
     const hint = didYouMean(app, [...new Set(apps)]) ?? 'see `apps fleet`';
-    return refuse('not_found', `the history has no release of ${app}: ${hint}`, { app });
+    return refuse('not_found', `the history has no release of ${app}: ${hint}`);
   }
   const level = levelOf(held, request);
   if (!level.ok) return level;
@@ -129,6 +133,7 @@ function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pi
   return refuse(
     'invalid_request',
     `${app} ${where}: add --on with a member or a group, or --on-all for the whole grove`,
+    { needs_place: true },
   );
 }
 
@@ -172,7 +177,11 @@ function meantBy(search: Search, to: number | string): Target | undefined {
   const version = seq === undefined ? null : search.control.version(seq);
   if (!version?.ok) return undefined;
   const payload = version.value;
-  if (fitting.length !== 1) return inForce(search, fitting.length === 0 ? payload : asPromoted(payload));
+  if (fitting.length === 0) return inForce(search, payload);
+  if (fitting.length > 1) {
+    const tried = payload.trial?.set.find((value) => placeKey(value) === placeKey(search.place));
+    return tried ? targetOf(search, payload, tried) : inForce(search, payload);
+  }
   return appValues(payload)
     .map((value) => targetOf(search, payload, value))
     .find((target) => target?.release === fitting[0]);

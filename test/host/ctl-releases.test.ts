@@ -1,0 +1,211 @@
+/** The names of releases and the ways back. The members are real nodes, whose time passes when a test says so. */
+
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { assignedDefinition } from '../../src/apps/index.ts';
+import type { DefinitionVerifier } from '../../src/ports/index.ts';
+import { assert, pinOfSource, readSignedApp } from '../../src/protocol/index.ts';
+import { SimulatedSigners } from '../../src/simulation/world/simulated-signers.ts';
+import { NodeClock, type TestNode } from '../actors/test-grove.ts';
+import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
+import { type CtlOptions, ctl } from '../cli/ctl.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+
+let node: OperatorNode;
+let key: SigningKey;
+let sites: [TestNode, TestNode];
+
+const settle = () => node.grove.advance(60_000);
+/** The members take a version as soon as the command says that it is published. */
+const run = (words: string, options: CtlOptions = {}) =>
+  ctl(['--data-dir', node.directory, ...words.split(' ')], {
+    onStdout: (text) => /as version \d+\n$/.test(text) && settle(),
+    ...options,
+  });
+const json = async (words: string, options?: CtlOptions) =>
+  JSON.parse((await run(`--json ${words}`, options)).stdout);
+const terminal = async (words: string) =>
+  (await run(words, { terminal: true, env: { NO_COLOR: '1' } })).stdout;
+const refused = (words: string, exitCode = 1) => ({ exitCode, stderr: expect.stringContaining(words) });
+/** The release that each site has started last. */
+const served = () => sites.map(({ hooks }) => hooks.runs.at(-1)?.command[1]).join();
+const failing = (site: TestNode, title: string) => {
+  site.hooks.manner = ({ command }) => ({ exitCode: command[1] === title ? 3 : 0 });
+};
+
+function signed(title: string, more: object = {}): string {
+  const shop = { app: 'shop', user: 'root', on_change: ['/bin/start', title], confirm: true, ...more };
+  return key.sign(`${JSON.stringify(shop)}\n`);
+}
+
+async function deploy(title: string, flags = '--on sites', more: object = {}): Promise<number> {
+  const { seq } = await json(`set app-shop - --kind app --message ${title} ${flags}`, {
+    stdin: signed(title, more),
+  });
+  settle();
+  return seq;
+}
+
+async function addSite(number: number): Promise<TestNode> {
+  const clock = new NodeClock(node.grove.manual);
+  const offer: DefinitionVerifier['offer'] = ({ value }, done) => {
+    const [file, read] = [assignedDefinition(value), readSignedApp(value)];
+    assert(file.ok && read.ok, 'the test signs valid definitions');
+    const { digest, signer } = read.value;
+    const timer = clock.setTimeout(
+      () => done({ ok: true, value: { ...file.definition, signed: { value, digest, signer } } }),
+      1,
+    );
+    return () => clock.clearTimeout(timer);
+  };
+  const verifier = {
+    ...new SimulatedSigners().verifier(clock, () => undefined),
+    hasSigners: () => true,
+    offer,
+  };
+  const site = node.grove.node(number + 1, { verifier });
+  await node.own.change({ kind: 'invite', member: { fp: site.fingerprint, label: `site-${number}` } });
+  await site.join(node.own);
+  failing(site, 'broken');
+  return site;
+}
+
+beforeEach(async () => {
+  node = await startNode();
+  key = makeSigningKey(node.directory, 'signer');
+  await run('init --label office');
+  sites = [await addSite(1), await addSite(2)];
+  settle();
+  await run('group add sites site-1 site-2');
+});
+afterEach(() => node.stop());
+
+// i[verify release.name] i[verify release.running] i[verify release.list]
+it('a release keeps the name of its first version, also after an undo and on a member that is off', async () => {
+  const [first, second] = [await deploy('first'), await deploy('second')];
+  await run('undo');
+  await deploy('second', '--on site-1');
+  await sites[1].stop();
+  const third = await deploy('third');
+  expect(served()).toBe('second,first');
+  const fleet = await terminal('apps fleet shop');
+  expect(fleet).toContain(`1 × release ${second}; 1 × release ${first}`);
+  expect(fleet).toMatch(new RegExp(`^site-2 .* release ${first} "first"$`, 'm'));
+  expect(fleet).toMatch(/"second" {2}\S.*, .* ago {2}site-1 \(set for this member\)/);
+  expect((await run('apps fleet shop')).stdout).toMatch(/^site-2 .* version \d+$/m);
+  expect(await terminal('history')).toContain(`release ${second} → release ${first}`);
+  expect((await run('history shop')).stdout.match(/^release \d+/gm)).toEqual(
+    [third, second, first].map((seq) => `release ${seq}`),
+  );
+  await run('set shop open');
+  expect((await run('history shop')).stdout).toContain('+ shop = open');
+});
+
+// i[verify release.rollback]
+it('each rollback goes further back, past failed releases and aborted trials, and leaves other values alone', async () => {
+  await deploy('first');
+  await deploy('second');
+  await deploy('broken');
+  await deploy('tried', '--on sites --try-on site-1');
+  expect(await run('apps rollback shop')).toMatchObject(refused('trial abort'));
+  await run('trial abort');
+  const wrong = await deploy('wrong');
+  await run('group rename sites shops');
+  await run('set motd hello');
+  const { seq, release } = await json('apps rollback shop --dry-run');
+  expect([release.message, served()]).toEqual(['second', 'wrong,wrong']);
+  expect([(await run('apps rollback shop')).exitCode, served()]).toEqual([0, 'second,second']);
+  expect(await run(`apps rollback shop --expect-seq ${seq}`)).toMatchObject({ exitCode: 1 });
+  expect([(await run('apps rollback shop')).exitCode, served()]).toEqual([0, 'first,first']);
+  expect(await run('apps rollback shop')).toMatchObject(refused('apps rollback shop --to N --on shops'));
+  await run(`apps rollback shop --to ${wrong} --on site-1`);
+  expect([served(), (await run('get motd')).stdout]).toEqual(['wrong,first', 'hello\n']);
+  expect(await run('apps rollback shop')).toMatchObject(refused('add --on', 2));
+  await run('apps rollback shop --on site-1');
+  expect(served()).toBe('first,first');
+});
+
+// i[verify release.failed]
+it('undo stops before a release that has failed, until that release has succeeded', async () => {
+  await deploy('good');
+  const broken = await deploy('broken');
+  await deploy('wrong');
+  expect((await run('history shop')).stdout.match(/\d+ \(failed\)/g)).toEqual([`${broken} (failed)`]);
+  expect(await run('undo')).toMatchObject(refused('`seedling-ctl apps rollback shop --on sites`'));
+  expect(await run(`apps rollback shop --to ${broken}`)).toMatchObject(refused('--accept failed-value'));
+  expect((await json(`revert ${broken} --dry-run`)).guards).toBeUndefined();
+  failing(sites[0], 'none');
+  await run('undo --accept failed-value');
+  expect(served()).toBe('broken,wrong');
+  expect((await run('history shop')).stdout).not.toContain('failed');
+  // The only member that runs the release reports an earlier version.
+  await sites[0].stop();
+  await run('set motd hello');
+  await deploy('next');
+  expect((await run('history shop')).stdout).not.toContain('failed');
+});
+
+// i[verify release.name] i[verify release.rollback]
+it('a release whose version is pruned is named by its digest, and a rollback stops at the gap', async () => {
+  await deploy('first');
+  await deploy('second');
+  for (let count = 0; count < 201; count += 1) await node.own.set('count', String(count));
+  expect(await run('apps rollback shop')).toMatchObject(refused('this leader lacks version'));
+  await deploy('third');
+  const [, digest] = /^release ([0-9a-f]{12}) /m.exec((await run('history shop')).stdout) ?? [];
+  await run(`apps rollback shop --to ${digest}`);
+  expect(served()).toBe('second,second');
+  expect(await terminal('apps fleet')).toContain(`2 × release ${digest}`);
+});
+
+// i[verify release.dropped]
+it("each way back warns of a package's version that stays", async () => {
+  for (const site of sites) await site.stop();
+  const first = await deploy('first', '--on sites', { packages: ['till', 'scale=1'] });
+  await deploy('second', '--on sites', { packages: ['till=2', 'scale=2', 'curl'] });
+  for (const words of ['apps rollback shop --dry-run', `revert ${first} --dry-run`, 'undo'])
+    expect((await json(words)).warnings).toEqual([expect.stringContaining('till stays at version 2')]);
+});
+
+// i[verify release.dropped] i[verify release.rollback]
+it('a rollback warns of a dropped `keep`, and advises an upload instead of skipping a release without files', async () => {
+  for (const site of sites) await site.stop();
+  const publish = async (digit: string, more: object = {}) => {
+    const pin = pinOfSource({ sha256: digit.repeat(64), size: 100 });
+    const render = [{ source: 'shop/', target: '/srv/shop/', ...more }];
+    const value = key.sign(
+      `${stringify({ app: 'shop', user: 'root', render })}sources:\n  "shop/": ${pin}\n`,
+    );
+    await node.own.change({ kind: 'settings', set: [{ name: 'app-shop', kind: 'app', value, on: 'sites' }] });
+  };
+  await publish('a');
+  await publish('a', { keep: ['data/'] });
+  expect((await json('apps rollback shop --dry-run')).warnings).toEqual([
+    expect.stringContaining('no longer has data/'),
+  ]);
+  await publish('b');
+  await publish('a', { keep: ['logs/'] });
+  expect(await run('apps rollback shop')).toMatchObject(refused('apps upload'));
+});
+
+// i[verify ctl.working-line]
+it('a command that names the app for its param, or the wrong level, prints a line that works', async () => {
+  const first = await deploy('first');
+  await deploy('second');
+  await run('set motd hello --on sites');
+  for (const [typed, meant] of [
+    ['get shop', 'get app-shop --on sites'],
+    ['get shop --on site-1', 'get app-shop --on site-1'],
+    ['get motd', 'get motd --on sites'],
+    ['unset shop --dry-run', 'unset app-shop --dry-run --on sites'],
+    ['unset shop --on site-1 --dry-run', 'unset app-shop --dry-run --on sites'],
+    [`revert ${first} shop --dry-run`, `revert ${first} app-shop --dry-run`],
+    ['apps fleet app-shop', 'apps fleet shop'],
+    ['apps show shop', 'apps fleet shop'],
+    ['apps rollback app-shop --dry-run', 'apps rollback shop --dry-run'],
+    ['undo shop', 'apps rollback shop'],
+  ] as const) {
+    expect((await run(typed)).stderr).toContain(`\`seedling-ctl ${meant}\``);
+    expect(await run(meant)).toMatchObject({ exitCode: 0 });
+  }
+});
