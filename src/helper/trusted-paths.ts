@@ -7,7 +7,14 @@ import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 import { pathsOfCommand, withoutLinks } from '../apps/index.ts';
 import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
-import { chownPrepare, commandsOf, entriesAt, someFileOf, trustedFilesOf } from '../apps/rules/index.ts';
+import {
+  chownPrepare,
+  commandsOf,
+  entriesAt,
+  isDirectoryTarget,
+  someFileOf,
+  trustedFilesOf,
+} from '../apps/rules/index.ts';
 import { fileReason, groupNamed } from '../files/index.ts';
 import { type Account, accountOf, forgetAccounts, groupsOf, noAccount, ownUsers } from './accounts.ts';
 import type { NotedOwner } from './noted-owners.ts';
@@ -37,11 +44,10 @@ export function untrustedPart(
 ): string | null {
   const users = [...ownUsers(), account.uid];
   forgetAccounts();
-  const excused = occasion.is === 'new' ? [] : uidsOf(occasion.noted);
   const problems = [
     ...trustedFilesOf({ ...definition, signal: null }).map((path) => pathProblem(path, users)),
     ...definition.render.map((file) => targetProblem(file, account, occasion)),
-    ...(occasion.is === 'back' ? [] : stepProblems(definition, [...users, ...excused], searched)),
+    ...(occasion.is === 'back' ? [] : stepProblems(definition, users, occasion, searched)),
   ];
   const problem = problems.find((found) => found !== null);
   const who = account.uid === 0 ? 'root' : `root and ${account.name}`;
@@ -58,14 +64,22 @@ export function untrustedPath(paths: readonly string[], user?: string): string |
 }
 
 /** Foresees what `untrustedPath` will say, so that a task fails before it touches anything. */
-function stepProblems(definition: AppDefinition, trusted: readonly number[], searched?: string) {
+function stepProblems(
+  definition: AppDefinition,
+  own: readonly number[],
+  { is, noted }: Occasion,
+  searched?: string,
+) {
+  const trusted = is === 'new' ? own : [...own, ...uidsOf(noted)];
+  const setsOwner = ({ owner, source, target }: AppRender) =>
+    owner !== undefined || (source !== undefined && noted.some((note) => note.target === target));
   const ofCommands = commandsOf(definition).flatMap(([, command]) => {
     const users = withUser(trusted, command.user);
     // An earlier step may create the user.
     if (users === null) return [];
-    // A file that the change gives an `owner` may be anybody's until then.
+    // A file whose owner the change sets may be anybody's until then.
     const isTarget = (path: string) =>
-      path !== command.working_directory && entriesAt(definition, path)[0]?.owner !== undefined;
+      path !== command.working_directory && entriesAt(definition, path).some(setsOwner);
     return pathsOfCommand(command, searched).map((path) =>
       pathProblem(path, users, { isTarget: isTarget(path) }),
     );
@@ -136,8 +150,15 @@ function targetProblem(file: AppRender, account: Account, { is, noted }: Occasio
     users: ownUsers(),
     isTarget: true,
     mayOwn: (directory, uid) => uid === owner?.uid || (is !== 'new' && isNoted(directory, uid)),
-    remedy: (directory, { name, uid }) =>
-      `give the file \`owner: ${name}\`, or ${isNoted(directory, uid) ? `write \`${chownPrepare(file, directory)}\`` : 'use another place'}`,
+    remedy(directory, { name, uid }) {
+      const [keep, handOver] = [
+        `give the file \`owner: ${name}\``,
+        `write \`${chownPrepare(file, directory)}\``,
+      ];
+      if (!isNoted(directory, uid)) return `${keep}, or use another place`;
+      // The likelier cure comes first, because the leader gets only the beginning of a long reason.
+      return isDirectoryTarget(file.target) ? `${handOver}, or ${keep}` : `${keep}, or ${handOver}`;
+    },
   });
   return obstacle?.problem ?? null;
 }

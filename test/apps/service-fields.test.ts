@@ -1,7 +1,11 @@
 /** The fields of a service with its own user and database: `migrate`, and a command's `user`. */
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { appDefinitionSchema, definitionToJson, parseDefinitionFile } from '../../src/apps/index.ts';
 import { prepareMark } from '../../src/apps/rules/index.ts';
+import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from './fixture.ts';
 
 const read = (fields: string, user = 'root') =>
   parseDefinitionFile(`app: shop\nuser: ${user}\n${fields}`, 'unsigned');
@@ -44,5 +48,42 @@ describe('a definition', () => {
       prepareMark(accepted(`prepare: {command: [a], user: ${user}}`).definition);
     expect(markOf('root')).toBe('[["a"],null,"root"]');
     expect(markOf('shop')).not.toBe(markOf('root'));
+  });
+});
+
+// i[verify app.given-away]
+describe('check, for a source that has an owner', () => {
+  function check(command: string) {
+    const place = temporaryDirectory();
+    mkdirSync(join(place, 'shop'));
+    writeFileSync(join(place, 'shop/manage.py'), '', { mode: 0o755 });
+    symlinkSync('manage.py', join(place, 'shop/manage'));
+    symlinkSync('/usr/bin/python3', join(place, 'shop/python'));
+    const render = 'render: [{source: shop/, target: /srv/shop/, owner: www-data}]';
+    writeFileSync(
+      join(place, 'shop.yaml'),
+      `app: shop\nuser: root\nconfirm: true\n${render}\nmigrate: ${command}\n`,
+    );
+    return ctl(['check', join(place, 'shop.yaml')]);
+  }
+
+  it.each([
+    '{command: [python3, ./manage.py], working_directory: /srv/shop}',
+    '[env, A=1, python3, /srv/shop/manage.py]',
+    '[/srv/shop/manage]',
+    '{command: [/srv/shop/manage.py], user: postgres}',
+  ])('refuses %s, and prints a command that passes', async (command) => {
+    const { exitCode, stdout, stderr } = await check(command);
+    const [, cure = ''] = /`migrate: (.*user: www-data\})`/.exec(stdout + stderr) ?? [];
+    expect([exitCode === 0, cure === '', (await check(cure)).exitCode]).toEqual([false, false, 0]);
+  });
+
+  it.each([
+    '{command: [python3, -m, compileall], working_directory: /srv/shop}',
+    '[runuser, -u, www-data, --, python3, /srv/shop/manage.py]',
+    '[/srv/shop/python, -V]',
+    '[/srv/shop/made-by-prepare]',
+  ])('accepts %s', async (command) => {
+    expect(await check(command)).toMatchObject({ exitCode: 0 });
   });
 });

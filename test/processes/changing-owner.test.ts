@@ -191,6 +191,16 @@ describe.runIf(isRoot)('a command with user', () => {
     expect(await tryOut(app)).toMatchObject({ ...failing(`on_change cannot start: ${words}`), output: '' });
   });
 
+  it("becomes root's again, with its script, when a release drops user and owner", async () => {
+    const { shop, script, release, tryOut } = site();
+    await release(shop('1', undefined, { on_change: script() }));
+    await release(shop('2', 'nobody', { on_change: script('nobody') }));
+    expect(await tryOut(shop('3', undefined, { on_change: script() }))).toMatchObject({
+      failure: null,
+      output: 'root\n',
+    });
+  });
+
   // i[verify app.given-away]
   it("is the cure for root's script with an owner, which is refused before anything is touched", async () => {
     const { at, shop, script, prepare, change, tryOut } = site();

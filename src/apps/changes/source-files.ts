@@ -105,7 +105,7 @@ export function* draftCopies(
 ): Steps<Drafted[] | ChangeFailure> {
   const { check, ...unchecked } = render;
   const copies = copiesOf(run, render);
-  const due = copies.filter(({ target }) => !skipped?.has(target));
+  const due = withScriptsTakenBack(run, copies).filter(({ target }) => !skipped?.has(target));
   if (due.length === 0 && copies.length > 0) return [];
   const isTooLarge = sizeLimit(run, 2);
   const drafts: Drafted[] = [];
@@ -142,6 +142,19 @@ export function* draftCopies(
   // One file stands for a directory, whose check runs once.
   const directory = isDirectoryTarget(render.target) && { directory: { target: render.target, files: all } };
   return drafts.with(drafts.indexOf(first), { ...first, render: { ...first.render, check }, ...directory });
+}
+
+/** A copy without `owner` keeps the owner that an earlier release gave it. Root could not run such a file, so root's scripts become root's again. */
+function withScriptsTakenBack(run: TaskRun, copies: readonly Copy[]): readonly Copy[] {
+  const wasGiven = ({ target, content }: Copy) =>
+    content.uid === undefined && (run.ledger.entryOf(target)?.copy?.uid ?? 0) !== 0;
+  if (run.definition.user !== 'root' || !copies.some(wasGiven)) return copies;
+  const scripts = run.copies.commandPaths(run.definition);
+  return copies.map((copy) =>
+    wasGiven(copy) && scripts.includes(run.copies.withoutLinks(copy.target))
+      ? { ...copy, content: { ...copy.content, uid: 0 } }
+      : copy,
+  );
 }
 
 // g[impl copies.keep]
