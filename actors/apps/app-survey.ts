@@ -12,6 +12,7 @@ import {
   hiddenDiff,
   hideSecrets,
   isStepDue,
+  migrationOf,
   missingValues,
   needsPrepare,
   operationSteps,
@@ -27,7 +28,7 @@ import type { Refusal, Result } from '../../src/protocol/types.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';
 import { definitionsToRun } from './file-owners.ts';
-import { runningValues } from './last-good.ts';
+import { isLastGood, runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 export interface FileDifference {
@@ -128,6 +129,10 @@ async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<R
   if (!plan.ok) return plan;
   const after = withValues(held, plan.value.values, plan.value.generation);
   const { files } = await compare(ports, after, secretValuesOf(readApp({ ports }, row)));
+  const { migrates } = migrationOf(
+    { ...row, definition, owed: held.owed },
+    isLastGood({ ports }, row, after),
+  );
   const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
     app_param: mapping.appParam,
     grove_param: mapping.groveParam,
@@ -142,7 +147,10 @@ async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<R
       mapped: (redefinition?.mapped ?? []).map(named),
       unmapped: (redefinition?.unmapped ?? []).map(named),
       files,
-      runs: [...prepareOf(definition, row.prepared), ...runsOf(after, plan.value.run?.reason ?? null, files)],
+      runs: [
+        ...prepareOf(definition, row.prepared),
+        ...runsOf(after, plan.value.run?.reason ?? null, files, migrates),
+      ],
     },
   };
 }
@@ -170,7 +178,10 @@ async function previewNew(ports: NodePorts, definition: AppDefinition): Promise<
       mapped: follows.map(([app_param, grove_param]) => ({ app_param, grove_param })),
       unmapped: [],
       files,
-      runs: [...prepareOf(definition, null), ...runsOf(held, reason, files)],
+      runs: [
+        ...prepareOf(definition, null),
+        ...runsOf(held, reason, files, definition.migrate !== undefined),
+      ],
     },
   };
 }
@@ -180,7 +191,12 @@ function prepareOf(definition: AppDefinition, prepared: string | null): readonly
 }
 
 /** The commands, signals and restarts that a change would cause, in their order. */
-function runsOf(held: HeldApp, why: string | null, files: readonly FileDifference[]): readonly string[] {
+function runsOf(
+  held: HeldApp,
+  why: string | null,
+  files: readonly FileDifference[],
+  migrates: boolean,
+): readonly string[] {
   const { definition, installed } = held;
   const anyChanged = files.some(({ state }) => state === 'differs');
   const reason = why ?? (anyChanged ? 'drift' : null);
@@ -191,10 +207,11 @@ function runsOf(held: HeldApp, why: string | null, files: readonly FileDifferenc
     anyChanged,
     hasCommand: definition.on_change !== null,
     isAfterFailure: held.attempts > 0,
+    migrates,
   };
   return operationSteps(definition, 'on_change').flatMap((step) => {
     if (step.kind === 'render' || !isStepDue(step, progress)) return [];
-    if (step.kind === 'command') return [step.command.command.join(' ')];
+    if ('command' in step) return [step.command.command.join(' ')];
     return step.kind === 'signal'
       ? [`${step.signal.signal} to the process of ${step.signal.pid_file}`]
       : [systemctlWords(step.restart)];

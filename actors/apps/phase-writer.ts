@@ -11,6 +11,7 @@ import {
   afterGoodFilesDrifted,
   afterTemplatesSeen,
   afterWaitForRetry,
+  migrationAfter,
   type PendingRunReason,
   type PhaseChange,
 } from '../../src/apps/rules/index.ts';
@@ -159,8 +160,10 @@ export function writeFor(
         : { row, next, bringsWork: false };
     }
     // g[impl retry.unhealthy]
-    case 'retry.check-failed':
-      return isAtRest(row) ? { ...work, next: { phase: row.phase, prepared: null }, runFor: 'run' } : null;
+    case 'retry.check-failed': {
+      const next = { phase: row.phase, prepared: null, ...migrationAfter('retry', row) };
+      return isAtRest(row) ? { ...work, next, runFor: 'run' } : null;
+    }
     case 'link.back':
       return { ...work, next: afterWaitForRetry(row) };
   }

@@ -79,7 +79,10 @@ function endOf(
   const step = afterRun(before, { ...outcome, run, attempt: row.attempt });
   // The store derives the state after a plain run itself, and need not flush: after a power cut the operation just runs again.
   const isPlain =
-    before.phase.is === 'settled' && step.phase.is === 'settled' && (run === 'change' || run === 'install');
+    before.phase.is === 'settled' &&
+    step.phase.is === 'settled' &&
+    step.migratesAfter === undefined &&
+    (run === 'change' || run === 'install');
   if (outcome.checks !== undefined) apps.noteChecks(operation.id, outcome.checks);
   const state = failure === null ? 'succeeded' : 'failed';
   const end = {

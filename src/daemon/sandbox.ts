@@ -32,11 +32,18 @@ function explained(outcome: ChangeOutcome): ChangeOutcome {
 
 // i[impl app.sandbox-named]
 /** What will seem to work and does not, for the moment at which an app is applied. */
-export function sandboxDoubts({ user, render, install, on_change }: AppDefinition): readonly string[] {
+export function sandboxDoubts({
+  user,
+  render,
+  install,
+  migrate,
+  on_change,
+}: AppDefinition): readonly string[] {
   if (user !== undefined) return [];
   const words = [
     ...render.map(({ target }) => target),
     ...(install?.command ?? []),
+    ...(migrate?.command ?? []),
     ...(on_change?.command ?? []),
   ];
   const [path] = words.flatMap((word) => temporary.exec(word)?.[1] ?? []);

@@ -35,7 +35,7 @@ export const ping = 'ping';
 /** Every answer but `begins` is the last one of its call. */
 export type Answer =
   /** `flush` begins when the command has succeeded. */
-  | { readonly type: 'begins'; readonly step: 'command' | 'flush' | 'restart' }
+  | { readonly type: 'begins'; readonly step: 'migrate' | 'command' | 'flush' | 'restart' }
   | { readonly type: 'ended'; readonly outcome: ChangeOutcome }
   | { readonly type: 'compared'; readonly comparison: Comparison }
   | ({ readonly type: 'described' } & DescribedApps)

@@ -199,7 +199,8 @@ export class Helper {
   /** A node that was restored on another machine takes the app for installed. */
   #installAndChange(request: ChangeRequest, hear: Hear): RunningTask {
     let second: RunningTask | null = null;
-    const first = this.#change({ ...request, operation: 'install', isCommandDone: false }, (answer) => {
+    const installation = { ...request, operation: 'install', isCommandDone: false, migrates: false } as const;
+    const first = this.#change(installation, (answer) => {
       // The node would mistake this flush for the success of `on_change`.
       if (answer.type === 'begins' && answer.step === 'flush') return null;
       if (answer.type !== 'ended' || answer.outcome.failure !== null) return hear(answer);

@@ -62,6 +62,7 @@ export function nodeRequestSchema() {
     .optional();
   const news = {
     isCommandDone: z.boolean().optional(),
+    migrates: z.boolean().optional(),
     reason: z.enum(reasons),
     window: z.enum(windowWords).optional(),
     windowEnd: z.int().optional(),
@@ -89,6 +90,8 @@ export function nodeRequestSchema() {
       operation: z.enum(['install', 'on_change']),
       isAfterFailure: z.boolean(),
       isNewlySigned: z.boolean().optional(),
+      isConfirmed: z.boolean().optional(),
+      isReturn: z.boolean().optional(),
     }),
     z.strictObject({
       method: z.literal('undo'),
@@ -143,6 +146,7 @@ export function requestOf(call: Call): AppRequest {
     groveSeq,
     changes,
     isCommandDone,
+    migrates,
     skipsSteps,
     window,
     windowEnd,
@@ -150,6 +154,7 @@ export function requestOf(call: Call): AppRequest {
     window,
     windowEnd,
     isCommandDone,
+    migrates,
     skipsSteps,
     reason,
     groveSeq,
@@ -157,7 +162,7 @@ export function requestOf(call: Call): AppRequest {
   });
   switch (call.method) {
     case 'change': {
-      const { values, operation, isAfterFailure, isNewlySigned } = call.request;
+      const { values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn } = call.request;
       return {
         method: 'change',
         ...task,
@@ -166,6 +171,8 @@ export function requestOf(call: Call): AppRequest {
         operation,
         isAfterFailure,
         isNewlySigned,
+        isConfirmed,
+        isReturn,
       };
     }
     case 'undo':
@@ -239,7 +246,7 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     const old_value = old !== null && appValueProblem(param, old) === null ? old : null;
     return [{ name: param.name, old_value, new_value: values[param.name] ?? null }];
   });
-  const { reason, groveSeq, isCommandDone, window, windowEnd } = request;
+  const { reason, groveSeq, isCommandDone, migrates, window, windowEnd } = request;
   const skipsSteps = request.skipsSteps && request.signed !== undefined;
   const news = {
     ...task,
@@ -247,6 +254,7 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     groveSeq,
     changes,
     isCommandDone,
+    migrates,
     skipsSteps,
     window,
     windowEnd,
@@ -262,8 +270,11 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
         omitsCommand: request.omitsCommand,
       },
     };
-  const { operation, isAfterFailure, isNewlySigned } = request;
-  return { method: 'change', request: { ...news, values, operation, isAfterFailure, isNewlySigned } };
+  const { operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn } = request;
+  return {
+    method: 'change',
+    request: { ...news, values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn },
+  };
 }
 
 function valuesProblem({ name: app, params }: AppDefinition, given: AppValues): string | null {

@@ -43,6 +43,8 @@ export interface AppTask {
 export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
   /** The command has succeeded with these values before the node stopped. It runs again only if a file differs. */
   readonly isCommandDone?: boolean | undefined;
+  /** The definition's `migrate` is due. Its failure is only a remark in an undo, and with `isConfirmed`. */
+  readonly migrates?: boolean | undefined;
   readonly reason: HookReason;
   readonly groveSeq: number | null;
   readonly changes: readonly ParamChange[];
@@ -66,6 +68,8 @@ export interface ChangeRequest extends AppTask, ChangeNews {
   readonly isAfterFailure: boolean;
   /** A new signed definition runs every step and is judged, also when no file differs. */
   readonly isNewlySigned?: boolean | undefined;
+  /** The grove or an operator has gone back to the last good state, so the change goes as far as an undo does. */
+  readonly isReturn?: boolean | undefined;
 }
 
 /** With the reason `drift`, commands run only when a file was written. */
@@ -132,8 +136,8 @@ export interface ChangeOutcome {
 }
 
 export interface ChangeHandler {
-  /** Called before the command and before the restart. A returned problem ends the change without that step. */
-  begins?(step: 'command' | 'restart'): string | null;
+  /** Called before `migrate`, the command and the restart. A returned problem ends the change without that step. */
+  begins?(step: 'migrate' | 'command' | 'restart'): string | null;
   /** The task's command has exited with 0. The flush of its work, the signal and the restart may still follow. */
   commandSucceeded?(): void;
   done(outcome: ChangeOutcome): void;
@@ -232,6 +236,8 @@ export interface JournalEntry {
   readonly good?: FileSet | undefined;
   /** After an exit with 75: the start of the app's unit that was running before the files were replaced. */
   readonly earlierInvocation?: string | undefined;
+  /** `on_change` fails with the last good state, and the service needs no further signal or restart. */
+  readonly isServiceBack?: boolean | undefined;
 }
 
 /** One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole or absent. */

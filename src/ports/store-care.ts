@@ -1,5 +1,12 @@
 /** The part of the store that looks after its own files, and what a member knows after it has healed. */
-import type { AppDefinition, AppFailure, AppHold, LinkTarget, RestoredApp } from '../apps/rules/index.ts';
+import type {
+  AppDefinition,
+  AppFacts,
+  AppFailure,
+  AppHold,
+  LinkTarget,
+  RestoredApp,
+} from '../apps/rules/index.ts';
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
 
@@ -27,7 +34,7 @@ export interface UnconfirmedChange {
 }
 
 /** What an app needs, besides its definition, to go on where it was. */
-export interface RecordedApp {
+export interface RecordedApp extends Pick<AppFacts, 'confirmed' | 'migratesAfter'> {
   readonly name: string;
   readonly isSigned: boolean;
   /** Tells the wanted definition from another one. */

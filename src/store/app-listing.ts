@@ -24,7 +24,7 @@ export function listingTable(connection: Writer): AppListing {
   );
   const slowSteps = connection.prepare<{ readonly ms: number | null }>(
     `SELECT max((SELECT sum(ms) FROM (
-       SELECT value ->> 'timeout_ms' AS ms FROM json_each(json_extract(definition_json, '$.check', '$.on_change', '$.restart'))
+       SELECT value ->> 'timeout_ms' AS ms FROM json_each(json_extract(definition_json, '$.check', '$.migrate', '$.on_change', '$.restart'))
        UNION ALL SELECT value ->> '$.check.timeout_ms' FROM json_each(definition_json, '$.render')
      ) WHERE ms > ${hookTimeoutMsDefault})) AS ms
      FROM apps WHERE name IN (SELECT value FROM json_each(?))`,

@@ -10,6 +10,7 @@ import {
   prepareTakesMs,
   putBackIn,
   restMs,
+  withConfirmed,
 } from '../apps/rules/index.ts';
 import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts';
 import { runsTakenSql } from './app-listing.ts';
@@ -127,8 +128,10 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     triedParams: set('tried_params_json'),
     endings: set('endings_json'),
     restored: set('restored_json'),
+    confirmed: set('confirmed_json'),
   };
   const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
+  const setMigratesAfter = set('migrates_after');
   const [setRetryDue, setRestartDue] = [set('is_retry_due'), set('is_restart_due')];
   const fail = connection.prepare(
     'UPDATE apps SET last_error = ?, failed_step = ?, failed_exit_code = ? WHERE name = ?',
@@ -138,7 +141,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   );
   const markWantedApplied = wantedWriter(connection);
   const putBack = putBackWriter(connection);
-  const accept = connection.prepare(acceptSql);
+  const accept = acceptWriter(connection);
   const dropLastGood = connection.prepare(
     'UPDATE apps SET has_good_values = 0, last_good_json = NULL, good_seq = NULL, runs_seq = NULL WHERE name = ?',
   );
@@ -146,20 +149,21 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
 
   function write(app: string, change: PhaseChange): void {
     const { failure, prepared, attempts, runsWith, isLastGood } = change;
-    for (const field of ['phase', 'hold', 'lastGood', 'triedParams', 'endings', 'restored'] as const) {
+    for (const field of Object.keys(asJson) as (keyof typeof asJson)[]) {
       const value = change[field];
       if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
     }
     if (change.isRetryDue === false) setRetryDue.run(0, app);
     if (change.isRestartDue === false) setRestartDue.run(0, app);
     if (prepared !== undefined) setPrepared.run(prepared, app);
+    if (change.migratesAfter !== undefined) setMigratesAfter.run(change.migratesAfter, app);
     if (attempts !== undefined) setAttempts.run(attempts, app);
     if (failure !== undefined)
       fail.run(failure?.message ?? null, failure?.step ?? null, failure?.exitCode ?? null, app);
     if (runsWith === 'wanted') markWantedApplied(app, null);
     if (runsWith === 'last-good') putBack(app);
     if (change.restored?.isOutdated) dropLastGood.run(app);
-    if (isLastGood) accept.run(app);
+    if (isLastGood) accept(app);
   }
 
   return (app, change) => {
@@ -182,8 +186,28 @@ export function retriesWriter(
   };
 }
 
-const acceptSql =
-  'UPDATE apps SET has_good_values = 1, last_good_json = NULL, restored_json = NULL, good_seq = runs_seq WHERE name = ?';
+/** The app's definition and the values that it was given become its last good state. */
+function acceptWriter(connection: Writer): (app: string) => void {
+  const read = connection.prepare<{ readonly json: string }>(
+    `SELECT json_array(json(confirmed_json), last_good_json -> 'definition', json(definition_json)) AS json FROM apps WHERE name = ?`,
+  );
+  const accept = connection.prepare(
+    `UPDATE apps SET has_good_values = 1, last_good_json = NULL, restored_json = NULL, good_seq = runs_seq, confirmed_json = nullif(?, '[]')
+     WHERE name = ?`,
+  );
+  return (app) => {
+    const row = read.get(app);
+    if (row === undefined) return;
+    const [marks, earlier, definition] = parseJson<[string[] | null, AppDefinition | null, AppDefinition]>(
+      row.json,
+      connection.path,
+    );
+    // The earlier definition has no mark yet if Grove 0.7.0 or older has confirmed it.
+    const confirmed = withConfirmed(withConfirmed(marks ?? [], earlier), definition);
+    accept.run(JSON.stringify(confirmed), app);
+  };
+}
+
 /** SQL for an app's phase after it is resumed, and after it is stopped for the reason `@why`. */
 export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
 export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
@@ -191,10 +215,10 @@ export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', 
 /** Part of a transaction: the app has the values of this generation, and they are good. */
 export function appliedWriter(connection: Writer): (app: string, generation: number) => void {
   const markWantedApplied = wantedWriter(connection);
-  const accept = connection.prepare(acceptSql);
+  const accept = acceptWriter(connection);
   return (app, generation) => {
     markWantedApplied(app, generation);
-    accept.run(app);
+    accept(app);
   };
 }
 

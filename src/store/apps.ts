@@ -7,6 +7,7 @@ import {
   type AppPhase,
   appsMax,
   type LastGoodCopy,
+  type MigrationCause,
   type NodeEndings,
 } from '../apps/rules/index.ts';
 import type {
@@ -52,6 +53,8 @@ interface AppColumns {
   readonly last_good_json: string | null;
   readonly tried_params_json: string;
   readonly prepared: string | null;
+  readonly confirmed_json: string | null;
+  readonly migrates_after: MigrationCause | null;
   readonly endings_json: string | null;
   readonly restored_json: string | null;
   readonly inherited: string | null;
@@ -161,7 +164,7 @@ export function appsTable(
 function readApps(connection: Writer): Pick<CompleteAppStore, AppReads> {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
     revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, is_restart_due, inherited,
-    phase_json, hold_json, last_good_json, tried_params_json, prepared, endings_json, restored_json`;
+    phase_json, hold_json, last_good_json, tried_params_json, prepared, confirmed_json, migrates_after, endings_json, restored_json`;
   const all = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps ORDER BY name`);
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
@@ -385,6 +388,8 @@ function toApp(columns: AppColumns, path: string): AppRow {
     lastGood: columns.last_good_json === null ? null : parseJson<LastGoodCopy>(columns.last_good_json, path),
     triedParams: parseJson<readonly string[]>(columns.tried_params_json, path),
     prepared: columns.prepared,
+    ...(columns.confirmed_json !== null && { confirmed: parseJson<string[]>(columns.confirmed_json, path) }),
+    ...(columns.migrates_after !== null && { migratesAfter: columns.migrates_after }),
     ...(columns.endings_json !== null && { endings: parseJson<NodeEndings>(columns.endings_json, path) }),
     ...(columns.restored_json !== null && { restored: parseJson<RestoredApp>(columns.restored_json, path) }),
     held: phase.is === 'stopped' ? phase.why : null,

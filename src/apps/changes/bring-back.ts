@@ -9,6 +9,7 @@ import {
   isStoppableUnitFile,
 } from '../rules/index.ts';
 import {
+  bringServiceBack,
   differingTargets,
   draftFiles,
   isAnyStepDue,
@@ -22,7 +23,7 @@ import { checkApp, checkCandidates, checkFiles } from './file-checks.ts';
 import { placeKept, restoreAll } from './placing.ts';
 import { listCopies, omitClosedKept, outdatedCopies } from './source-files.ts';
 import { closeJournal, earlierFiles, isGoodFor, savedFiles, writeJournal } from './task-journal.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Steps, TaskProgress, TaskRun } from './task-run.ts';
 import { enableUnit, restoreUnits } from './unit-enablement.ts';
 
 type Ending = Steps<ChangeFailure | null>;
@@ -58,8 +59,11 @@ export function* bringBack(run: TaskRun, undo: Undo): Ending {
   if (unwritten !== null) run.remarks.push(unwritten.message);
   const restored = yield* bringFilesBack(run, plan);
   if ('step' in restored) return restored;
-  const failure = yield* tellApp(run, plan, restored.anyChanged);
-  const unclosed = writeJournal(run, undoneEntry(plan, failure));
+  const progress = progressOf(run, plan, restored.anyChanged);
+  const failure = yield* tellApp(run, plan, progress);
+  const isServiceBack =
+    plan.entry.isServiceBack || (plan.reason === 'undo' && (yield* bringServiceBack(run, failure, progress)));
+  const unclosed = writeJournal(run, undoneEntry(plan, failure, isServiceBack));
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
 }
@@ -88,6 +92,7 @@ function* planUndo(run: TaskRun, undo: Undo): Steps<Plan | ChangeFailure> {
     ...(undo.lacksJournal && { wasUnreadable: true }),
     earlierUnits: open?.earlierUnits,
     tried: open?.tried ?? null,
+    isServiceBack: open?.isServiceBack,
   };
   return { ...undo, news, entry, saved, pending, replaced: earlierFiles(run, pending, [], null) };
 }
@@ -159,9 +164,9 @@ function* checkPending(run: TaskRun, { pending, replaced, saved, entry, news }: 
   return failure ?? writeJournal(run, { ...entry, phase: 'undone', earlier: saved }) ?? refusal;
 }
 
-function* tellApp(run: TaskRun, plan: Plan, anyChanged: boolean): Ending {
-  const { reason, values, news, open } = plan;
-  const progress = {
+function progressOf(run: TaskRun, plan: Plan, anyChanged: boolean): TaskProgress {
+  const { reason, open } = plan;
+  return {
     reason,
     anyRendered: hasFiles(run, plan),
     anyChanged,
@@ -169,14 +174,20 @@ function* tellApp(run: TaskRun, plan: Plan, anyChanged: boolean): Ending {
     omitsCommand: plan.omitsCommand,
     isCommandDone: plan.isCommandDone === true && !anyChanged,
     goodInvocation: open?.earlierInvocation,
+    migrates: plan.migrates && plan.values !== null,
+    isConfirmed: true,
   };
+}
+
+function* tellApp(run: TaskRun, plan: Plan, progress: TaskProgress): Ending {
+  const { values, news } = plan;
   const first = firstUndoCommand(plan);
   if (first !== undefined) return yield* run.tellFirstUndo(first, news, progress);
   const isChecked = values !== null && isAnyStepDue(run, 'on_change', progress);
   return (isChecked ? yield* checkApp(run, news) : null) ?? (yield* run.tell(news, progress, enableUnit));
 }
 
-function undoneEntry(plan: Plan, failure: ChangeFailure | null): JournalEntry {
+function undoneEntry(plan: Plan, failure: ChangeFailure | null, isServiceBack: boolean): JournalEntry {
   const { entry } = plan;
   return {
     ...entry,
@@ -186,6 +197,7 @@ function undoneEntry(plan: Plan, failure: ChangeFailure | null): JournalEntry {
       earlier: entry.earlier.filter((file) => (file.content === null ? !file.isCopy : isRendered(file))),
     }),
     tried: failure === null ? null : entry.tried,
+    isServiceBack: failure !== null && isServiceBack,
     // A later repair must leave the units alone. A repeated first undo must still not start one.
     earlierUnits: failure === null && !isFirst(plan) ? undefined : entry.earlierUnits,
   };

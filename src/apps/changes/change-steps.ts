@@ -30,13 +30,30 @@ import { putInForce } from './put-in-force.ts';
 import { noticesOf } from './site-content.ts';
 import { compareCopies, listCopies } from './source-files.ts';
 import { collect, keepOnly, recordOf, removeStaged } from './source-store.ts';
-import { closeJournal, entryOf, readEntry, readJournal, savedFiles, writeJournal } from './task-journal.ts';
+import {
+  amendJournal,
+  closeJournal,
+  entryOf,
+  readEntry,
+  readJournal,
+  savedFiles,
+  writeJournal,
+} from './task-journal.ts';
 import { type Steps, type TaskRun, wait } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
 
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun, isLastGood = false): Ending {
+  const failure = yield* setUpMachine(run, isLastGood);
+  // i[impl app.undo-goes-on]
+  // The undo has restarted the service before this step, and so with the bad release's packages.
+  if (failure === null && isLastGood && readJournal(run)?.isServiceBack)
+    amendJournal(run, { isServiceBack: false });
+  return failure;
+}
+
+function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
   const { prepare: command } = run.definition;
   const refusal = isLastGood ? null : yield* refuseGivenAway(run, 'prepare');
   if (refusal !== null) return refusal;

@@ -13,7 +13,8 @@ import { droppedFiles, type RemovableFile } from './dropped-files.ts';
 import { remarkedFilesMax } from './placing.ts';
 import { type DraftOptions, draftCopies } from './source-files.ts';
 import { saveOriginals } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Steps, TaskProgress, TaskRun } from './task-run.ts';
+import { enableUnit } from './unit-enablement.ts';
 
 type Ending = Steps<ChangeFailure | null>;
 
@@ -90,6 +91,22 @@ export function isAnyStepDue(
 ): boolean {
   const steps = operationSteps(run.definition, operation);
   return progress.anyChanged || steps.some((step) => step.kind !== 'render' && isStepDue(step, progress));
+}
+
+// i[impl app.undo-goes-on]
+/**
+ * Ends the bad release's process although `on_change` has failed with the last good files. Returns whether that is done, so that later
+ * tries leave the service alone.
+ */
+export function* bringServiceBack(
+  run: TaskRun,
+  failure: ChangeFailure | null,
+  progress: TaskProgress,
+): Steps<boolean> {
+  if (failure?.step !== 'on_change' || run.stopped('undo') !== null) return false;
+  const untold = yield* run.tellService(progress, enableUnit, { isAnnounced: false });
+  if (untold !== null) run.remarks.push(untold.message);
+  return untold === null;
 }
 
 // g[impl signed.dropped-files]

@@ -10,6 +10,7 @@ import type {
 import { type HookNews, hasSameValues, isStoppableUnitFile, isTemporary } from '../rules/index.ts';
 import { putBack } from './bring-back.ts';
 import {
+  bringServiceBack,
   differingTargets,
   draftFiles,
   isAnyStepDue,
@@ -23,11 +24,11 @@ import { checkApp, checkCandidates, checkFiles, isCheckedBlindly, type Rechecks 
 import { placeAll, placeKept, removeAll, restoreAll } from './placing.ts';
 import { earlierDirectories } from './source-directories.ts';
 import {
+  amendJournal,
   closeJournal,
   earlierFiles,
   earlierUnits,
   goodFiles,
-  readEntry,
   readJournal,
   writeJournal,
 } from './task-journal.ts';
@@ -50,6 +51,8 @@ interface Plan {
   readonly progress: TaskProgress;
   /** A probation follows the change. */
   readonly isJudged: boolean;
+  /** Of a return to the last good state: whether the service already runs that state. Undefined for any other change. */
+  readonly isServiceBack: boolean | undefined;
 }
 
 // i[impl app.all-or-none] i[impl app.journal]
@@ -89,9 +92,12 @@ function* planChange(run: TaskRun, request: ChangeRequest): Steps<Plan | ChangeF
       (unit !== null && needsEnabling(unit)),
     isAfterFailure: request.isAfterFailure,
     isCommandDone: request.isCommandDone === true && targets.length === 0,
+    migrates: request.migrates,
+    isConfirmed: request.isConfirmed === true,
   };
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
-  return { open, news, drafts, files, removable, targets, unit, progress, isJudged };
+  const isServiceBack = request.isReturn ? open?.tried == null || open.isServiceBack === true : undefined;
+  return { open, news, drafts, files, removable, targets, unit, progress, isJudged, isServiceBack };
 }
 
 function differFrom(good: readonly EarlierFile[], files: readonly EarlierFile[]): boolean {
@@ -146,7 +152,7 @@ function needsJournal(run: TaskRun, { isJudged, open, targets }: Plan, rechecks:
   return isJudged || open !== null || targets.length > (hasLaterSteps ? 0 : 1);
 }
 
-function openingEntry(run: TaskRun, { open, drafts, removable, unit }: Plan): JournalEntry {
+function openingEntry(run: TaskRun, { open, drafts, removable, unit, isServiceBack }: Plan): JournalEntry {
   const unconfirmed = open?.phase === 'undone' && open.tried === null ? null : open;
   const earlier = earlierFiles(run, drafts, removable, unconfirmed);
   return {
@@ -156,6 +162,7 @@ function openingEntry(run: TaskRun, { open, drafts, removable, unit }: Plan): Jo
     earlierDirectories: earlierDirectories(run, earlier, unconfirmed),
     earlierUnits: earlierUnits(unit, open),
     tried: open?.tried ?? null,
+    isServiceBack,
   };
 }
 
@@ -207,22 +214,21 @@ function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() 
   return refusal ?? (yield* run.stopUnits(units));
 }
 
-function* tellApp(run: TaskRun, { news, progress }: Plan, earlierInvocation: string | null): Ending {
+function* tellApp(run: TaskRun, plan: Plan, earlierInvocation: string | null): Ending {
+  const { news, progress } = plan;
   if (progress.anyChanged) run.touch();
   const failure = yield* run.tell(news, progress, enableUnit);
-  if (failure !== null && earlierInvocation !== null) noteTryLater(run, failure, earlierInvocation);
-  return failure ?? (yield* nameLeft(run));
+  if (failure === null) return yield* nameLeft(run);
+  // g[impl change.try-later]
+  // A server may be away for days, and the undo of each try must not restart a service that has never read the new files.
+  if (earlierInvocation !== null && isTemporary({ ...failure, exitCode: run.exitCode }))
+    amendJournal(run, { earlierInvocation });
+  if (plan.isServiceBack === false && (yield* bringServiceBack(run, failure, progress)))
+    amendJournal(run, { isServiceBack: true });
+  return failure;
 }
 
 /** Whether a command can ask for a later try while the service still runs its last good state. */
 function mayTryLater({ definition }: TaskRun, { isJudged, open }: Plan): boolean {
-  return isJudged && open?.tried == null && definition.on_change !== null;
-}
-
-// g[impl change.try-later]
-/** A server may be away for days, and the undo of each try must not restart a service that has never read the new files. */
-function noteTryLater(run: TaskRun, failure: ChangeFailure, earlierInvocation: string): void {
-  const open = isTemporary({ ...failure, exitCode: run.exitCode }) ? readEntry(run) : null;
-  const unwritten = open && writeJournal(run, { ...open, earlierInvocation });
-  if (unwritten !== null) run.remarks.push(unwritten.message);
+  return isJudged && open?.tried == null && (definition.migrate ?? definition.on_change) !== null;
 }

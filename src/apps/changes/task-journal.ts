@@ -39,6 +39,13 @@ export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFa
   return null;
 }
 
+/** Adds a note to the app's entry. A note that cannot be written is only a remark. */
+export function amendJournal(run: TaskRun, note: Partial<JournalEntry>): void {
+  const open = readEntry(run);
+  const unwritten = open && writeJournal(run, { ...open, ...note });
+  if (unwritten !== null) run.remarks.push(unwritten.message);
+}
+
 /** Leaves only the last good files in the journal. */
 export function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFailure | null {
   const isEmpty = good === undefined || (good.files.length === 0 && run.definition.render.length === 0);

@@ -53,6 +53,7 @@ import {
 import { TaskLedger } from './task-ledger.ts';
 
 type Begins = Required<ChangeHandler>['begins'];
+type BeforeRestart = (run: TaskRun) => Steps<ChangeFailure | null>;
 type CompleteParts = AppChangesParts & { readonly actions: Required<AppActions> };
 
 export interface AppChangesParts {
@@ -118,6 +119,8 @@ const stoppedProgram = { kind: 'stopped', message: stoppedMessage } as const;
 export interface TaskProgress extends StepProgress {
   /** An earlier process of the node has run the command, so only the steps after it are left. */
   readonly isCommandDone: boolean;
+  /** This machine has confirmed the definition before. */
+  readonly isConfirmed: boolean;
   /** The start of the app's unit that already runs the state of this task. */
   readonly goodInvocation?: string | undefined;
 }
@@ -307,47 +310,69 @@ export class TaskRun {
   }
 
   // i[impl app.steps]
-  /** Runs the command, then the signal or the restart, as far as each is due. */
-  *tell(
-    news: HookNews,
-    progress: TaskProgress,
-    beforeRestart: (run: TaskRun) => Steps<ChangeFailure | null>,
-  ): Steps<ChangeFailure | null> {
+  /** Runs the commands, then the signal or the restart, as far as each is due. The first failure ends them. */
+  *tell(news: HookNews, progress: TaskProgress, beforeRestart: BeforeRestart): Steps<ChangeFailure | null> {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
-    const hasNewUnit = this.#hasNewUnit(progress);
-    const unloaded = hasNewUnit ? yield* this.#reloadUnits(null) : null;
-    if (unloaded !== null) return unloaded;
-    for (const step of operationSteps(this.definition, operation)) {
-      if (step.kind === 'render') continue;
-      const name = step.kind === 'command' ? operation : step.kind;
-      if (step.kind === 'restart' && this.restoredUnits.get(fullUnitName(step.restart.unit))?.staysStopped)
-        continue;
-      const isNeedless = step.kind === 'restart' && (yield* this.#runsUnchanged(step.restart, progress));
-      const isDue =
-        (isStepDue(step, progress) && !isNeedless) ||
-        (step.kind === 'restart' && (yield* this.unit(true)) === 'stopped');
-      if (!isDue) continue;
-      // Before `begins`, from which on the end of the node counts as a restart that succeeded.
-      const unready =
-        step.kind === 'restart'
-          ? ((yield* this.#reloadUnits(step.restart.unit)) ?? (yield* beforeRestart(this)))
-          : null;
-      if (unready !== null) return unready;
-      const refusal =
-        this.stopped(name)?.message ?? (step.kind === 'signal' ? null : this.#begins(step.kind));
-      if (typeof refusal === 'string') return { step: name, message: refusal };
-      this.touch();
-      let failure: ChangeFailure | null;
-      if (step.kind === 'command') failure = yield* this.changeMachine(name, step.command, news, progress);
-      else if (step.kind === 'restart') failure = yield* this.#restart(step.restart, hasNewUnit);
-      else
-        failure = failureOf(
-          name,
-          yield* wait((resume) => this.parts.actions.signalProcess(step.signal, resume)),
-        );
+    let failure = this.#hasNewUnit(progress) ? yield* this.#reloadUnits(null) : null;
+    for (const step of operationSteps(this.definition, operation).filter((one) => isStepDue(one, progress))) {
+      if (step.kind === 'migrate') failure ??= yield* this.#migrate(step.command, news, progress);
+      if (step.kind === 'command')
+        failure ??=
+          this.#begin(operation, 'command') ??
+          (yield* this.changeMachine(operation, step.command, news, progress));
+    }
+    return failure ?? (operation === 'install' ? null : yield* this.tellService(progress, beforeRestart));
+  }
+
+  /** Sends the signal or restarts the unit, if that is due. From an announced restart on, the end of the node counts as the task's success. */
+  *tellService(
+    progress: TaskProgress,
+    beforeRestart: BeforeRestart,
+    { isAnnounced } = { isAnnounced: true },
+  ): Steps<ChangeFailure | null> {
+    const { signal, restart } = this.definition;
+    if (signal !== null && isStepDue({ kind: 'signal', signal }, progress)) {
+      const failure =
+        this.#begin('signal', null) ??
+        failureOf('signal', yield* wait((resume) => this.parts.actions.signalProcess(signal, resume)));
       if (failure !== null) return failure;
     }
+    if (restart === null || !(yield* this.#isRestartDue(restart, progress))) return null;
+    return (
+      (yield* this.#reloadUnits(restart.unit)) ??
+      (yield* beforeRestart(this)) ??
+      this.#begin('restart', isAnnounced ? 'restart' : null) ??
+      (yield* this.#restart(restart, this.#hasNewUnit(progress)))
+    );
+  }
+
+  /** Gives the reason why the step must not begin. `announced`: the step's name for the handler, which may object. */
+  #begin(step: AppStepName, announced: Parameters<Begins>[0] | null): ChangeFailure | null {
+    const refusal = this.stopped(step)?.message ?? (announced && this.#begins(announced));
+    if (typeof refusal === 'string') return { step, message: refusal };
+    this.touch();
     return null;
+  }
+
+  // g[impl apps.migrate]
+  *#migrate(command: AppCommand, news: HookNews, progress: TaskProgress): Steps<ChangeFailure | null> {
+    // The process that has run `on_change` ran `migrate` before it.
+    if (progress.isCommandDone && news.operation === 'on_change') return null;
+    const failure =
+      this.#begin('migrate', 'migrate') ??
+      (yield* this.command('migrate', command, { ...news, operation: 'migrate' })) ??
+      (yield* this.flush('migrate', 'migrate', command.timeout_ms));
+    if (failure === null || !progress.isConfirmed || this.#isStopped) return failure;
+    this.remarks.push(failure.message);
+    this.noteExit();
+    return null;
+  }
+
+  *#isRestartDue(restart: AppRestart, progress: TaskProgress): Steps<boolean> {
+    if (this.restoredUnits.get(fullUnitName(restart.unit))?.staysStopped) return false;
+    const isNeedless = yield* this.#runsUnchanged(restart, progress);
+    const isDue = isStepDue({ kind: 'restart', restart }, progress) && !isNeedless;
+    return isDue || (yield* this.unit(true)) === 'stopped';
   }
 
   // i[impl app.first-undo]

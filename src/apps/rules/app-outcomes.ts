@@ -31,6 +31,7 @@ import {
   targetDefinition,
   thenStopped,
 } from './app-phase.ts';
+import { migrationAfter } from './migration.ts';
 import { endingsAfterStart, isPartOfChange, withinEndings } from './node-endings.ts';
 import { hasHealthCheck } from './operation-steps.ts';
 import { isCarriedPackage, readPackage } from './packages.ts';
@@ -122,6 +123,7 @@ export function afterRun(app: AppFacts, ending: RunEnding): PhaseChange {
   const next = {
     ...after[ending.run](withNotUndone(app, ending), ending),
     ...(ending.run === 'undo' && undoesOwnPrepare(app) && { prepared: null }),
+    ...(ending.run !== 'prepare' && app.migratesAfter === 'retry' && { migratesAfter: null }),
   };
   const beginsUndo = isFirstRollback(next.phase) && !isRollingBack(app.phase);
   return ending.isCancelled && !beginsUndo ? thenStopped(next, 'run.cancelled', cancelledDetail) : next;
@@ -149,7 +151,8 @@ export function afterPassing(app: AppFacts): PhaseChange {
   const { phase, triedParams } = app;
   const cause = causeIn(phase);
   const over = app.endings && { endings: null };
-  const proven = app.restored && app.hasGoodValues && { restored: null };
+  const migrated = app.migratesAfter && { migratesAfter: null };
+  const proven = { ...migrated, ...(app.restored && app.hasGoodValues && { restored: null }) };
   if (phase.is === 'mending')
     return {
       ...over,
@@ -176,7 +179,7 @@ export function afterPassing(app: AppFacts): PhaseChange {
   ] as const;
   return isTried
     ? { ...over, ...proven, events, phase: { is: 'baking' }, runsWith: 'wanted' }
-    : { ...over, events, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
+    : { ...over, ...migrated, events, phase: settledPhase, runsWith: 'wanted', isLastGood: true };
 }
 
 // g[impl change.verdict] g[impl change.repair] g[impl change.undo-retried] g[impl change.tried-undone]
@@ -251,11 +254,13 @@ function afterChange(app: AppFacts, ending: RunEnding): PhaseChange {
 
 // g[impl change.first-retried]
 /**
- * `on_change` says that a further try would do harm. Only an app that carries files can say so: up to 0.5.0, which refuses such an app,
+ * `migrate` or `on_change` says that a further try would do harm. Only an app that carries files can say so: up to 0.5.0, which refuses such an app,
  * this exit code was a failure like any other, and the definitions of those releases may rely on its retry.
  */
 function forbidsRetry({ definition }: AppFacts, { step, exitCode }: AppFailure): boolean {
-  return step === 'on_change' && exitCode === finalExitCode && definition.sources !== undefined;
+  return (
+    ['migrate', 'on_change'].includes(step) && exitCode === finalExitCode && definition.sources !== undefined
+  );
 }
 
 /** Something other than the last good state may be in force already, so even a refused change calls for an undo. */
@@ -445,7 +450,12 @@ function phaseAfterStart(app: AppFacts, cut: CutRun | null): PhaseChange {
 // i[impl restore.apps]
 /** The database was restored, perhaps on a machine where nothing has run yet: the state that was in force is put in force again. */
 export function afterRestore(app: AppFacts): PhaseChange {
-  return { phase: restoredPhase(app, app.phase), prepared: null, endings: null };
+  return {
+    phase: restoredPhase(app, app.phase),
+    prepared: null,
+    endings: null,
+    ...migrationAfter('restore', app),
+  };
 }
 
 function restoredPhase(app: AppFacts, phase: AppPhase): AppPhase {

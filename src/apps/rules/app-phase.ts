@@ -129,9 +129,15 @@ export interface AppFacts {
   readonly triedParams: readonly string[];
   /** The `prepareMark` of the last `prepare` that succeeded on this machine. */
   readonly prepared: string | null;
+  /** The marks of the definitions that this machine has confirmed, oldest first: see `migration.ts`. */
+  readonly confirmed?: readonly string[];
+  /** Why `migrate` is due even if the definition is confirmed. */
+  readonly migratesAfter?: MigrationCause;
   readonly endings?: NodeEndings;
   readonly restored?: RestoredApp;
 }
+
+export type MigrationCause = 'restore' | 'retry';
 
 /** The app comes from a backup, and has not worked since: see `outdated-backup.ts`. */
 export interface RestoredApp {
@@ -153,7 +159,9 @@ export interface LastGoodCopy extends ChangeSubject {
 
 /** A step of an app, stored in one transaction. What is absent stays as it is. */
 export interface PhaseChange
-  extends Partial<Pick<AppFacts, 'hold' | 'lastGood' | 'triedParams' | 'prepared' | 'attempts'>> {
+  extends Partial<
+    Pick<AppFacts, 'hold' | 'lastGood' | 'triedParams' | 'prepared' | 'confirmed' | 'attempts'>
+  > {
   readonly phase: AppPhase;
   /** What has led there, in order. Without an event, only the details of the phase may change. */
   readonly events?: readonly PhaseEvent[];
@@ -165,6 +173,7 @@ export interface PhaseChange
   /** The leader's request for another try is used up. */
   readonly isRetryDue?: false;
   readonly isRestartDue?: false;
+  readonly migratesAfter?: MigrationCause | null;
   readonly endings?: NodeEndings | null;
   /** With `isOutdated`, the app loses its last good state. `isLastGood` clears this field. */
   readonly restored?: RestoredApp | null;
@@ -216,7 +225,8 @@ export function isTemporary(
   failure: { readonly step?: string | null; readonly exitCode: number | null } | null,
 ): boolean {
   return (
-    failure?.exitCode === tryLaterExitCode && ['on_change', 'check', 'render'].includes(failure.step ?? '')
+    failure?.exitCode === tryLaterExitCode &&
+    ['migrate', 'on_change', 'check', 'render'].includes(failure.step ?? '')
   );
 }
 

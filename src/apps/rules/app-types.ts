@@ -161,6 +161,7 @@ export type AppStepName =
   | 'render'
   | 'check'
   | 'install'
+  | 'migrate'
   | 'on_change'
   | 'signal'
   | 'restart'

@@ -16,6 +16,7 @@ export interface HookNews {
   readonly operation:
     | 'prepare'
     | 'install'
+    | 'migrate'
     | 'on_change'
     | 'on_first_undo'
     | 'check'

@@ -22,6 +22,7 @@ export type * from './finding.ts';
 export * from './hide-secrets.ts';
 export * from './hook-input.ts';
 export * from './line-diff.ts';
+export * from './migration.ts';
 export * from './operation-steps.ts';
 export * from './outdated-backup.ts';
 export * from './packages.ts';

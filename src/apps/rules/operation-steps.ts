@@ -1,4 +1,4 @@
-/** The steps of an operation on an app in order: files, command, then signal or restart. */
+/** The steps of an operation on an app in order: files, commands, then signal or restart. */
 import { httpProbeTimeoutMs } from './app-limits.ts';
 import type {
   AppCommand,
@@ -12,26 +12,28 @@ import type {
 
 export type OperationStep =
   | { readonly kind: 'render'; readonly render: AppRender }
+  | { readonly kind: 'migrate'; readonly command: AppCommand }
   | { readonly kind: 'command'; readonly command: AppCommand }
   | { readonly kind: 'signal'; readonly signal: AppSignal }
   | { readonly kind: 'restart'; readonly restart: AppRestart };
 
 // i[impl app.steps]
 /**
- * An installation renders the files and runs `install`; a change renders them, runs `on_change`, and then signals or restarts. The
- * first step that fails ends the operation.
+ * An installation renders the files, and runs `install` and `migrate`. A change renders them, runs `migrate` and `on_change`, and then
+ * signals or restarts.
  */
 export function operationSteps(
   definition: AppDefinition,
   operation: 'install' | 'on_change',
 ): readonly OperationStep[] {
   const steps: OperationStep[] = definition.render.map((render) => ({ kind: 'render', render }));
-  const command = operation === 'install' ? definition.install : definition.on_change;
-  if (command !== null) steps.push({ kind: 'command', command });
-  if (operation === 'on_change' && definition.signal !== null)
-    steps.push({ kind: 'signal', signal: definition.signal });
-  if (operation === 'on_change' && definition.restart !== null)
-    steps.push({ kind: 'restart', restart: definition.restart });
+  const { install, migrate, on_change, signal, restart } = definition;
+  if (operation === 'install' && install !== null) steps.push({ kind: 'command', command: install });
+  if (migrate !== undefined) steps.push({ kind: 'migrate', command: migrate });
+  if (operation === 'install') return steps;
+  if (on_change !== null) steps.push({ kind: 'command', command: on_change });
+  if (signal !== null) steps.push({ kind: 'signal', signal });
+  if (restart !== null) steps.push({ kind: 'restart', restart });
   return steps;
 }
 
@@ -84,6 +86,8 @@ export interface StepProgress {
   /** The definition has `on_change`. */
   readonly hasCommand?: boolean;
   readonly omitsCommand?: boolean | undefined;
+  /** `migrate` is due, and so is every step after it. */
+  readonly migrates?: boolean | undefined;
 }
 
 /** Runs that are about files only: the command depends on nothing else that changed. */
@@ -95,9 +99,10 @@ const aboutFiles: readonly HookReason[] = ['template', 'drift'];
  * a file may have been written without a signal; every step also runs when an operator asked for it.
  */
 export function isStepDue(step: OperationStep, progress: StepProgress): boolean {
-  const { reason, anyRendered, anyChanged, isAfterFailure } = progress;
+  const { reason, anyRendered, anyChanged, isAfterFailure, migrates = false } = progress;
+  if (step.kind === 'migrate') return migrates;
   if (step.kind === 'command' && progress.omitsCommand === true) return false;
-  if (step.kind === 'render' || anyChanged || isAfterFailure || reason === 'run') return true;
+  if (step.kind === 'render' || anyChanged || isAfterFailure || migrates || reason === 'run') return true;
   const isCommandDue = !aboutFiles.includes(reason);
   if (step.kind === 'command') return isCommandDue;
   return !anyRendered || (isCommandDue && progress.hasCommand === true);

@@ -64,7 +64,8 @@ export function isHurried({ isRetryDue }: AppFacts, { ask }: Trigger): boolean {
  * line, and a new machine must not go without its service until the night for that.
  */
 export function putsOff({ definition, hasGoodValues }: AppFacts, failure: AppFailure | null): boolean {
-  const readsWindow = definition.on_change?.command.some((word) => /\bWINDOW(_END)?\b/.test(word)) === true;
+  const failed = failure?.step === 'migrate' ? definition.migrate : definition.on_change;
+  const readsWindow = failed?.command.some((word) => /\bWINDOW(_END)?\b/.test(word)) === true;
   return isTemporary(failure) && (hasGoodValues || readsWindow);
 }
 

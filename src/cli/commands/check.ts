@@ -94,7 +94,8 @@ function isDefinition(text: string): boolean {
   ];
   const onlyInstalls = has('packages') && has('user') && fields.every((name) => common.includes(name));
   const hasSteps =
-    onlyInstalls || has('params', 'debconf', 'render', 'follow', 'on_change', 'prepare', 'confirm');
+    onlyInstalls ||
+    has('params', 'debconf', 'render', 'follow', 'migrate', 'on_change', 'prepare', 'confirm');
   return has('app') && hasSteps && !has('set');
 }
 

@@ -155,7 +155,9 @@ async function withPreview(
   const compared = await compareFiles(definition, values);
   const differs = compared.some(({ state }) => state === 'differs');
   const prepares = created || fieldsWith('role', 'prepare').some((field) => changed.includes(field));
-  const steps = [...(prepares ? prepareWords(definition) : []), ...stepsOf(definition)];
+  const migration =
+    definition.migrate && (created || changed.length > 0) ? [definition.migrate.command.join(' ')] : [];
+  const steps = [...(prepares ? prepareWords(definition) : []), ...migration, ...stepsOf(definition)];
   return { ...answer, files: compared, runs: differs ? steps : runs };
 }
 

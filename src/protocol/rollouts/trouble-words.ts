@@ -113,7 +113,15 @@ export function keepsOutput(listed: ListedApp, { code, step, exit }: AppTrouble)
   return isOfCommand || (!hasReason && (step !== undefined || code === 'definition-refused'));
 }
 
-const commandSteps: readonly string[] = ['prepare', 'check', 'install', 'on_change', 'confirm', 'undo'];
+const commandSteps: readonly string[] = [
+  'prepare',
+  'check',
+  'install',
+  'migrate',
+  'on_change',
+  'confirm',
+  'undo',
+];
 
 /** `troubleReason` as plain text. */
 export function troubleWords(trouble: AnyTrouble): { readonly reason: string; readonly next: string | null } {

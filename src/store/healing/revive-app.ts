@@ -102,7 +102,9 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
   }
   const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
   const isPrepared = isSameDefinition && recorded.isPrepared && hasPrepare(definition);
-  apps.changeSafety(app, { phase, hold, restored, prepared: isPrepared ? prepareMark(definition) : null });
+  const prepared = isPrepared ? prepareMark(definition) : null;
+  const { confirmed = [], migratesAfter = null } = recorded;
+  apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });
 }
 
 /** The recorded values that this definition can use. */
