@@ -29,7 +29,7 @@ import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
-import { fetchExpress, realPackages, tryReal } from './package-tests/real.mjs';
+import { fetchModules, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
@@ -56,7 +56,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
   apt              packages that break, are undone and repaired; a vendor's repository, and debconf
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
-  real             software from Debian and npm through releases and an undo, and every command of docs/deploying.md
+  real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
   upgrade          upgrades from 0.6.0 and from this build with a carried package, and one that goes back
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
@@ -173,7 +173,7 @@ async function prepare() {
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
-    if (parts.includes('real')) fetchExpress(out);
+    if (parts.includes('real')) fetchModules(out);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
       fileURLToPath(import.meta.url),

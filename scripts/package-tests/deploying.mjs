@@ -41,6 +41,16 @@ export async function tryFirstApp({ type }, site) {
 }
 
 /**
+ * @param {Machine} leader
+ * @param {string} installed a directory in which npm has installed modules
+ * @param {string} name of the reader's new directory
+ */
+export function copyModules(leader, installed, name) {
+  cpSync(installed, join(leader.root, home, name), { recursive: true, verbatimSymlinks: true });
+  return leader.run(`chown -R ana ${home}/${name}`);
+}
+
+/**
  * @param {Reader} reader
  * @param {string} express a directory in which npm has installed it
  */
@@ -52,10 +62,9 @@ export async function tryGuide({ leader, sites, type }, express) {
     for (const site of sites)
       await site.shows(`curl -fsS ${orders}`, new RegExp(`^Shop 2: for-${site.name}\n$`));
   };
-  cpSync(express, join(leader.root, home, 'shop'), { recursive: true, verbatimSymlinks: true });
-  await leader.run(`chown -R ana ${home}/shop`);
+  await copyModules(leader, express, 'shop');
   await type(
-    'mkdir shop/data; touch shop/data/orders.txt; echo PASSWORD=test >shop/.env; echo k8Zq-Vw3x >password.txt',
+    'mkdir shop/data; touch shop/data/orders.txt; echo PASSWORD=test >shop/.env; echo k8Zq-Vw3x >~/password.txt',
   );
   await save(leader, 'shop/server.js', page.takeScript());
   await next();
@@ -76,5 +85,7 @@ export async function tryGuide({ leader, sites, type }, express) {
   await assertSecondRelease();
   assert.match((await next()).stdout, /Cannot find module 'expres'/);
   for (const site of sites.slice(1)) assert.doesNotMatch(await site.run('journalctl -u shop'), /expres'/);
+  // real-migrations.mjs runs these two.
+  for (const comment of ['for Django', 'for Knex']) page.take(comment);
   page.assertAllTaken();
 }

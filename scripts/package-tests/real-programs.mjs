@@ -99,7 +99,7 @@ ${service('notes', 'http://127.0.0.1:8002/', ['ExecStart=/srv/notes/venv/bin/pyt
  * @param {string} address
  * @param {readonly string[]} lines of the unit
  */
-function service(app, address, lines) {
+export function service(app, address, lines) {
   const unit = ['[Service]', 'User=www-data', ...lines, '[Install]', 'WantedBy=multi-user.target', ''];
   return `  - {target: /etc/systemd/system/${app}.service, template: ${JSON.stringify(unit.join('\n'))}}
 restart: {unit: ${app}.service, enable: true}

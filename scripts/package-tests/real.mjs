@@ -2,9 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { setUpReader, tryFirstApp, tryGuide } from './deploying.mjs';
+import { copyModules, setUpReader, tryFirstApp, tryGuide } from './deploying.mjs';
 import { tryEach } from './machines.mjs';
 import { podmanPackages, tryPodman } from './podman.mjs';
+import { django, knex, tryMigrations } from './real-migrations.mjs';
 import { notes, tryReleases, wiki } from './real-programs.mjs';
 import { foundGrove } from './recipes.mjs';
 
@@ -15,6 +16,8 @@ export const realPackages = [
   'nodejs',
   'python3-venv',
   'python3-flask',
+  'python3-django',
+  'node-sqlite3',
   ...podmanPackages,
 ];
 
@@ -23,9 +26,10 @@ export const realPackages = [
  *
  * @param {string} place the directory of the run
  */
-export function fetchExpress(place) {
+export function fetchModules(place) {
   const quietly = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  execFileSync('npm', ['install', ...quietly, '--prefix', join(place, 'express'), 'express@4']);
+  for (const [name, version] of Object.entries({ express: '4', knex: '3.1' }))
+    execFileSync('npm', ['install', ...quietly, '--prefix', join(place, name), `${name}@${version}`]);
 }
 
 /**
@@ -40,7 +44,7 @@ export async function tryReal(site, image, repository) {
     site.boot('site-2', 4, image),
     site.boot('site-3', 5, image),
   ]);
-  const [member] = sites;
+  const [member, second] = sites;
   await foundGrove(leader, sites);
   cpSync(repository, join(leader.root, 'var/www/html'), { recursive: true });
   for (const machine of site.machines)
@@ -54,6 +58,12 @@ export async function tryReal(site, image, repository) {
     'DokuWiki keeps its page through an update and an undo': () => tryReleases(reader, member, wiki),
     'a Flask service in a venv keeps its database through an update and an undo': () =>
       tryReleases(reader, member, notes),
+    'a Django service takes writes after good, bad and failing migrations, and an undo': () =>
+      tryMigrations(reader, second, django),
+    'a Knex service takes writes after good, bad and failing migrations, and an undo': async () => {
+      await copyModules(leader, join(site.place, 'knex'), knex.app);
+      await tryMigrations(reader, second, knex);
+    },
     'Podman runs a carried image through updates and an undo, and old images go': () =>
       tryPodman(reader, member),
   });
