@@ -6,27 +6,36 @@
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { isCode, replaceFileDurably } from '../../files/index.ts';
 import {
+  blockBytes,
   encodeManifest,
+  isHex,
   type Manifest,
   type ObjectRef,
   readManifest,
   type SourceFile,
+  sourceBytesMax,
+  sourceFilesMax,
+  sourcePathProblem,
 } from '../../protocol/index.ts';
 import { hashOf } from './hash-source.ts';
 
 export const listSuffix = '.signed.files';
 const listBytesMax = 64 * 1_048_576;
+/** Room for the hashes of the largest file, and for its path. */
+const lineBytesMax = 66 * (sourceBytesMax / blockBytes);
 const heading =
   '# Written by `seedling-ctl apps sign`: path, executable bit, size and hashes of each file.\n';
 
 // i[impl sources.listed]
 /** Null unless the list beside the definition has the files of this pin. */
 export function listedManifest(definitionPath: string, path: string, pin: ObjectRef): Manifest | null {
-  for (const part of readList(definitionPath).split('\n\n')) {
-    const [title, ...lines] = part.split('\n').filter((line) => line !== '');
-    const kind = (['file', 'directory'] as const).find((known) => title === `${known} ${path}`);
-    if (kind === undefined) continue;
-    const bytes = encodeManifest({ kind, files: lines.map(fileOfLine) });
+  const list = readList(definitionPath, listBytesMax);
+  for (const kind of ['file', 'directory'] as const) {
+    const title = ['\n', '\r\n'].map((end) => `\n${kind} ${path}${end}`).find((line) => list.includes(line));
+    if (title === undefined) continue;
+    const files = filesOfSection(list.subarray(list.indexOf(title) + Buffer.byteLength(title)), pin);
+    if (files === null) return null;
+    const bytes = encodeManifest({ kind, files });
     const read = hashOf(bytes) === pin.sha256 ? readManifest(bytes) : null;
     return read?.ok ? read.value : null;
   }
@@ -39,20 +48,43 @@ export function writeFileList(definitionPath: string, manifests: ReadonlyMap<str
     ([path, { kind, files }]) => `${kind} ${path}\n${files.map(lineOfFile).join('')}`,
   );
   const text = parts.length === 0 ? '' : [heading, ...parts].join('\n');
-  if (text === readList(definitionPath)) return;
-  if (text === '') rmSync(definitionPath + listSuffix);
-  else replaceFileDurably(definitionPath + listSuffix, Buffer.from(text), 0o644);
+  const [path, bytes] = [definitionPath + listSuffix, Buffer.from(text)];
+  if (text === '') {
+    if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) rmSync(path);
+    return;
+  }
+  const listed = readList(definitionPath, 2 * bytes.length).toString();
+  if (listed.replaceAll('\r\n', '\n') !== text) replaceFileDurably(path, bytes, 0o644);
+}
+
+/** Reads up to an empty line. A pull request may bring any list, so this gives null as soon as the lines cannot be those of the pin. */
+function filesOfSection(section: Buffer, pin: ObjectRef): readonly SourceFile[] | null {
+  const files: SourceFile[] = [];
+  // Apart from its directories, a line is far less than twice as long as in the manifest.
+  let room = 2 * pin.size;
+  for (let start = 0; files.length <= sourceFilesMax && room >= 0; ) {
+    const lineEnd = section.indexOf('\n', start);
+    const end = lineEnd === -1 ? section.length : lineEnd;
+    if (end - start > lineBytesMax) return null;
+    const line = section.toString('utf8', start, end).replace(/\r$/, '');
+    if (line === '') return files;
+    const file = fileOfLine(line);
+    if (sourcePathProblem(file.path) !== null || !file.blocks.every((hash) => isHex(hash, 32))) return null;
+    files.push(file);
+    room -= line.length - file.path.lastIndexOf('/');
+    start = end + 1;
+  }
+  return null;
 }
 
 /** Empty for a list that is missing or cannot be used. Git may have converted its line ends. */
-function readList(definitionPath: string): string {
+function readList(definitionPath: string, bytesMax: number): Buffer {
   const path = definitionPath + listSuffix;
   try {
     const stats = lstatSync(path);
-    const isUsable = stats.isFile() && stats.size <= listBytesMax;
-    return isUsable ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : '';
+    return stats.isFile() && stats.size <= bytesMax ? readFileSync(path) : Buffer.alloc(0);
   } catch (error) {
-    if (isCode(error, 'ENOENT') || isCode(error, 'EACCES')) return '';
+    if (isCode(error, 'ENOENT') || isCode(error, 'EACCES')) return Buffer.alloc(0);
     throw error;
   }
 }
