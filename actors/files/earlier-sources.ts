@@ -4,11 +4,14 @@
  */
 import {
   type AppSource,
+  type BaseCandidates,
+  BaseFinder,
   basesBetween,
   type Manifest,
   type ObjectRef,
   predecessorOf,
   readManifest,
+  type Sketch,
 } from '../../src/protocol/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
 import type { Holding } from './holding.ts';
@@ -20,8 +23,12 @@ const formerSourcesMax = 64;
 interface Pairing {
   /** The new source's manifest at the time of pairing. */
   readonly manifest: Manifest | null;
-  readonly basesOf: (sha256: string) => readonly ObjectRef[];
+  readonly candidatesOf: (sha256: string) => BaseCandidates;
+  readonly finder: BaseFinder;
 }
+
+/** Finds the hashes of a block's bases from its sketch, in short steps. */
+export type SearchBases = (sketch: Sketch) => Generator<void, readonly string[]>;
 
 // g[impl transfer.bases]
 export class EarlierSources {
@@ -55,23 +62,36 @@ export class EarlierSources {
     if (JSON.stringify(this.#held) !== JSON.stringify(before)) store.keepNotes({ heldSources: this.#held });
   }
 
-  /** The hashes of the stored objects that probably resemble this lacking one. */
-  basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] {
-    const known = this.#pairings.get(holding);
-    const { manifest } = holding;
-    const pairing = known?.manifest === manifest ? known : { manifest, basesOf: this.#pair(holding) };
-    this.#pairings.set(holding, pairing);
-    return pairing.basesOf(sha256).flatMap((base) => (this.#ports.blocks.has(base) ? [base.sha256] : []));
+  /** The hashes of the stored objects that probably resemble this lacking one. In a large file, they have to be searched for. */
+  basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
+    const { candidatesOf, finder } = this.#pairingOf(holding);
+    const candidates = candidatesOf(sha256);
+    const stored = (bases: readonly ObjectRef[]) =>
+      bases.flatMap((base) => (this.#ports.blocks.has(base) ? [base.sha256] : []));
+    if (candidates.searchable.length === 0) return stored(candidates.guesses);
+    return function* (sketch) {
+      return stored(yield* finder.search(sketch, candidates));
+    };
   }
 
-  #pair({ source, manifest }: Holding): Pairing['basesOf'] {
+  #pairingOf(holding: Holding): Pairing {
+    const known = this.#pairings.get(holding);
+    if (known?.manifest === holding.manifest) return known;
+    const finder = new BaseFinder((sha256) => this.#sources.read(sha256));
+    const pairing = { manifest: holding.manifest, candidatesOf: this.#pair(holding), finder };
+    this.#pairings.set(holding, pairing);
+    return pairing;
+  }
+
+  #pair({ source, manifest }: Holding): Pairing['candidatesOf'] {
+    const only = (guesses: readonly ObjectRef[]) => () => ({ guesses, searchable: [] });
     const named = this.#named.find(({ sha256 }) => sha256 === source.sha256);
     const stored = (this.#held ?? []).filter((held) => this.#ports.blocks.has(held));
     const earlier = named && predecessorOf(named, stored);
-    if (earlier === undefined) return () => [];
-    if (manifest === null) return () => [earlier];
+    if (earlier === undefined) return only([]);
+    if (manifest === null) return only([earlier]);
     const bytes = this.#sources.read(earlier.sha256);
     const read = bytes && readManifest(bytes);
-    return read?.ok ? basesBetween(read.value, manifest) : () => [];
+    return read?.ok ? basesBetween(read.value, manifest) : only([]);
   }
 }

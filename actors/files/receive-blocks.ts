@@ -2,7 +2,8 @@
  * Receives the lacking objects of a source from one peer, slice by slice, until the peer lacks one or something fails.
  *
  * An object's packed size is unknown until its first slice arrives. Other objects are requested meanwhile to keep the line busy,
- * but the remaining slices of a started object always have priority.
+ * but the remaining slices of a started object always have priority. A block of a large file is requested only after its sketch has
+ * shown its bases. Sketches are asked for some blocks ahead, so that they add no round trip to each block.
  */
 import type { EventObject } from 'xstate';
 import type { PeerInput } from '../../machines/files/fetch-machine.ts';
@@ -13,12 +14,14 @@ import {
   type ObjectRef,
   PackedSizes,
   packedSliceBytesMax,
+  readSketch,
   relayMark,
 } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { type AskedSlice, addSlice, type SliceOutcome } from './add-slice.ts';
 import { nodeBytes } from './block-room.ts';
+import type { SearchBases } from './earlier-sources.ts';
 import { eventOfAnswer, hopsOf } from './find-holder.ts';
 import { sumOfSizes } from './holding.ts';
 
@@ -29,7 +32,7 @@ type ReceiveNeeds = Needs<
 
 /** An object that this actor is receiving. */
 interface Claim extends ObjectRef {
-  readonly bases: readonly string[];
+  bases: readonly string[];
   askedBytes: number;
 }
 
@@ -38,7 +41,8 @@ const progressEveryMs = 5_000;
 /** The remaining objects are being received for another source, whose fetch may end without them. */
 const claimedRetryMs = 1_000;
 /** One packet can bring the deltas of many blocks, which are all built in one turn of the event loop. */
-const claimedBytesMax = 3 * blockBytes;
+const startedBytesMax = 3 * blockBytes;
+const claimedBytesMax = 2 * startedBytesMax;
 
 const endings: { readonly [outcome in SliceOutcome]?: FetchEvent } = {
   inconsistent: { type: 'peer.failed' },
@@ -58,6 +62,10 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
     /** With the function that cancels each request. */
     const outstanding = new Map<AskedSlice, () => void>();
     const claims = new Set<Claim>();
+    /** The claims whose bases are not known yet, with the function that cancels the request for the sketch. */
+    const searching = new Map<Claim, () => void>();
+    const searches: { readonly claim: Claim; readonly steps: ReturnType<SearchBases> }[] = [];
+    const searchTimer = inbox.timer(ports.clock, 'search.due');
     /** The hashes of the objects whose delta met a damaged base. */
     const withoutBases = new Set<string>();
     const sizes = new PackedSizes();
@@ -72,19 +80,62 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
       const partial = holding.partials.get(object.sha256);
       const bases =
         partial?.bases ?? (withoutBases.has(object.sha256) ? [] : earlierSources.basesOf(holding, object));
-      const claim = { ...object, bases, askedBytes: partial?.filledBytes ?? 0 };
+      const claim: Claim = { ...object, bases: [], askedBytes: partial?.filledBytes ?? 0 };
       claims.add(claim);
       turns.claimed.add(claim.sha256);
+      if (typeof bases === 'function') askSketch(claim, bases);
+      else claim.bases = bases;
       return claim;
     };
+    // g[impl transfer.sketch]
+    const askSketch = (claim: Claim, search: SearchBases) => {
+      const heard = inbox.callback('sketch.heard', (answer: FileAnswer | null) => {
+        if (answer !== null && 'bytes' in answer) {
+          searches.push({ claim, steps: search(readSketch(answer.bytes)) });
+          if (!searchTimer.isSet) searchTimer.set(0, searchOn);
+          return;
+        }
+        ending ??= eventOfAnswer(answer, ports.signer.fingerprint);
+        release(claim);
+        askMore();
+      });
+      // The one byte from an older peer is an empty sketch. A length of 0 would make a relay fetch this block first.
+      const question = { source, object: claim.sha256, offset: 0, length: 1, hops: hopsOf(holding) };
+      searching.set(claim, fileLinks.ask(link, { ...question, wantsSketch: true }, heard));
+    };
+    /** Reads at most one old block, and then gives the node's other work a turn. */
+    const searchOn = (): void => {
+      const [search] = searches;
+      if (search === undefined) return;
+      const step = search.steps.next();
+      if (step.done) {
+        search.claim.bases = step.value;
+        searching.delete(search.claim);
+        searches.shift();
+      } else {
+        // The peer must not time out while this node reads a large file.
+        noteProgress();
+      }
+      searchTimer.set(0, searchOn);
+      askMore();
+    };
     const release = (claim: Claim) => {
+      searching.get(claim)?.();
+      searching.delete(claim);
       if (claims.delete(claim)) turns.claimed.delete(claim.sha256);
     };
     const unaskedBytes = ({ sha256, size, askedBytes }: Claim) =>
       askedBytes === 0
         ? sizes.firstRequestBytes(size)
         : (holding.partials.get(sha256)?.bytes.length ?? 0) - askedBytes;
-    const nextClaim = () => [...claims].find((claim) => unaskedBytes(claim) > 0) ?? claimNext();
+    const nextClaim = () => {
+      const mayStart = sumOfSizes([...claims].filter(({ askedBytes }) => askedBytes > 0)) < startedBytesMax;
+      const isDue = (claim: Claim) =>
+        claim.askedBytes > 0 ? unaskedBytes(claim) > 0 : mayStart && !searching.has(claim);
+      let claim = [...claims].find(isDue) ?? claimNext();
+      while (claim !== null && !isDue(claim)) claim = claimNext();
+      return claim;
+    };
     const ask = (claim: Claim, length: number) => {
       const { bases, askedBytes: offset, ...object } = claim;
       const asked = { peer, object, bases, offset, length };
@@ -113,7 +164,7 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
       }
       turns.leave(waiter);
       if (ending === null) timer.set(claimedRetryMs, askMore);
-      if (ending === null || outstanding.size > 0) return;
+      if (ending === null || outstanding.size + searching.size > 0) return;
       if (holding.lackingBytes < told.lackingBytes) tell({ type: 'bytes.arrived', hasStored: true });
       tell(ending);
     };

@@ -4,16 +4,19 @@
  */
 import {
   type Compressor,
+  encodeSketch,
   type FileRequest,
   type FileSlice,
   type PackedObject,
   packObject,
+  sketchOf,
 } from '../../src/protocol/index.ts';
 import type { NodeSources } from './node-sources.ts';
 
 const plainBytesMax = 8 * 1_048_576;
 /** Packing costs ten times as much as reading, and hundreds of slow sites may each be at another block. */
 const packedBytesMax = 32 * 1_048_576;
+const sketchesBytesMax = 8 * 1_048_576;
 /** What an entry of a cache weighs beside its bytes. */
 const entryBytes = 2_048;
 
@@ -21,11 +24,12 @@ export class ServedObjects {
   readonly #plain = new RecentValues<Uint8Array>(plainBytesMax);
   /** Null: packing gains nothing. */
   readonly #packed = new RecentValues<PackedObject | null>(packedBytesMax);
+  readonly #sketches = new RecentValues<Uint8Array>(sketchesBytesMax);
   readonly #sources: NodeSources;
   readonly #compressor: Compressor;
   readonly #worked: (bytes: number) => void;
 
-  /** `worked` is called with the number of bytes that each packing has processed. */
+  /** `worked` is called with the number of bytes that each packing or sketch has processed. */
   constructor(sources: NodeSources, compressor: Compressor, worked: (bytes: number) => void) {
     this.#sources = sources;
     this.#compressor = compressor;
@@ -34,9 +38,13 @@ export class ServedObjects {
 
   /** Null unless this node has the bytes. */
   slice(
-    { id, object, offset, length, takesPacked }: FileRequest,
+    { id, object, offset, length, takesPacked, wantsSketch }: FileRequest,
     bases: readonly string[],
   ): FileSlice | null {
+    if (wantsSketch) {
+      const bytes = this.#sketch(object);
+      return bytes && { type: 'bytes', id, bytes };
+    }
     const packed = takesPacked ? this.#pack(object, bases) : null;
     if (packed !== null) {
       const { bytes, tag } = packed;
@@ -49,7 +57,7 @@ export class ServedObjects {
 
   /** Forgets the objects that were not used since the last call. Returns whether any are left. */
   sweep(): boolean {
-    return this.#plain.sweep() + this.#packed.sweep() > 0;
+    return this.#plain.sweep() + this.#packed.sweep() + this.#sketches.sweep() > 0;
   }
 
   #pack(sha256: string, bases: readonly string[]): PackedObject | null {
@@ -66,6 +74,17 @@ export class ServedObjects {
     const packed = packObject(object, { compressor: this.#compressor, bases, read });
     this.#packed.add(key, packed, packed?.bytes.length ?? 0);
     return packed;
+  }
+
+  #sketch(sha256: string): Uint8Array | null {
+    const known = this.#sketches.get(sha256);
+    if (known !== undefined) return known;
+    const object = this.#read(sha256);
+    if (object === null) return null;
+    this.#worked(object.length);
+    const sketch = encodeSketch(sketchOf(object));
+    this.#sketches.add(sha256, sketch, sketch.length);
+    return sketch;
   }
 
   #read(sha256: string): Uint8Array | null {

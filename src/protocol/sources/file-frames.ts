@@ -20,7 +20,7 @@ const requestBytes = 79;
 const markBytes = 8;
 const hashBytes = 32;
 const packedHeadBytes = 8;
-const flags = { isOnlyLink: 1, takesPacked: 2 };
+const flags = { isOnlyLink: 1, takesPacked: 2, wantsSketch: 4 };
 export const fileFrameBytesMax = headBytes + sliceBytesMax;
 /** Of a request that takes a packed answer. */
 export const packedSliceBytesMax = sliceBytesMax - packedHeadBytes;
@@ -41,6 +41,8 @@ export interface FileRequest {
   readonly isOnlyLink: boolean;
   /** The peer may answer `packed`. `offset` and `length` then count in the packed form. */
   readonly takesPacked?: true;
+  /** The answer's bytes are the object's sketch. Releases up to 0.7.0 ignore this, and send the bytes that `length` asks for. */
+  readonly wantsSketch?: true;
 }
 
 /** Sent directly before the request with the same id. The bases need a separate frame, because 0.6.0 refuses a longer request. */
@@ -105,10 +107,8 @@ function bodyOf(frame: FileFrame): Uint8Array {
   body.set(decodeHex(frame.source + frame.object));
   dataViewOf(body).setUint32(64, frame.offset);
   dataViewOf(body).setUint32(68, frame.length);
-  body.set(
-    [frame.hops, (frame.isOnlyLink ? flags.isOnlyLink : 0) | (frame.takesPacked ? flags.takesPacked : 0)],
-    72,
-  );
+  const bit = (name: keyof typeof flags) => (frame[name] ? flags[name] : 0);
+  body.set([frame.hops, bit('isOnlyLink') | bit('takesPacked') | bit('wantsSketch')], 72);
   return body;
 }
 
@@ -153,6 +153,7 @@ function readRequest(id: number, body: Uint8Array): Result<FileRequest, string> 
   const wishes = {
     isOnlyLink: has(flags.isOnlyLink),
     ...(has(flags.takesPacked) && { takesPacked: true as const }),
+    ...(has(flags.wantsSketch) && { wantsSketch: true as const }),
   };
   return { ok: true, value: { type: 'request', id, source, object, offset, length, hops, ...wishes } };
 }

@@ -11,7 +11,7 @@ export const withoutPacking: FrameTamper = (frame) => {
   const value = read.ok ? read.value : null;
   if (value?.type === 'bases' || value?.type === 'packed') return null;
   if (value?.type !== 'request') return frame;
-  const { takesPacked: _takesPacked, ...request } = value;
+  const { takesPacked: _takesPacked, wantsSketch: _wantsSketch, ...request } = value;
   return encodeFileFrame(request);
 };
 

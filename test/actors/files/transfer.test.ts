@@ -352,6 +352,46 @@ describe('a release that resembles the previous release', () => {
     expect(relay.sentBytes).toBeLessThan(2_000);
   });
 
+  // g[verify transfer.sketch]
+  describe('in a large file', () => {
+    const [base, code, assets] = [noise('base', 900_000), noise('code', 1_500_000), noise('assets', 900_000)];
+    const image = (...layers: Uint8Array[]) => madeSource({ image: Buffer.concat(layers) });
+    const [one, two] = [noise('one', 700_000), noise('two', 700_000)];
+
+    it.each([
+      ['two insertions', [base, one, code, two, assets], 1_400_000],
+      ['another order', [assets, code, base], 0],
+    ])('costs only the new bytes after %s, also behind a relay', async (_title, layers, newBytes) => {
+      const [leader, relay, far] = await sites('chain', 3);
+      await release(image(base, code, assets), leader, far, 10_000);
+      relay.sentBytes = 0;
+      expect(await release(image(...layers), leader, far, 10_000)).toBeLessThan(newBytes + 60_000);
+      expect(relay.sentBytes).toBeLessThan(newBytes + 60_000);
+    });
+
+    it('reads only nearby old blocks for a change in place', async () => {
+      const [leader, kiosk] = await sites('mesh', 2);
+      await release(image(base, code), leader, kiosk);
+      const changed = image(base.with(9, 0), code);
+      leader.upload(changed);
+      await leader.name(changed);
+      const read = vi.spyOn(kiosk.blocks, 'read');
+      kiosk.want(changed);
+      grove.advance(1_000);
+      // Both manifests, and the first two blocks.
+      expect(new Set(read.mock.calls.flat()).size).toBe(4);
+      expect(kiosk.has(changed)).toBe(true);
+    });
+
+    it('has bases by position from a peer that sends no sketches, like 0.7.0', async () => {
+      const [leader, kiosk] = await sites('mesh', 2);
+      await release(image(code), leader, kiosk);
+      kiosk.node.transport.onFrame = (frame) =>
+        frame[0] === 0 ? frame.with(-1, (frame.at(-1) ?? 0) & 3) : frame;
+      expect(await release(image(edited(code)), leader, kiosk)).toBeLessThan(2_000);
+    });
+  });
+
   it('costs only its difference after a kill, when no version names the previous release', async () => {
     const options = { directory: grove.directory(), blocks: new SimulatedBlocks() };
     const [leader, { node }] = await sites('mesh', 2, (number) => (number === 2 ? options : {}));

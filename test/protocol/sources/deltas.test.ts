@@ -125,8 +125,39 @@ describe('the bases', () => {
       'till-1.3#0',
       ['till-1.2#0'],
     ],
+    [
+      'a file follow a version in its directory',
+      { 'qs@6.1_a@1/lib/a.js': 1, 'ws@6.1/lib/a.js': 1 },
+      { 'qs@6.2-rc/lib/a.js': 1 },
+      'qs@6.2-rc/lib/a.js#0',
+      ['qs@6.1_a@1/lib/a.js#0'],
+    ],
+    [
+      'a file are in the version that stays beside it',
+      { 'v1/a': 1 },
+      { 'v1/a': 1, 'v2/a': 1 },
+      'v2/a#0',
+      ['v1/a#0'],
+    ],
+    [
+      'a new name follow a version too',
+      { '1.2/app-f1.js': 1 },
+      { '1.3/app-c7.js': 1 },
+      '1.3/app-c7.js#0',
+      ['1.2/app-f1.js#0'],
+    ],
+    ['a moved file are its earlier self', { 'src/a': 1, 'src/b': 1 }, { 'lib/b': 1 }, 'lib/b#0', ['src/b#0']],
+    [
+      'a file are found among hundreds of its name',
+      Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`v1/${index}/a`, 1])),
+      { 'v2/150/a': 1 },
+      'v2/150/a#0',
+      ['v1/150/a#0'],
+    ],
   ])('of %s', (_title, earlier, next, block, bases) => {
-    expect(basesBetween(manifest(earlier), manifest(next))(block).map(({ sha256 }) => sha256)).toEqual(bases);
+    expect(
+      basesBetween(manifest(earlier), manifest(next))(block).guesses.map(({ sha256 }) => sha256),
+    ).toEqual(bases);
   });
 
   it('come from the newest source of the same app and architecture', () => {
