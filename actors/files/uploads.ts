@@ -3,17 +3,34 @@
  * The block store is the only lasting state, so any client resumes any upload by asking what is lacking.
  */
 import type { LifeNotice } from '../../machines/notices.ts';
-import type { LackingObject, SourceUploads, UploadPage, UploadPiece } from '../../src/ports/index.ts';
-import { type ObjectRef, refuse } from '../../src/protocol/index.ts';
+import type {
+  LackingObject,
+  PackedForm,
+  SourceUploads,
+  UploadPage,
+  UploadPiece,
+} from '../../src/ports/index.ts';
+import { type ObjectRef, refuse, unpackObject } from '../../src/protocol/index.ts';
 import type { Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { missingRoom } from './block-room.ts';
+import type { Holding } from './holding.ts';
 
-type UploadNeeds = Needs<'sources', 'blocks' | 'store'>;
+type UploadNeeds = Needs<'sources', 'blocks' | 'store' | 'compressor'>;
+
+interface UnfinishedObject {
+  /** Of the packed form. Undefined: the object arrives plain. */
+  readonly tag: number | undefined;
+  readonly bytes: Uint8Array;
+  filledBytes: number;
+}
+
+/** By hash, how far an upload has secured each object. */
+type Secured = Map<string, 'verified' | 'flushed'>;
 
 /** At most 128 MiB, which a slow disk reads well within the deadline of an answer. */
 const pageObjectsMax = 512;
-/** Links and timers run after so many objects were hashed. */
+/** Links and timers run after so many objects were hashed, during their flush. */
 const turnObjectsMax = 16;
 const unfinishedMax = 16;
 const done = { ok: true, value: null } as const;
@@ -21,7 +38,9 @@ const done = { ok: true, value: null } as const;
 // i[impl sources.upload]
 export class Uploads implements SourceUploads {
   /** By the hash of the object, the least recently continued first. */
-  readonly #unfinished = new Map<string, { readonly bytes: Uint8Array; filledBytes: number }>();
+  readonly #unfinished = new Map<string, UnfinishedObject>();
+  /** Lasts from an upload's first round to its last. So an upload verifies each object once, and the next upload finds new damage. */
+  readonly #secured = new WeakMap<Holding, Secured>();
   readonly #needs: UploadNeeds;
   readonly #life: () => LifeNotice;
 
@@ -34,7 +53,7 @@ export class Uploads implements SourceUploads {
     return this.#needs.sources.isStored(source);
   }
 
-  async begin(source: ObjectRef, from: number): Promise<Result<UploadPage, Refusal>> {
+  async begin(source: ObjectRef, from: number, isLaterRound = false): Promise<Result<UploadPage, Refusal>> {
     const { sources } = this.#needs;
     // Only the request for the first page scans the block store. Later pages reuse the holding.
     const holding = (from > 0 && sources.holdings.get(source.sha256)) || sources.beginUpload(source);
@@ -45,34 +64,39 @@ export class Uploads implements SourceUploads {
       const message = `the leader's disk lacks ${Math.ceil(missingBytes / 1_048_576)} MiB: make room there`;
       return refuse('requirements_invalid', message, { missing_bytes: missingBytes });
     }
-    const next = from + pageObjectsMax;
-    const page = holding.objects.slice(from, next);
-    const lacking: LackingObject[] = [];
-    while (page.length > 0) {
-      const held: ObjectRef[] = [];
-      // After a power cut, a block may have the right size and wrong bytes.
-      for (const object of page.splice(0, turnObjectsMax))
-        if (sources.read(object.sha256) !== null) held.push(object);
-        else lacking.push({ ...object, offset: this.#unfinished.get(object.sha256)?.filledBytes ?? 0 });
-      const flushed = await this.#flush(held);
-      if (!flushed.ok) return flushed;
-    }
-    return { ok: true, value: { lacking, next: next < holding.objects.length ? next : null } };
+    const secured: Secured = ((isLaterRound || from > 0) && this.#secured.get(holding)) || new Map();
+    this.#secured.set(holding, secured);
+    const due = holding.objects
+      .slice(from)
+      .filter(({ sha256 }) => secured.get(sha256) !== 'flushed' || holding.lacks(sha256));
+    const [page, following] = [due.slice(0, pageObjectsMax), due[pageObjectsMax]];
+    const lacking = await this.#secure(holding, page, secured);
+    if (!lacking.ok) return lacking;
+    const next = following === undefined ? null : holding.objects.indexOf(following);
+    if (next === null && holding.isWhole) this.#secured.delete(holding);
+    return { ok: true, value: { lacking: lacking.value, next } };
   }
 
-  put(source: ObjectRef, { sha256, offset, bytes }: UploadPiece): Result<null, Refusal> {
-    const { sources } = this.#needs;
-    const holding = sources.holdings.get(source.sha256);
+  // i[impl sources.packed]
+  put(source: ObjectRef, { sha256, offset, bytes, packed }: UploadPiece): Result<null, Refusal> {
+    const holding = this.#needs.sources.holdings.get(source.sha256);
     const size = holding?.sizeOf(sha256);
     if (size === undefined || !holding?.lacks(sha256)) return done;
-    const object = this.#unfinished.get(sha256) ?? { bytes: new Uint8Array(size), filledBytes: 0 };
+    const [length, tag] = [packed?.size ?? size, packed?.tag];
+    if (length > size)
+      return refuse('invalid_request', `the packed form of ${sha256} is longer than the object`);
+    const begun = this.#unfinished.get(sha256);
+    const object =
+      begun?.bytes.length === length && begun.tag === tag
+        ? begun
+        : { tag, bytes: new Uint8Array(length), filledBytes: 0 };
     if (offset + bytes.length > object.bytes.length)
       return refuse('invalid_request', `a piece goes beyond the end of ${sha256}`);
     if (offset > object.filledBytes) return done;
     object.bytes.set(bytes, offset);
     object.filledBytes = Math.max(object.filledBytes, offset + bytes.length);
     this.#unfinished.delete(sha256);
-    if (object.filledBytes === object.bytes.length) return this.#store(sha256, object.bytes);
+    if (object.filledBytes === length) return this.#store(holding, { sha256, size }, object.bytes, packed);
     for (const oldest of this.#unfinished.keys())
       if (this.#unfinished.size >= unfinishedMax) this.#unfinished.delete(oldest);
     this.#unfinished.set(sha256, object);
@@ -83,9 +107,53 @@ export class Uploads implements SourceUploads {
     return this.#flush(this.#needs.sources.beginUpload(source).objects);
   }
 
-  #store(sha256: string, bytes: Uint8Array): Result<null, Refusal> {
-    const refusal = this.#needs.sources.put(sha256, bytes);
-    if (refusal === null) return done;
+  // i[impl sources.once]
+  /** Verifies and flushes the objects that the store has, and returns the others. */
+  async #secure(
+    holding: Holding,
+    objects: readonly ObjectRef[],
+    secured: Secured,
+  ): Promise<Result<LackingObject[], Refusal>> {
+    // After a power cut, a block may have the right size and wrong bytes.
+    const isHeld = ({ sha256 }: ObjectRef) =>
+      !holding.lacks(sha256) && (secured.has(sha256) || this.#needs.sources.read(sha256) !== null);
+    const lacking: LackingObject[] = [];
+    for (let start = 0; start < objects.length; start += turnObjectsMax) {
+      const held: ObjectRef[] = [];
+      for (const object of objects.slice(start, start + turnObjectsMax))
+        if (isHeld(object)) held.push(object);
+        else lacking.push(this.#withProgress(object));
+      const flushed = await this.#flush(held);
+      if (!flushed.ok) return flushed;
+      for (const { sha256 } of held) secured.set(sha256, 'flushed');
+    }
+    return { ok: true, value: lacking };
+  }
+
+  #withProgress(object: ObjectRef): LackingObject {
+    const { tag, filledBytes: offset = 0 } = this.#unfinished.get(object.sha256) ?? {};
+    return tag === undefined ? { ...object, offset } : { ...object, offset: 0, packed: { tag, offset } };
+  }
+
+  #store(
+    holding: Holding,
+    { sha256, size }: ObjectRef,
+    bytes: Uint8Array,
+    packed: PackedForm | undefined,
+  ): Result<null, Refusal> {
+    const { sources, ports } = this.#needs;
+    const read = (base: string) => sources.read(base);
+    const unpacked =
+      packed && unpackObject(bytes, size, { compressor: ports.compressor, bases: packed.bases, read });
+    if (unpacked?.ok === false)
+      return unpacked.reason === 'base-lost'
+        ? done
+        : refuse('invalid_request', `the packed form of ${sha256} is malformed`);
+    const refusal = sources.put(sha256, unpacked?.value ?? bytes);
+    if (refusal === null) {
+      this.#secured.get(holding)?.set(sha256, 'verified');
+      return done;
+    }
     const message =
       refusal.kind === 'wrong-bytes' ? 'its bytes differ from those that were signed' : refusal.detail;
     return refuse('requirements_invalid', message);

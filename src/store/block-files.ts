@@ -11,8 +11,9 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { diskOf, fileReason, isCode } from '../files/index.ts';
 import type { BlockStore } from '../ports/index.ts';
 import { isHex, manifestBytesMax, type ObjectRef } from '../protocol/index.ts';
@@ -23,6 +24,8 @@ export const blocksDirectoryName = 'files';
 const flushedMark = 0o1000;
 /** Flushes that wait together share a commit of the file system's journal. */
 const flushBatchMax = 16;
+/** Marks are read synchronously, at a fraction of the cost. Other work gets a turn before each batch of this size. */
+const markBatchMax = 256;
 
 export interface BlockFilesOptions extends Pick<BlockStore, 'isPinned'> {
   readonly dataDirectory: string;
@@ -54,8 +57,11 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
   const renames = { made: 1, flushed: 0 };
   // g[impl blocks.flushed]
   async function flush(objects: readonly ObjectRef[]): Promise<void> {
-    const stats = await Promise.all(objects.map(({ sha256 }) => stat(pathOf(sha256))));
-    const due = objects.filter((_, index) => ((stats[index]?.mode ?? 0) & flushedMark) === 0);
+    const due: ObjectRef[] = [];
+    for (const [index, object] of objects.entries()) {
+      if (index % markBatchMax === 0) await nextTurn();
+      if ((statSync(pathOf(object.sha256)).mode & flushedMark) === 0) due.push(object);
+    }
     while (due.length > 0)
       await Promise.all(due.splice(0, flushBatchMax).map(({ sha256 }) => flushObject(pathOf(sha256))));
     const { made } = renames;

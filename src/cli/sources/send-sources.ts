@@ -86,7 +86,12 @@ export async function sendSource(
 ): Promise<number> {
   const { output } = context;
   try {
-    const bytes = await uploadSource(context, here, progressOf(output, `uploading ${source.path}`));
+    const bytes = await uploadSource(
+      context,
+      here,
+      `${source.app} ${source.index}`,
+      progressOf(output, `uploading ${source.path}`),
+    );
     if (bytes > 0) output.line(`uploaded ${nameOf(source)}: ${sizeText(bytes)}`);
     return bytes;
   } catch (cause) {

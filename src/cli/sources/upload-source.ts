@@ -2,14 +2,15 @@
  * Sends the leader what it lacks of one source, in rounds: ask, send, and ask again until nothing is lacking. A lost connection only
  * ends a round. A request must arrive within ten seconds on any line, so requests begin small and grow while they are answered quickly.
  */
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OperatorError, operatorLimits, uploadPiecesMax } from '../../operator/index.ts';
-import type { LackingObject } from '../../ports/source-uploads.ts';
-import { blockBytes, blocksOfSource, encodeManifest } from '../../protocol/index.ts';
+import type { LackingObject, PackedForm } from '../../ports/source-uploads.ts';
+import { blockBytes, blocksOfSource } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { type HashedSource, readInto } from './hash-source.ts';
+import type { HashedSource } from './hash-source.ts';
+import { UploadCache } from './upload-cache.ts';
+import { type OutgoingObject, UploadPacker } from './upload-packer.ts';
 
 /** Requests under way at once. All pieces of an object go through one lane, so they arrive in order. */
 const lanes = 4;
@@ -18,23 +19,47 @@ const requestBytesMin = 2_048;
 const requestBytesMax = 65_536;
 const quickMs = 1_500;
 const slowMs = 3_000;
-/** A piece's hash and offset in a request. */
-const pieceHeadBytes = 100;
 const fruitlessRoundsMax = 8;
 
 type Asking = Pick<CommandContext, 'request' | 'reconnect' | 'io'>;
 
 // i[impl sources.upload]
-/** Resolves with the bytes that were sent. */
+/** Resolves with the bytes that were sent, counted before packing. `name` identifies the source across its releases. */
 export async function uploadSource(
   context: Asking,
   source: HashedSource,
+  name: string,
   onProgress: (doneBytes: number, totalBytes: number) => void,
 ): Promise<number> {
   const totalBytes = blocksOfSource(source.manifest).reduce((sum, { size }) => sum + size, source.pin.size);
-  const read = pieceReader(source);
+  let packer: UploadPacker | undefined;
   let [sentBytes, mostBytes, fruitless] = [0, 0, 0];
+  /** Stays undefined for a leader that does not know the parameter. */
+  let isLaterRound: true | undefined;
   let failure: unknown = null;
+  /** Resolves with whether the leader lacked nothing. */
+  async function runRound(): Promise<boolean> {
+    const { lacking, packing } = await askLacking(context, source, isLaterRound);
+    isLaterRound = packing === null ? undefined : true;
+    if (lacking.length === 0) {
+      await packer?.finish();
+      return true;
+    }
+    context.io.keepHeapSmall?.();
+    packer ??= new UploadPacker(
+      source,
+      packing && UploadCache.open(context.io.env, `${packing.grove_id} ${name}`, source.manifest),
+    );
+    let doneBytes = heldBytes(source, totalBytes, lacking);
+    if (doneBytes > mostBytes) [mostBytes, fruitless] = [doneBytes, 0];
+    await sendObjects(lacking, packer, packing !== null, async (pieces, bytes) => {
+      await context.request('/grove/sources/put', { source: source.pin, pieces });
+      sentBytes += bytes;
+      doneBytes += bytes;
+      onProgress(doneBytes, totalBytes);
+    });
+    return false;
+  }
   while (fruitless < fruitlessRoundsMax) {
     try {
       if (failure !== null) {
@@ -42,21 +67,7 @@ export async function uploadSource(
         await context.reconnect();
       }
       failure = null;
-      const lacking = await askLacking(context, source);
-      const [first] = lacking;
-      if (first === undefined) return sentBytes;
-      context.io.keepHeapSmall?.();
-      let doneBytes =
-        first.sha256 === source.pin.sha256
-          ? first.offset
-          : lacking.reduce((rest, { size, offset }) => rest - size + offset, totalBytes);
-      if (doneBytes > mostBytes) [mostBytes, fruitless] = [doneBytes, 0];
-      await sendObjects(lacking, read, async (pieces, bytes) => {
-        await context.request('/grove/sources/put', { source: source.pin, pieces });
-        sentBytes += bytes;
-        doneBytes += bytes;
-        onProgress(doneBytes, totalBytes);
-      });
+      if (await runRound()) return sentBytes;
     } catch (error) {
       if (!isLineFault(error) || context.io.signal?.aborted === true) throw error;
       failure = error;
@@ -68,59 +79,87 @@ export async function uploadSource(
   );
 }
 
+/** Until the leader has the manifest, it names no other object as lacking. */
+function heldBytes({ pin }: HashedSource, totalBytes: number, lacking: readonly LackingObject[]): number {
+  const knownBytes = lacking.length === 1 && lacking[0]?.sha256 === pin.sha256 ? pin.size : totalBytes;
+  return lacking.reduce(
+    (rest, { size, offset, packed }) => rest - size + (packed?.offset ?? offset),
+    knownBytes,
+  );
+}
+
 function isLineFault(error: unknown): boolean {
   if (error instanceof CtlError) return error.code === 'server_busy';
   return error instanceof OperatorError && ['lost', 'unreachable'].includes(error.failure);
 }
 
-async function askLacking({ request }: Asking, { pin }: HashedSource): Promise<readonly LackingObject[]> {
+async function askLacking({ request }: Asking, { pin }: HashedSource, is_later_round: true | undefined) {
   const lacking: LackingObject[] = [];
   for (let from = 0; ; ) {
-    const page = await request('/grove/sources/begin', { source: pin, from });
+    const page = await request('/grove/sources/begin', { source: pin, from, is_later_round });
     lacking.push(...page.lacking);
-    if (page.next === null) return lacking;
+    if (page.next === null) return { lacking, packing: page.packing ?? null };
     from = page.next;
   }
 }
 
-type Piece = { readonly sha256: string; readonly offset: number; readonly base64: string };
-/** Reads as many bytes as `buffer` has, and may use it. */
-type ReadPiece = (object: LackingObject, buffer: Buffer) => Buffer;
+type Piece = {
+  readonly sha256: string;
+  readonly offset: number;
+  readonly base64: string;
+  readonly packed?: PackedForm;
+};
 
 async function sendObjects(
   lacking: readonly LackingObject[],
-  read: ReadPiece,
+  packer: UploadPacker,
+  takesPacked: boolean,
   send: (pieces: readonly Piece[], bytes: number) => Promise<void>,
 ): Promise<void> {
   const queue = lacking.toReversed();
   const failures: unknown[] = [];
   async function runLane(): Promise<void> {
-    const buffer = Buffer.alloc(requestBytesMax);
+    const buffer = Buffer.alloc(blockBytes);
+    const nextObject = () => {
+      const next = queue.pop();
+      return next && packer.prepare(next, buffer, takesPacked);
+    };
     let requestBytes = 2 * requestBytesMin;
-    let object = queue.pop();
+    let object = await nextObject();
     while (object !== undefined && failures.length === 0) {
-      const pieces: Piece[] = [];
-      let bytes = 0;
-      const room = () =>
-        pieces.length < uploadPiecesMax ? requestBytes - bytes - pieces.length * pieceHeadBytes : 0;
-      while (object !== undefined && room() > 0) {
-        const { sha256, size, offset }: LackingObject = object;
-        const length = Math.min(room(), size - offset);
-        pieces.push({
-          sha256,
-          offset,
-          base64: read(object, buffer.subarray(0, length)).toString('base64'),
-        });
-        bytes += length;
-        object = offset + length < size ? { sha256, size, offset: offset + length } : queue.pop();
-      }
-      const tookMs = await timed(send(pieces, bytes));
+      const { pieces, plainBytes, finished, rest } = await fillRequest(requestBytes, object, nextObject);
+      const tookMs = await timed(send(pieces, plainBytes));
+      for (const sha256 of finished) packer.delivered.add(sha256);
+      object = rest;
       if (tookMs < quickMs) requestBytes = Math.min(requestBytesMax, 2 * requestBytes);
       if (tookMs > slowMs) requestBytes = Math.max(requestBytesMin, requestBytes / 2);
     }
   }
   await Promise.all(Array.from({ length: lanes }, () => runLane().catch((error) => failures.push(error))));
   if (failures.length > 0) throw failures[0];
+}
+
+/** Cuts pieces from `first` and the following objects. The next request begins with `rest`. */
+async function fillRequest(
+  requestBytes: number,
+  first: OutgoingObject,
+  nextObject: () => Promise<OutgoingObject> | undefined,
+) {
+  const pieces: Piece[] = [];
+  const finished: string[] = [];
+  let [room, plainBytes] = [requestBytes, 0];
+  let rest: OutgoingObject | undefined = first;
+  while (rest !== undefined && room > 0 && pieces.length < uploadPiecesMax) {
+    const { bytes, size, ...head }: OutgoingObject = rest;
+    const end = Math.min(head.offset + room, bytes.length);
+    const plainOffset = (offset: number) => Math.floor((size * offset) / bytes.length);
+    pieces.push({ ...head, base64: bytes.toString('base64', head.offset, end) });
+    room -= end - head.offset + JSON.stringify(head).length;
+    plainBytes += plainOffset(end) - plainOffset(head.offset);
+    if (end === bytes.length) finished.push(head.sha256);
+    rest = end < bytes.length ? { ...head, bytes, size, offset: end } : await nextObject();
+  }
+  return { pieces, plainBytes, finished, rest };
 }
 
 /** The node refuses a request that missed its deadline as invalid, although the line is at fault. */
@@ -134,20 +173,4 @@ async function timed(request: Promise<void>): Promise<number> {
       : cause;
   });
   return tookMs();
-}
-
-function pieceReader({ pin, manifest, root }: HashedSource): ReadPiece {
-  const encoded = Buffer.from(encodeManifest(manifest));
-  const places = new Map(
-    manifest.files.flatMap(({ path, blocks }) =>
-      blocks.map((sha256, index) => [sha256, { path, start: index * blockBytes }] as const),
-    ),
-  );
-  return ({ sha256, offset }, buffer) => {
-    if (sha256 === pin.sha256) return encoded.subarray(offset, offset + buffer.length);
-    const place = places.get(sha256);
-    if (place === undefined)
-      throw new OperatorError('bad_answer', 'the leader asks for a block of another source');
-    return readInto(buffer, join(root, place.path), place.start + offset);
-  };
 }

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import {
   bakeSecondsMax,
+  basesMax,
   groveParamKinds,
   guardCodes,
   guardTable,
@@ -110,10 +111,20 @@ export const sourceParams = () =>
     source: z.strictObject({ sha256: sha256Schema(), size: z.int().min(1).max(manifestBytesMax) }),
   });
 
+const packedSchema = () =>
+  z.strictObject({ size: z.int().min(1), tag: z.int().min(0), bases: z.array(sha256Schema()).max(basesMax) });
+
 export const piecesParams = () =>
   sourceParams().extend({
     pieces: z
-      .array(z.strictObject({ sha256: sha256Schema(), offset: z.int().min(0), base64: z.string() }))
+      .array(
+        z.strictObject({
+          sha256: sha256Schema(),
+          offset: z.int().min(0),
+          base64: z.string(),
+          packed: packedSchema().optional(),
+        }),
+      )
       .max(uploadPiecesMax),
   });
 

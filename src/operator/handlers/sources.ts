@@ -1,4 +1,5 @@
 /** `/grove/sources/…`: the upload of the files that signed apps carry. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { namedSources, programFeatures, refusalOf } from '../../protocol/index.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { Refused } from '../errors.ts';
@@ -12,19 +13,24 @@ export const sourcesMethods = [
       value: { is_whole, is_leader: refuseUnlessLeader(call) === null, features: programFeatures },
     };
   }),
-  implement('/grove/sources/begin', async (call, { source, from }) => {
-    const begun = refuseUnlessLeader(call) ?? (await call.control.uploads.begin(source, from));
-    if (begun.ok || begun.reason.details?.missing_bytes === undefined) return begun;
+  implement('/grove/sources/begin', async (call, { source, from, is_later_round }) => {
+    const begun =
+      refuseUnlessLeader(call) ?? (await call.control.uploads.begin(source, from, is_later_round));
     const held = call.control.version();
-    const is_named = held.ok && namedSources(held.value).some(({ sha256 }) => sha256 === source.sha256);
+    if (!held.ok) return held;
+    if (begun.ok) return { ok: true, value: { ...begun.value, packing: { grove_id: held.value.grove_id } } };
+    if (begun.reason.details?.missing_bytes === undefined) return begun;
+    const is_named = namedSources(held.value).some(({ sha256 }) => sha256 === source.sha256);
     return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
   }),
-  implement('/grove/sources/put', (call, { source, pieces }) => {
+  implement('/grove/sources/put', async (call, { source, pieces }) => {
     const refusal = refuseUnlessLeader(call);
     if (refusal !== null) return refusal;
     for (const { base64, ...place } of pieces) {
       const put = call.control.uploads.put(source, { ...place, bytes: Buffer.from(base64, 'base64') });
       if (!put.ok) return put;
+      // A short request can hold the deltas of many blocks.
+      if (place.packed !== undefined) await nextTurn();
     }
     return { ok: true, value: {} };
   }),
