@@ -9,7 +9,7 @@ import type {
 } from '../../ports/index.ts';
 import { type AppValues, hasSameValues } from '../rules/index.ts';
 import { type Drafted, isAsWritten, isRendered, isWritten, needsEntry } from './drafts.ts';
-import type { RemovableFile } from './dropped-files.ts';
+import { isAsListed, type RemovableFile } from './dropped-files.ts';
 import { failureOf, type TaskRun } from './task-run.ts';
 
 export function readJournal(run: TaskRun): JournalEntry | null {
@@ -87,7 +87,11 @@ export function earlierFiles(
   unconfirmed: JournalEntry | null,
 ): EarlierFile[] {
   const inherited = unconfirmed?.earlier ?? [];
-  const found = drafts.filter(needsEntry).map((draft): EarlierFile => {
+  // Later changes inherit these entries, and their recovery must not bring back damage that was repaired long before.
+  const changed = drafts.filter(
+    (draft) => needsEntry(draft) && (unconfirmed === null || !repairsCopy(run, draft)),
+  );
+  const found = changed.map((draft): EarlierFile => {
     const [{ target }, content] = [draft.render, draft.found];
     const kind = 'blocks' in draft.content && { isCopy: true };
     return content === null
@@ -103,6 +107,15 @@ export function earlierFiles(
   const listed = new Set(inherited.map(({ target }) => target));
   const isNew = ({ target }: EarlierFile) => !listed.has(target);
   return [...inherited, ...[...found, ...removed].filter(isNew)];
+}
+
+/** Whether the app has placed this very copy before, and somebody has edited or deleted it. */
+function repairsCopy(run: TaskRun, draft: Drafted): boolean {
+  const { target } = draft.render;
+  const { copy, isKept } = run.ledger.entryOf(target) ?? {};
+  return (
+    copy?.seal !== undefined && !isKept && !isAsWritten(run, draft) && isAsListed(run, target, draft.content)
+  );
 }
 
 /** As with files, an unconfirmed change before this one has the note that counts. */
