@@ -7,7 +7,7 @@
 # then send itself any file. Dump a database in a further ExecStartPre: a copy of its open files is of no use.
 # On the leader:
 #   seedling-ctl set backup-time 02:30
-#   seedling-ctl set backup-password --kind password --for-all --file password.txt
+#   seedling-ctl set backup-password --kind password --for-all --file ~/password.txt
 # On each machine:
 #   sudo seedling-ctl apps apply backup.yaml
 app: backup

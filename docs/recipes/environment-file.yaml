@@ -3,7 +3,7 @@
 # Needs: a unit, here reporter.service, with the line EnvironmentFile=/etc/default/reporter
 # On the leader:
 #   seedling-ctl set report-address --kind email ops@example.org
-#   seedling-ctl set report-token --kind password --for-all --file token.txt
+#   seedling-ctl set report-token --kind password --for-all --file ~/token.txt
 # On each machine:
 #   sudo seedling-ctl apps apply environment-file.yaml
 app: reporter

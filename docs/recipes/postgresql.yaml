@@ -5,7 +5,7 @@
 # On the leader:
 #   seedling-ctl set db-clients 192.0.2.0/24
 #   seedling-ctl set db-connections 50
-#   seedling-ctl set db-password --kind password --for-all --file password.txt
+#   seedling-ctl set db-password --kind password --for-all --file ~/password.txt
 # On each machine:
 #   sudo seedling-ctl apps apply postgresql.yaml
 app: postgresql
