@@ -185,6 +185,7 @@ function encode({ earlier, placed, good, ...entry }: JournalEntry): string {
 function openPackageNotes(directory: string): PackageNotes {
   const pathOf = (app: string) => join(directory, `${app}.json`);
   return {
+    apps: () => appsIn(directory),
     read(app) {
       try {
         return { ok: true, result: JSON.parse(readIfThere(pathOf(app)) ?? '{}') as PackageNote };
@@ -229,10 +230,7 @@ function openLedger(directory: string): FileLedger {
     return { path, logPath, whole, hash: hashOf(whole), log: readIfThere(logPath) ?? '' };
   };
   return {
-    apps: () =>
-      (existsSync(directory) ? readdirSync(directory) : []).flatMap(
-        (name) => /^(.+)\.json$/.exec(name)?.[1] ?? [],
-      ),
+    apps: () => appsIn(directory),
     read(app) {
       const { whole, hash, log } = stored(app);
       const changes = new Map(
@@ -270,6 +268,11 @@ function listIn<Item>(text: string): readonly Item[] {
     // An app deletes no file whose entry is damaged, which is safe.
     return [];
   }
+}
+
+function appsIn(directory: string): readonly string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  return names.flatMap((name) => /^(.+)\.json$/.exec(name)?.[1] ?? []);
 }
 
 function readIfThere(path: string): string | null {

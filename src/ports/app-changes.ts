@@ -268,11 +268,17 @@ export interface PackageChange {
 export interface PackageNote {
   /** The last text of the app's list of sources that apt has accepted. Empty: none, but an untested file may be there. */
   readonly sourceList?: string | undefined;
+  /** The sources that the file lacks, because the machine has them with other options. */
+  readonly yieldedSources?: readonly string[];
+  /** The app is gone, and has left its list. */
+  readonly isRemoved?: boolean;
   readonly change?: PackageChange | undefined;
 }
 
 /** One note for each app, with the promises of `AppJournal`. */
 export interface PackageNotes {
+  /** The apps that have a note. Throws what the file system throws. */
+  apps?(): readonly string[];
   read(app: string): ActionOutcome<PackageNote>;
   write(app: string, note: PackageNote): ActionOutcome<null>;
 }

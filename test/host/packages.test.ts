@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -88,6 +89,23 @@ function machine() {
         `${control}Filename: ${file}\nSize: ${bytes.length}\nSHA256: ${hash}\n\n`,
       );
     },
+    /** Offers the mirror's packages only in unsigned repositories, which saves the test a keyring. */
+    vendor(name: string, key = 'mQABBA==') {
+      write('etc/apt/sources.list');
+      write(
+        'etc/apt/apt.conf.d/unsigned',
+        'Acquire::AllowInsecureRepositories "true"; APT::Get::AllowUnauthenticated "true";',
+      );
+      if (!existsSync(at(name))) symlinkSync('mirror', at(name));
+      return { url: `file://${at(name)}`, suite: './', key };
+    },
+    /** The repositories in an app's list. Throws if apt cannot read the machine's sources. */
+    listed(app = 'kiosk') {
+      run('apt-get', 'update', '--print-uris');
+      const list = readFileSync(at(`etc/apt/sources.list.d/grove-app-${app}.sources`), 'utf8');
+      return list.match(/(?<=^URIs: .*\/)\w+$/gm) ?? [];
+    },
+    addsSource: `echo 'deb [signed-by=/own.asc] file:${at('vendor')}/ ./' >${at('etc/apt/sources.list.d/own.list')}`,
     installed: () => readFileSync(at('opt/till'), 'utf8'),
     carrying(name: string, version: string, text: string) {
       write(
@@ -235,5 +253,47 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     const app = define({ user: 'root', repositories: [{ url, suite: 'stable', key: 'mQABBA==' }] }, {});
     expect((await prepare(app)).failure?.message).toContain('with another Signed-By');
     expect(readdirSync(at('etc/apt/sources.list.d'))).toEqual(['own.list']);
+  });
+});
+
+// i[verify app.repositories]
+describe.runIf(existsSync('/usr/bin/apt-get'))('an entry of repositories', () => {
+  const gaveWay = { remarks: [expect.stringContaining('gives way')] };
+  const otherKey = 'mQABBQ==';
+
+  it("gives way to a package's own source, through releases and undos, while that source is there", async () => {
+    const { offer, define, prepare, accept, vendor, listed, addsSource, at } = machine();
+    offer('till', 1, { 'DEBIAN/postinst': `#!/bin/sh\n${addsSource}\n` });
+    const app = (...repositories: object[]) => define({ user: 'root', repositories, packages: ['till'] }, {});
+    const good = app(vendor('vendor'), vendor('tools'));
+    expect([await prepare(good), listed()]).toMatchObject([{ failure: null, ...gaveWay }, ['tools']]);
+    await accept(good);
+    const quiet = { failure: null, remarks: [] };
+    expect([await prepare(app(vendor('vendor', otherKey))), listed()]).toMatchObject([quiet, []]);
+    expect([await prepare(good, { isGoodPrepare: true }), listed()]).toMatchObject([quiet, ['tools']]);
+    rmSync(at('etc/apt/sources.list.d/own.list'));
+    expect([await prepare(good), listed()]).toMatchObject([quiet, ['vendor', 'tools']]);
+  });
+
+  it("gives way to the source that another app's failing prepare has added", async () => {
+    const { define, prepare, vendor, listed, addsSource } = machine();
+    await prepare(define({ user: 'root', repositories: [vendor('vendor')] }, {}));
+    const other = define(
+      { app: 'other', user: 'root', prepare: ['/bin/sh', '-c', `${addsSource}; exit 3`] },
+      {},
+    );
+    expect([await prepare(other), listed()]).toMatchObject([{ exitCode: 3, ...gaveWay }, []]);
+  });
+
+  it("gives way to another app's entry only while its own app is removed", async () => {
+    const { define, prepare, accept, forget, vendor, listed } = machine();
+    const first = define({ user: 'root', repositories: [vendor('vendor'), vendor('tools')] }, {});
+    const second = define({ app: 'other', user: 'root', repositories: [vendor('vendor', otherKey)] }, {});
+    const refused = { failure: { message: expect.stringContaining('with another Signed-By') } };
+    for (const task of [prepare, accept, forget, prepare]) await task(first);
+    expect(await prepare(second)).toMatchObject(refused);
+    await forget(first);
+    expect(await prepare(second)).toMatchObject({ failure: null, ...gaveWay });
+    expect([await prepare(first), listed(), listed('other')]).toMatchObject([refused, ['tools'], ['vendor']]);
   });
 });

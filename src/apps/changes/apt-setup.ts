@@ -4,14 +4,14 @@
  * One bad source stops apt for the whole machine. So all repositories of an app are one file, with their keys inside, and a new text stays
  * only if apt can use it. The app's note has the last such text, so an untested text is recognised after a power cut.
  */
-import type { ActionOutcome, ChangeFailure, FoundFile, RenderResult } from '../../ports/index.ts';
+import type { ChangeFailure } from '../../ports/index.ts';
 import { sourceListText } from '../rules/index.ts';
-import { type Attempt, act, ask, updateLists, whenUnlocked } from './apt-programs.ts';
+import { act, ask, updateLists, whenUnlocked } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
-import { type Steps, type TaskRun, wait } from './task-run.ts';
+import { keepAptWorking, listPath, type Problem, putList, resolveConflicts } from './source-lists.ts';
+import type { Steps, TaskRun } from './task-run.ts';
 
 type Ending = Steps<ChangeFailure | null>;
-type Problem = { readonly message: string };
 
 // i[impl app.repositories]
 /** `isChange`: an undo may have to bring the earlier list back. */
@@ -19,12 +19,15 @@ export function* addRepositories(run: TaskRun, isChange: boolean): Ending {
   const text = yield* wantedList(run);
   if (typeof text === 'object') return failed('repositories', text);
   const accepted = readNote(run).sourceList;
-  if (text === undefined && accepted === undefined) return null;
+  if (text === accepted) return yield* restoreSourceList(run, text);
   const path = yield* listPath(run);
   if (typeof path === 'object') return failed('repositories', path);
-  if (text === accepted) return failed('repositories', yield* putList(run, path, text));
   // An empty text makes a later task delete the file, should this one be cut short.
-  const begun = { sourceList: accepted ?? '', ...(isChange && { change: openChange(run) }) };
+  const begun = {
+    sourceList: accepted ?? '',
+    isRemoved: false,
+    ...(isChange && { change: openChange(run) }),
+  };
   const problem =
     amendNote(run, begun) ??
     (yield* putList(run, path, text)) ??
@@ -40,7 +43,13 @@ export function* restoreSourceList(run: TaskRun, text: string | undefined): Endi
   if (text === undefined && readNote(run).sourceList === undefined) return null;
   const path = yield* listPath(run);
   const problem = typeof path === 'object' ? path : yield* putList(run, path, text);
-  return failed('repositories', problem) ?? amendNote(run, { sourceList: text });
+  const { sourceList, isRemoved } = readNote(run);
+  const isNoted = sourceList === text && isRemoved !== true;
+  const failure =
+    failed('repositories', problem) ??
+    (isNoted ? null : amendNote(run, { sourceList: text, isRemoved: false }));
+  yield* keepAptWorking(run);
+  return failure;
 }
 
 // i[impl app.debconf]
@@ -61,38 +70,10 @@ function* wantedList(run: TaskRun): Steps<string | undefined | Problem> {
     : sourceListText(run.app, repositories, asked.output);
 }
 
-function* listPath(run: TaskRun): Steps<string | Problem> {
-  const asked = yield* ask(run, ['apt-config', 'shell', 'parts', 'Dir::Etc::sourceparts/d']);
-  if ('kind' in asked) return asked;
-  const directory = /^parts='(.+\/)'$/m.exec(asked.output)?.[1];
-  return directory === undefined
-    ? { message: 'apt has no directory for sources (Dir::Etc::sourceparts)' }
-    : `${directory}grove-app-${run.app}.sources`;
-}
-
-function* putList(run: TaskRun, target: string, text: string | undefined): Steps<Problem | null> {
-  const content = text ? { bytes: new TextEncoder().encode(text), mode: 0o644 } : null;
-  const found = yield* wait<ActionOutcome<FoundFile | null>>((resume) =>
-    run.parts.actions.readFile(target, resume),
-  );
-  if (!found.ok) return found.failure;
-  const known = found.result && { target, seal: found.result.seal, madeFrom: '' };
-  const request = { app: run.app, target, content, known, madeFrom: '', secrets: [] };
-  const put = yield* wait<ActionOutcome<RenderResult>>((resume) =>
-    run.parts.actions.putFile({ ...request, makesDirectory: true }, resume),
-  );
-  return put.ok ? null : put.failure;
-}
-
 /** apt reads the list together with the machine's own, and fetches from it alone: another source that is down must not fail this one. */
-function* tryList(run: TaskRun, path: string): Attempt {
-  const read = yield* ask(run, ['apt-get', 'update', '--print-uris']);
-  if ('kind' in read) {
-    const twice = /Conflicting values set for option (\S+) regarding source (\S+)/.exec(read.message);
-    if (twice === null) return read;
-    const message = `the machine has ${twice[2]} already, with another ${twice[1]}: remove it from /etc/apt, or from repositories`;
-    return { ...read, message };
-  }
+function* tryList(run: TaskRun, path: string): Steps<Problem | null> {
+  const unread = yield* resolveConflicts(run);
+  if (unread !== null) return unread;
   const alone = [`Dir::Etc::sourcelist=${path}`, 'Dir::Etc::sourceparts=-', 'APT::Get::List-Cleanup=false'];
   return yield* whenUnlocked(run, () =>
     act(run, [...updateLists, ...alone.flatMap((option) => ['-o', option])]),

@@ -29,6 +29,7 @@ import { forgetKept } from './placing.ts';
 import { putInForce } from './put-in-force.ts';
 import { noticesOf } from './site-content.ts';
 import { compareCopies, listCopies } from './source-files.ts';
+import { keepAptWorking } from './source-lists.ts';
 import { collect, keepOnly, recordOf, removeStaged } from './source-store.ts';
 import {
   amendJournal,
@@ -62,11 +63,13 @@ function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
   if (failure !== null) return failure;
   if (command === undefined) return usesApt(run.definition) ? yield* run.flush('prepare', 'apt') : null;
   const news = { app: run.app, groveSeq: null, values: {}, changes: [] };
-  return yield* run.changeMachine('prepare', command, {
+  const failed = yield* run.changeMachine('prepare', command, {
     ...news,
     operation: 'prepare',
     reason: 'definition',
   });
+  yield* keepAptWorking(run);
+  return failed;
 }
 
 export function* change(run: TaskRun, request: ChangeRequest): Ending {

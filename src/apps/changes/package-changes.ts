@@ -56,7 +56,8 @@ export function* keepPackages(run: TaskRun): Ending {
 /** An app can end in the middle of an installation, which must not leave dpkg broken. */
 export function* forgetPackages(run: TaskRun): Ending {
   if (readNote(run).change?.isInstalled !== true) yield* undoPackages(run);
-  return readNote(run).change === undefined ? null : amendNote(run, { change: undefined });
+  const { change, sourceList } = readNote(run);
+  return (change ?? sourceList) === undefined ? null : amendNote(run, { change: undefined, isRemoved: true });
 }
 
 // i[impl app.packages-undone]

@@ -5,15 +5,15 @@
 import type { ChangeFailure, PackageChange, PackageNote } from '../../ports/index.ts';
 import { failureOf, type TaskRun } from './task-run.ts';
 
-export function readNote(run: TaskRun): PackageNote {
+export function readNote(run: TaskRun, app = run.app): PackageNote {
   if (run.definition.user === undefined) return {};
-  const note = run.parts.packageNotes?.read(run.app);
+  const note = run.parts.packageNotes?.read(app);
   if (note?.ok === false) run.remarks.push(note.failure.message);
   return note?.ok ? note.result : {};
 }
 
-export function amendNote(run: TaskRun, fields: PackageNote): ChangeFailure | null {
-  const written = run.parts.packageNotes?.write(run.app, { ...readNote(run), ...fields });
+export function amendNote(run: TaskRun, fields: PackageNote, app = run.app): ChangeFailure | null {
+  const written = run.parts.packageNotes?.write(app, { ...readNote(run, app), ...fields });
   return written === undefined ? null : failureOf('prepare', written);
 }
 

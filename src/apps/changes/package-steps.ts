@@ -34,6 +34,7 @@ import {
   whenUnlocked,
 } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
+import { keepAptWorking } from './source-lists.ts';
 import { gather, manifestOf, noteInRecord, recordOf, withStaged } from './source-store.ts';
 import type { Steps, TaskRun } from './task-run.ts';
 
@@ -287,6 +288,7 @@ function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstac
 function* runDpkg(job: Installation, command: readonly string[]): Attempt {
   const { run, isChange } = job;
   const obstacle = yield* act(run, command);
+  if (obstacle?.kind !== 'locked') yield* keepAptWorking(run);
   if (obstacle?.kind !== 'failed' || !isChange) return obstacle;
   const mark = markOf(run);
   const own = openChange(run).earlier.filter((one) => one.mark === mark);

@@ -64,6 +64,25 @@ export function sourceListText(
   return `# Written by Grove for the app ${app}.\n${stanzas.join('\n')}`;
 }
 
+/** The entries of a text that `sourceListText` has made. */
+export function entriesOfList(list: string): readonly { readonly source: string; readonly text: string }[] {
+  const entries = list.matchAll(/^Types: deb\nURIs: (.*)\nSuites: (.*)\n(?:.+\n)*/gm);
+  return [...entries].map(([text, url, suite]) => ({ source: sourceName(`${url} ${suite}`), text }));
+}
+
+export function withoutSources(list: string, sources: readonly string[]): string {
+  const leaving = entriesOfList(list).filter(({ source }) => sources.includes(source));
+  return leaving.reduce((rest, { text }) => rest.replace(text, ''), list);
+}
+
+/** One name for all spellings of `URL SUITE`. To apt, neither the scheme nor a login makes another source. */
+export function sourceName(written: string): string {
+  const place = written
+    .replace(/^[\w+]+:(?:\/\/[^/ ]*@)?/, '')
+    .replace(/%([\da-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
+  return (place.match(/[^/ ]+/g) ?? []).join('/');
+}
+
 // i[impl app.debconf]
 /** Null for one line that `debconf-set-selections` takes. The text never shows the answer. */
 export function answerProblem(line: string): string | null {
