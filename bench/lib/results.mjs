@@ -27,7 +27,7 @@ export function writeResults(path, sections) {
 }
 
 /**
- * Replaces the section of the same bench, and keeps all others. A bench that failed or was left out has no data, and replaces nothing.
+ * Replaces the sections of the same bench and of its parts, and keeps all others. A bench that failed or was left out has no data, and replaces nothing.
  *
  * @param {string} path
  * @param {Section} section
@@ -37,7 +37,10 @@ export function recordResult(path, section) {
   const file = `${path}.json`;
   const recorded = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).sections : [];
   const byName = new Map([...recorded, section].map((each) => [each.name, each]));
-  writeResults(path, [...byName.values()]);
+  writeResults(
+    path,
+    [...byName.values()].filter(({ name }) => !name.startsWith(`${section.name} --`)),
+  );
 }
 
 /** The path of the checkout differs from machine to machine. */
@@ -46,7 +49,15 @@ const withoutRoot = (/** @type {string} */ text) => text.replaceAll(root, '');
 /** @param {Section} section */
 function renderSection({ name, title, machine, notes, tables }) {
   const list = notes.map((note) => `- ${note}`).join('\n');
-  return [`## ${title}`, describeRun(name, machine), ...tables, list].filter(Boolean).join('\n\n');
+  const flags = name.split(' ').slice(1).join(' ');
+  return [
+    flags === '' ? `## ${title}` : `## ${title} (${flags})`,
+    describeRun(name, machine),
+    ...tables,
+    list,
+  ]
+    .filter(Boolean)
+    .join('\n\n');
 }
 
 /**
