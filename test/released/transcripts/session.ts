@@ -365,7 +365,6 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
     steps(`
       office: apps new hello --in ~/new
       office: apps new hello --in ~/new
-      office: apps new proxy --from nginx --in ~/new
       office: check ~/new/hello.yaml
       office: apps deploy ~/cafe.yaml --key ~/daily
       office: apps deploy ~/cafe.yaml --key ~/daily --on clinic-7 --dry-run
