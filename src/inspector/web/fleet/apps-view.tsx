@@ -82,7 +82,9 @@ function hasRetriable({ states }: FleetApp): boolean {
 function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Membership }) {
   const { app: name, members_count, states } = app;
   const isOpen = route.value.options.open === name;
-  const running = app.running.slice(0, runningShownMax);
+  // Without values, the node counts members by the grove's version, which says less than the releases below.
+  const showsValues = !hasReleases(app) || app.members.some(({ values }) => values.length > 0);
+  const running = showsValues ? app.running.slice(0, runningShownMax) : [];
   const others = members_count - running.reduce((sum, one) => sum + one.members_count, 0);
   return (
     <li data-fleet-app={name}>
@@ -109,7 +111,9 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
               {count.toLocaleString('en')} × <bdi class="mono">{runs}</bdi>
             </span>
           ))}
-          {others > 0 && <span class="faint">{others.toLocaleString('en')} × other values</span>}
+          {showsValues && others > 0 && (
+            <span class="faint">{others.toLocaleString('en')} × other values</span>
+          )}
         </span>
         <span class="app-buttons">
           {hasRetriable(app) && <RetryButton status={status} app={name} />}
