@@ -6,6 +6,7 @@ import {
   blamesAny,
   type ChangeProgress,
   holdsUpWait,
+  meaningOf,
   prospectOf,
   refusalOf,
 } from '../protocol/index.ts';
@@ -229,6 +230,11 @@ class ProgressLines {
     );
     // A terminal erases the line, because the end of the wait prints the failures that have lasted.
     if (output.progress !== undefined) {
+      // Nothing ends the wait for a member that refuses, so the cause would come only after the time-out.
+      const refusing = failing.filter(({ troubles = [] }) =>
+        troubles.some((one) => meaningOf(one).isRefusal),
+      );
+      showFailures(output, refusing, this.#shownFailures);
       const [first] = failing;
       const failure = first && (answer.brief?.failures[0]?.text ?? `${first.label}: ${first.text}`);
       output.progress(safe(failure ?? headline, 2_000));

@@ -3,7 +3,15 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { expandHome } from '../files/index.ts';
-import { appOfParam, parseAppSigners, plainValue, type SignerList } from '../protocol/index.ts';
+import { OperatorError } from '../operator/index.ts';
+import {
+  appOfParam,
+  parseAppSigners,
+  plainValue,
+  readSignedApp,
+  type SignedApp,
+  type SignerList,
+} from '../protocol/index.ts';
 import type { Level, ParsedSettings, WantedParam } from '../settings/types.ts';
 import type { PublishedAnswer } from './answer-types.ts';
 import type { CommandContext, CtlIo } from './context.ts';
@@ -62,6 +70,12 @@ export async function readSignedFile(
   if (changed.length > 0) throw refusal(changed.join('\n'));
   definitions.set(source, { app: definition.name, sources, ...(read && { warnings: read.warnings }) });
   return value;
+}
+
+/** A signed file, whoever signed it. Null if it is absent or damaged. */
+export async function readUnverified(io: CtlIo, file: string): Promise<SignedApp | null> {
+  const read = existsSync(file) ? readSignedApp(plainValue('app', await readInput(io, file))) : null;
+  return read?.ok ? read.value : null;
 }
 
 // i[impl app.doubts]
@@ -156,6 +170,8 @@ export async function refusing<Result>(work: () => Result | Promise<Result>): Pr
   try {
     return await work();
   } catch (cause) {
-    throw cause instanceof CtlError ? cause : refusal((cause as Error).message, { cause });
+    throw cause instanceof CtlError || cause instanceof OperatorError
+      ? cause
+      : refusal((cause as Error).message, { cause });
   }
 }

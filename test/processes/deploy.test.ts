@@ -70,6 +70,7 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
     release(`bad ${flags.length}`);
     const run = await ctl([...words, '--yes', ...flags], { terminal: true });
     expect(run).toMatchObject({ exitCode: 4, stdout: expect.stringContaining(log) });
+    expect(run.stdout.split(log)[1]).toMatch(/shop failed on site.*\n.*cause.*exited with 1/);
   }
   expect(await deploy()).toMatchObject({ exitCode: 4, stdout: expect.not.stringContaining(log) });
 
@@ -77,4 +78,16 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   expect(await deploy('--on', 'site')).toMatchObject({ exitCode: 0 });
   expect(await deploy()).toMatchObject(refused(2, 'the group sites, the member site: add --on'));
   expect((await deploy('--on-all', '--dry-run')).stdout).toContain('+ app-shop:');
+  release('good 4');
+  expect((await deploy('--on', 'sites')).stderr.match(/unset app-shop --on site`/g)).toHaveLength(1);
+
+  // i[verify ctl.wait]
+  const interrupt = new AbortController();
+  const stranger = ['--key', makeSigningKey(place.path, 'stranger').file, '--on', 'site', '--yes'];
+  await ctl([...words, ...stranger], {
+    terminal: true,
+    signal: interrupt.signal,
+    onStderr: (text) => /site: .*does not trust.*\n/.test(text) && interrupt.abort(),
+  });
+  expect(interrupt.signal.aborted).toBe(true);
 });

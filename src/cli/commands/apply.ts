@@ -22,6 +22,7 @@ import {
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { ChangeAnswer, ParamAnswer, PublishedAnswer } from '../answer-types.ts';
 import { absentCode, absentNotes, askAbsent } from '../apply/absent-members.ts';
+import { appWarnings } from '../apply/app-warnings.ts';
 import { advisingOnClosedSites, type OnPlan } from '../apply/closed-sites.ts';
 import { sendGroupsFirst } from '../apply/groups-first.ts';
 import { readSource, tableReader } from '../apply/read-source.ts';
@@ -189,6 +190,7 @@ async function submitFile(context: CommandContext, path: string, options: ApplyO
     absent,
     acceptsAbsent,
     optionsNow,
+    appWarnings: await appWarnings(context, payload, [...(regrouped?.changes ?? []), ...answer.changes]),
   };
 }
 
@@ -210,6 +212,7 @@ function summarise(file: SubmittedFile, options: ApplyOptions) {
     ...answerWarnings(answer),
     ...changeWarnings(changes, options.plain),
     ...unsetWarnings(changes, followed),
+    ...file.appWarnings,
   ];
   const settingsChanges = shown.filter((change) => !isTrialStart(change));
   const amount = count(settingsChanges.length, 'change');

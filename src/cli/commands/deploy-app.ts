@@ -2,34 +2,39 @@
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { replaceFileDurably } from '../../files/index.ts';
-import { refuseBelow } from '../../operator/index.ts';
-import { guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
+import { Names, refuseBelow } from '../../operator/index.ts';
+import { assert, guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { naturalOrder } from '../../text/index.ts';
 import { acceptParams } from '../accept-options.ts';
-import type { RolloutAnswer, TrialAnswer, ValueAnswer } from '../answer-types.ts';
+import type { ValueAnswer } from '../answer-types.ts';
+import { readVersion } from '../apply/read-version.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
+import { commitMessage } from '../deploy/commit-message.ts';
+import { type Candidate, type Forecast, forecast, type Target } from '../deploy/forecast.ts';
+import { withReleaseOutcome } from '../deploy/release-outcome.ts';
+import { CtlError, refusedError, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { count, labelList, named, safe, showNotes } from '../output.ts';
+import {
+  count,
+  labelList,
+  named,
+  type Output,
+  safe,
+  showNotes,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readInput } from '../read-input.ts';
 import { refusal, refusing, signedSuffix, sourceOf } from '../signed-files.ts';
 import { listSuffix } from '../sources/file-list.ts';
 import { withSignedPins } from '../sources/local-sources.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
-import { offerDiagnosis } from './diagnose.ts';
 import { allValues, levelOption, setParam } from './params.ts';
 import { keyOption, type SignOptions, signDefinitions } from './sign-apps.ts';
 
 type DeployOptions = PublishOptions & SignOptions & { readonly on?: string; readonly onAll?: true };
-
-/** What the wait of `set` adds to its result. */
-interface Awaited {
-  readonly rollout?: RolloutAnswer;
-  readonly trial_status?: TrialAnswer;
-}
 
 export function addDeployCommand(apps: Command, run: Run): void {
   const command = apps
@@ -58,42 +63,59 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   // An empty value exempts its members from the app.
   const values = ((await allValues(context.request, param)) ?? []).filter(({ value }) => value !== '');
   const { on, text: place } = placeOf(values, param, options);
-  await checkOptions(context, on, options);
+  const target = await findTarget(context, app, on);
+  await checkOptions(context, options);
   const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
-  const { signing, sources, warnings, isChanged } = await sign(context, file, values, options);
+  const { signed, signing, foreseen } = await sign(context, file, { target, held: values[0] }, options);
+  const sources = withSignedPins(signed.sources, signed.definition);
+  const deploying = { ...context, output: afterSigning(output, signing, foreseen) };
   // The leader previews only a signed definition.
-  if (options.dryRun === true && isChanged) {
+  if (options.dryRun === true && signed.changed) {
     const uploads = await uploadBeforePublish(context, sources, options);
     output.line(`would sign ${safe(file)}, and set ${param} for ${place}`);
-    return output.result({ signing, ...uploads });
+    return deploying.output.result({ ...uploads });
   }
-  let awaited: Awaited = {};
-  const result = (answer: Json) => {
-    awaited = answer as Awaited;
-    output.result({ ...(answer as object), signing });
-  };
+  const message = options.message ?? commitMessage(context, signed);
   try {
-    await setParam({ ...context, output: { ...output, result } }, param, undefined, {
-      ...options,
-      ...(on !== undefined && { on }),
-      accept: acceptParams(options).accept ?? [],
-      kind: 'app',
-      file,
-      definitions: new Map([[file, { app, sources, warnings }]]),
-      wait: true,
-    });
+    await withReleaseOutcome(deploying, { app, digest: signed.digest }, (watched) =>
+      setParam(watched, param, undefined, {
+        ...options,
+        ...(on !== undefined && { on }),
+        ...(message !== undefined && { message }),
+        accept: acceptParams(options).accept ?? [],
+        kind: 'app',
+        file,
+        definitions: new Map([[file, { app, sources, warnings: signed.warnings }]]),
+        wait: true,
+      }),
+    );
   } catch (error) {
-    if (isChanged && isStop(error)) {
+    if (signed.changed && isStop(error)) {
       unsign();
       showNotes(output, [`the new signature of ${file} is discarded, because nothing was published`]);
     }
-    // i[impl deploy.diagnosis]
-    // A service's log must not end up in the log of a job, which more people can read.
-    const isWatched = output.style.terminal !== undefined && !output.json && io.signal?.aborted !== true;
-    const member = isWatched ? firstFailed(error, awaited) : undefined;
-    if (member !== undefined) await offerDiagnosis(context, app, member);
     throw error;
   }
+}
+
+/** Adds the signing and the forecast to the result, and drops the leader's notes that the forecast has printed. */
+function afterSigning(output: Output, signing: Json, foreseen: Forecast): Output {
+  const printed = new Set<string>();
+  showNotes({ ...output, note: (line) => printed.add(line) }, foreseen.notes);
+  return {
+    ...output,
+    note: (line) => printed.has(line) || output.note(line),
+    result: (answer) => {
+      const { warnings = [], notes: later = [], ...rest } = answer as Partial<Forecast>;
+      const notes = [...new Set([...foreseen.notes, ...later])];
+      output.result(
+        withWarnings({ ...rest, ...(notes.length > 0 && { notes }), signing }, [
+          ...foreseen.warnings,
+          ...warnings,
+        ]),
+      );
+    },
+  };
 }
 
 /** The app's name, if `check` has no finding in its text. Signing judges the sources. */
@@ -125,10 +147,16 @@ function placeOf(
   throw usageError(`${param} ${where}: add --on with a member or a group, or --on-all for the whole grove`);
 }
 
-/** A misspelt member, a wrong node or a key that only reads is refused before anything is signed. The preview of an empty change judges the options. */
-async function checkOptions(context: CommandContext, on: string | undefined, options: DeployOptions) {
+async function findTarget({ request }: CommandContext, app: string, on: string | undefined): Promise<Target> {
+  const payload = await readVersion(request);
+  const level = new Names(payload).level(on);
+  if (!level.ok) throw refusedError(level);
+  return { payload, app, ...level.value };
+}
+
+/** A wrong node or a key that only reads is refused before anything is signed. The preview of an empty change judges the options. */
+async function checkOptions(context: CommandContext, options: DeployOptions) {
   const publishing = await publishParams(context, options);
-  await context.request('/grove/params', { on });
   await context.request('/grove/params/apply', { ...publishing, ...acceptParams(options), dry_run: true });
   if (options.dryRun === true) return;
   const status = await context.request('/grove/status');
@@ -142,7 +170,7 @@ async function checkOptions(context: CommandContext, on: string | undefined, opt
 async function sign(
   context: CommandContext,
   file: string,
-  [held]: readonly ValueAnswer[],
+  { target, held }: { readonly target: Target; readonly held: ValueAnswer | undefined },
   options: DeployOptions,
 ) {
   const { assignedDefinition, sourceModeNotes } = await import('../../apps/index.ts');
@@ -152,18 +180,21 @@ async function sign(
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
     if (refused !== null) throw refusedError(refused);
   };
-  const { apps, result } = await refusing(() =>
-    signDefinitions(context, [file], options, { published, stopAt }),
-  );
-  for (const { definition, sources } of apps)
-    for (const { path, here } of sources)
-      if (here !== null) showNotes(context.output, sourceModeNotes(definition, path, here.manifest));
-  return {
-    signing: result,
-    sources: apps.flatMap(({ sources, definition }) => withSignedPins(sources, definition)),
-    warnings: apps.flatMap(({ warnings }) => warnings),
-    isChanged: apps.some(({ changed }) => changed),
+  let foreseen: Forecast = { warnings: [], notes: [] };
+  const warnsOf = async (candidate: Candidate) => {
+    foreseen = await forecast(context, target, candidate);
+    showNotes(context.output, foreseen.notes);
+    showWarnings(context.output, foreseen.warnings);
+    return foreseen.warnings.length > 0;
   };
+  const { apps, result } = await refusing(() =>
+    signDefinitions(context, [file], options, { published, stopAt, warnsOf }),
+  );
+  const [signed] = apps;
+  assert(signed !== undefined, 'a file that is not refused has one app');
+  for (const { path, here } of signed.sources)
+    if (here !== null) showNotes(context.output, sourceModeNotes(signed.definition, path, here.manifest));
+  return { signed, signing: result, foreseen };
 }
 
 /** Whether the leader refused because of a guard or its older release. Both refusals arrive only after signing. */
@@ -181,13 +212,4 @@ function rememberFiles(paths: readonly string[]): () => void {
     for (const path of paths.filter(isFile)) if (!contents.has(path)) rmSync(path);
     for (const [path, content] of contents) replaceFileDurably(path, content, 0o644);
   };
-}
-
-/** Among the members that the error names: others may fail in apps that this change does not concern. */
-function firstFailed(error: unknown, { rollout, trial_status }: Awaited) {
-  if (!(error instanceof CtlError) || error.exitCode !== exitCodes.unfollowed) return undefined;
-  const blamed = (error.details?.members ?? []) as readonly string[];
-  return [...(trial_status?.members ?? []), ...(rollout?.members ?? [])]
-    .filter(({ label, state }) => blamed.includes(label) && (state === 'failed' || state === 'failing'))
-    .sort((left, right) => naturalOrder(left.label, right.label))[0];
 }

@@ -380,9 +380,7 @@ export async function setParam(
       ? await readSignedFile(context, name, file, definitions)
       : read;
   const isSecret = isParamKind(kind) && isSecretKind(kind);
-  const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
-  if (flag !== null && !isSecret)
-    throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
+  if (!isSecret) refuseReaders(options);
   if (!isSecret && options.kind === undefined && dryRun !== true)
     await confirmPlainText(context, name, value);
   const uploads = await uploadBeforePublish(context, sourcesIn(definitions), options);
@@ -407,7 +405,9 @@ export async function setParam(
   ];
   if (dryRun === true) return showPreview(context, answer, warnings);
   const { seq, overridden = 0 } = answer;
-  const showOutcome = outcomeLine(output, `set ${safe(name)}${onLevel(on)}, version ${seq}`);
+  const label =
+    output.style.terminal && known.find(({ member }) => member?.fingerprint === on)?.member?.label;
+  const showOutcome = outcomeLine(output, `set ${safe(name)}${onLevel(label ?? on)}, version ${seq}`);
   if (overridden > 0)
     output.line(
       `${count(overridden, 'member')} will not get it, because of a value of a group or their own: see seedling-ctl params --all`,
@@ -416,6 +416,12 @@ export async function setParam(
   if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
   showWarnings(output, warnings);
   await finishPublish(context, answer, seq, { ...options, values: [{ name, on }], showOutcome }, warnings);
+}
+
+function refuseReaders(options: SetOptions): void {
+  const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
+  if (flag !== null)
+    throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
 }
 
 // i[impl ctl.secret-warning]

@@ -18,7 +18,6 @@ import {
   paramOfApp,
   paramValueProblem,
   plainValue,
-  readSignedApp,
   type SignedApp,
   type SourcePin,
   safeKeyOf,
@@ -30,11 +29,12 @@ import {
 } from '../../protocol/index.ts';
 import { acceptOption } from '../accept-options.ts';
 import type { CommandContext } from '../context.ts';
+import type { Candidate } from '../deploy/forecast.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import { count, safe, showWarnings, terminalText, withWarnings } from '../output.ts';
 import { readInput, readsYes } from '../read-input.ts';
-import { refusal, refusing, signedSuffix } from '../signed-files.ts';
+import { readUnverified, refusal, refusing, signedSuffix } from '../signed-files.ts';
 import { fileChangeLines, fileChanges, outwardLinks } from '../sources/file-changes.ts';
 import { listSuffix, writeFileList } from '../sources/file-list.ts';
 import { givenAwayIn, type LocalSource, readLocalSources, unsignedKeys } from '../sources/local-sources.ts';
@@ -52,6 +52,8 @@ interface Deploying {
   readonly published: AppDefinition | null;
   /** Called with the warnings about sources before any file is written. Throws to stop the signing. */
   stopAt(doubts: readonly string[]): void;
+  /** Prints what the release will do in the grove. True after a warning, about which a terminal asks. */
+  warnsOf(candidate: Candidate): Promise<boolean>;
 }
 
 type Signable = SignableApp & {
@@ -129,21 +131,12 @@ export async function signDefinitions(
     const reviewed = review(context, { ...signable, text });
     const definitions = signables.map(({ definition }) => definition);
     const earlier = await earlierDefinition(context, reviewed.file);
-    for (const source of signable.sources)
-      for (const doubt of sourceDoubts(context, source, earlier ?? deploying?.published ?? null))
-        doubts.push(`${signable.path}: the source ${source.path} ${doubt}`);
+    doubts.push(...doubtsOf(context, signable, earlier ?? deploying?.published ?? null));
     doubts.push(...givenAwayIn(signable.path, signable.definition, signable.sources));
     const dropped = tellDroppedFiles(context, earlier, signable.definition, definitions);
-    // i[impl signing.effect]
     const runs = earlier === null ? 'every-step' : definitionEffect(earlier, signable.definition);
-    if (reviewed.changed)
-      output.line(
-        `${earlier === null ? 'on members' : 'on members with the earlier text'}: ${effectWords[runs]}`,
-      );
-    const service = runs === 'every-step' ? serviceEffect(signable.definition) : null;
-    if (reviewed.changed && earlier !== null && service !== null)
-      output.line(`that ${service}, also where its packages and files are already in place`);
-    apps.push({ ...signable, text, changed: reviewed.changed });
+    if (reviewed.changed) output.line(effectText(earlier, signable.definition, runs));
+    apps.push({ ...signable, text, changed: reviewed.changed, digest: reviewed.digest });
     reviews.push({ ...reviewed, dropped_files: dropped, runs });
   }
   const warnings = signables.flatMap((signable) => signable.warnings);
@@ -151,7 +144,10 @@ export async function signDefinitions(
   if (doubts.length > 0) deploying?.stopAt(doubts);
   showWarnings(output, doubts);
   const due = options.dryRun === true ? [] : reviews.filter(({ changed }) => changed);
-  if (due.length > 0 && options.yes !== true) await confirm(context, due.length);
+  const warned = await Promise.all(
+    reviews.map(({ file, digest }) => deploying?.warnsOf({ file, digest, signer })),
+  );
+  await confirm(context, options, due.length, warned.includes(true));
   for (const { text, file, digest } of due) {
     const value = await signAppText(text, key, io.env);
     const problem = paramValueProblem('app', value);
@@ -168,6 +164,18 @@ export async function signDefinitions(
       ...doubts,
     ]),
   };
+}
+
+function doubtsOf(context: CommandContext, { path, sources }: Signable, earlier: AppDefinition | null) {
+  return sources.flatMap((source) => sourceDoubts(context, source, earlier).map((doubt) => `${path}: the source ${source.path} ${doubt}`));
+}
+
+// i[impl signing.effect]
+function effectText(earlier: AppDefinition | null, definition: AppDefinition, runs: DefinitionEffect): string {
+  if (earlier === null) return `on members: ${effectWords[runs]}`;
+  const effect = `on members with the earlier text: ${effectWords[runs]}`;
+  const service = runs === 'every-step' ? serviceEffect(definition) : null;
+  return service === null ? effect : `${effect}\nthat ${service}, also where its packages and files are already in place`;
 }
 
 /** What a run of every step does to the app's service; null when the app has none. */
@@ -335,19 +343,25 @@ function reviewSource(source: LocalSource) {
   };
 }
 
-async function confirm({ io, output }: CommandContext, amount: number): Promise<void> {
-  if (io.stdin.isTTY !== true || output.json) return;
-  io.stderr.write(`Sign ${count(amount, 'definition')}? [y/N] `);
-  if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was signed');
+/** Asks one question at most. `amount`: the definitions to sign. A deploy with a warning asks also when there are none. */
+async function confirm(
+  { io, output }: CommandContext,
+  { yes, dryRun }: SignOptions,
+  amount: number,
+  isWarned: boolean,
+): Promise<void> {
+  if (yes || dryRun || io.stdin.isTTY !== true || output.json || (amount === 0 && !isWarned)) return;
+  const signing = `Sign ${count(amount, 'definition')}${isWarned ? ', and deploy it despite the warning' : ''}`;
+  io.stderr.write(`${amount === 0 ? 'Deploy despite the warning' : signing}? [y/N] `);
+  if (await readsYes(io)) return;
+  throw new CtlError(exitCodes.refused, 'cancelled', `nothing was ${amount === 0 ? 'published' : 'signed'}`);
 }
 
 /** The definition in a signed file. Any signer counts, because members may trust other keys than the present one. */
 async function earlierDefinition({ io }: CommandContext, signedFile: string): Promise<AppDefinition | null> {
   const { parseDefinitionFile } = await import('../../apps/index.ts');
-  const signed = existsSync(signedFile)
-    ? readSignedApp(plainValue('app', await readInput(io, signedFile)))
-    : null;
-  const file = signed?.ok ? parseDefinitionFile(signed.value.text, 'signed') : null;
+  const signed = await readUnverified(io, signedFile);
+  const file = signed && parseDefinitionFile(signed.text, 'signed');
   return file?.ok ? file.definition : null;
 }
 

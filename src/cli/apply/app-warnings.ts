@@ -1,0 +1,81 @@
+/**
+ * Warns when a params file ends an app or takes back a release, as a file does that knows nothing of an `apps deploy`.
+ * Members are compared, not places: an app that moves to another level goes on, and a member that leaves a group loses its apps.
+ */
+import { appOfParam, appValues, assignedApps, placeKey, readSignedApp } from '../../protocol/index.ts';
+import type { Payload } from '../../protocol/types.ts';
+import { releaseTitle } from '../../text/index.ts';
+import type { ChangeAnswer } from '../answer-types.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
+import { labelList } from '../output.ts';
+
+/** The members that go from one signed definition to another, or to none. */
+interface Move {
+  readonly app: string;
+  readonly from: string;
+  readonly to: string | undefined;
+  readonly labels: string[];
+}
+
+// i[impl ctl.apply-apps]
+/** A change on trial counts as made. */
+export async function appWarnings(
+  { request }: CommandContext,
+  { trial: _trial, ...before }: Payload,
+  changes: readonly ChangeAnswer[],
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  for (const { app, from, to, labels } of movesBetween(before, withAppChanges(before, changes))) {
+    if (to === undefined) {
+      warnings.push(
+        `this ends the app ${app} on ${labelList(labels)}: its files and services stay, and Grove no longer manages them`,
+      );
+      continue;
+    }
+    const releases = (await ifKnown(request('/grove/releases', { app })))?.releases ?? [];
+    const [held, next] = [from, to]
+      .map(readSignedApp)
+      .map((read) => releases.find(({ digest }) => read.ok && digest === read.value.digest));
+    if (held && next && next.since_seq < held.since_seq)
+      warnings.push(
+        `this takes ${app} on ${labelList(labels)} back from ${releaseTitle(held)} to the older ${releaseTitle(next)}: commit the signed file after each \`apps deploy\``,
+      );
+  }
+  return warnings;
+}
+
+function movesBetween(before: Payload, after: Payload): readonly Move[] {
+  const moves: Move[] = [];
+  for (const { fp, label } of before.members) {
+    for (const [param, from] of assignedApps(before, fp)) {
+      const to = assignedApps(after, fp).get(param);
+      const app = appOfParam(param);
+      if (app === null || to === from) continue;
+      const alike = moves.find((move) => move.app === app && move.from === from && move.to === to);
+      if (alike === undefined) moves.push({ app, from, to, labels: [label] });
+      else alike.labels.push(label);
+    }
+  }
+  return moves;
+}
+
+/** Only the groups and the apps of the result are complete. */
+function withAppChanges(payload: Payload, changes: readonly ChangeAnswer[]): Payload {
+  const apps = new Map(appValues(payload).map((value) => [placeKey(value), value]));
+  const groups = new Map(payload.groups?.map(({ name, members }) => [name, new Set(members)]));
+  for (const { change, name = '', kind, new_value, member, group = '', fingerprint = '' } of changes) {
+    const on = member?.fingerprint ?? group;
+    const place = { name, ...(on !== '' && { on }) };
+    apps.delete(placeKey(place));
+    if (kind === 'app' && new_value != null) apps.set(placeKey(place), { ...place, kind, value: new_value });
+    if (change === 'group-joined')
+      groups.set(group, (groups.get(group) ?? new Set<string>()).add(fingerprint));
+    if (change === 'group-left') groups.get(group)?.delete(fingerprint);
+  }
+  return {
+    ...payload,
+    params: [...apps.values()].filter(({ on }) => on === undefined),
+    values: [...apps.values()].filter(({ on }) => on !== undefined),
+    groups: [...groups].map(([name, members]) => ({ name, members: [...members].sort() })),
+  };
+}

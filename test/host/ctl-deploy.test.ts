@@ -1,0 +1,129 @@
+/** What `apps deploy` and `apply` say about releases, with the real git and ssh-keygen, and a leader in memory. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
+import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { makeSigningKey } from '../apps/signing-key.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
+
+const definition = `app: shop
+user: root
+confirm: false
+render: [{source: shop/, target: /srv/shop/, exclude: [notes]}, {template_file: conf, target: /etc/shop}]
+`;
+let laptop: ReturnType<typeof temporaryDirectory>;
+let node: OperatorNode;
+const at = (path: string) => join(laptop.path, 'apps', path);
+const write = (path: string, content: string) => writeFileSync(at(path), content);
+async function ask(...words: string[]) {
+  const { stdout, stderr } = await ctl(['--data-dir', node.directory, '--json', ...words]);
+  return JSON.parse(stdout || expect.fail(stderr));
+}
+/** The site has not joined, so the wait is cut short. */
+const deploy = (...more: string[]) =>
+  ask(
+    'apps',
+    'deploy',
+    at('shop.yaml'),
+    '--key',
+    at('../key'),
+    '--on',
+    'sites',
+    '--timeout',
+    '0.01',
+    ...more,
+  );
+
+beforeEach(async () => {
+  laptop = temporaryDirectory();
+  makeSigningKey(laptop.path);
+  mkdirSync(at('shop'), { recursive: true });
+  write('shop.yaml', definition);
+  for (const path of ['conf', 'shop/page', 'shop/logo']) write(path, 'one');
+  node = await startNode({ blocks: new SimulatedBlocks() });
+  await node.own.found();
+  await ask('invite', createEphemeralIdentity().fingerprint, 'site');
+  await ask('group', 'add', 'sites', 'site');
+});
+afterEach(async () => {
+  await node.stop();
+  laptop.remove();
+});
+
+// i[verify deploy.message]
+it('names a release by its commit, and marks uncommitted changes of its own files only', async () => {
+  const git = (...words: string[]) =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.org', ...words], {
+      cwd: laptop.path,
+      encoding: 'utf8',
+      stdio: 'pipe',
+    });
+  const message = async (...more: string[]) => {
+    await deploy(...more);
+    return (await node.control.releases('shop'))[0]?.message;
+  };
+  git('init');
+  expect(await message()).toBeUndefined();
+  write('conf', 'two');
+  git('add', '.');
+  git('commit', '-m', 'Add\treceipts');
+  const commit = `${git('rev-parse', '--short', 'HEAD').trim()} Add receipts`;
+  for (const path of ['README', 'shop/notes']) write(path, 'not carried');
+  expect(await message()).toBe(commit);
+  for (const edit of [
+    () => write('shop.yaml', `${definition}diagnose: true\n`),
+    () => write('conf', 'three'),
+    () => rmSync(at('shop/logo')),
+    () => write('shop/new', ''),
+  ]) {
+    git('checkout', '.');
+    edit();
+    expect(await message()).toBe(`${commit} (with uncommitted changes)`);
+  }
+  write('conf', 'four');
+  expect(await message('--message', 'mine')).toBe('mine');
+});
+
+/** Deploys two releases, and puts the signed file of the first one back. */
+async function fallBehind(): Promise<void> {
+  await deploy('--message', 'first');
+  const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
+  write('conf', 'two');
+  expect(await deploy('--message', 'second')).not.toHaveProperty('warnings');
+  write('shop.yaml.signed', signed);
+}
+
+// i[verify deploy.stale]
+it('warns a stale clone of the release that it replaces, and only names that without a signed file', async () => {
+  await fallBehind();
+  expect(await deploy('--dry-run')).not.toHaveProperty('warnings');
+  write('conf', 'three');
+  const replaces = [expect.stringContaining('this replaces release 5 "second"')];
+  expect((await deploy('--dry-run')).warnings).toEqual(replaces);
+  rmSync(at('shop.yaml.signed'));
+  const { warnings, notes } = await deploy('--dry-run');
+  expect([warnings, notes]).toEqual([undefined, replaces]);
+});
+
+// i[verify ctl.apply-apps]
+it('warns when a params file takes back a release or ends an app, but not when the app only moves', async () => {
+  const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
+  const warningsOf = async (file: object, ...flags: string[]) => {
+    write('settings.json', JSON.stringify(file));
+    return (await ask('apply', at('settings.json'), '--prune', '--force', ...flags)).warnings;
+  };
+  await fallBehind();
+  write('conf', 'one');
+  for (const flags of [['--dry-run'], []])
+    expect(await warningsOf({ groups: { sites: { members: ['site'], set } } }, ...flags)).toEqual([
+      expect.stringContaining('back from release 5 "second" to the older release 4 "first"'),
+    ]);
+  expect(await warningsOf({ members: { site: { set } } }, '--dry-run')).toBeUndefined();
+  for (const sites of [{ members: ['site'] }, { members: [], set }])
+    expect(await warningsOf({ groups: { sites } }, '--dry-run')).toContainEqual(
+      expect.stringContaining('ends the app shop on site'),
+    );
+});
