@@ -63,7 +63,7 @@ it('names a release by its commit, and marks uncommitted changes of its own file
     });
   const message = async (...more: string[]) => {
     await deploy(...more);
-    return (await node.control.releases('shop'))[0]?.message;
+    return (await node.control.releases?.('shop'))?.[0]?.message;
   };
   git('init');
   expect(await message()).toBeUndefined();

@@ -5,6 +5,7 @@ import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
+import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { CtlError, usageError } from '../exit.ts';
 import { finishChange } from '../finish-change.ts';
 import { type Run, withExamples } from '../help.ts';
@@ -52,7 +53,9 @@ async function rollBack(context: CommandContext, app: string, options: RollbackO
   const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
   context.output.line(safe(heading, sentenceCharactersMax));
   const values = [{ name: paramOfApp(app), on: place.member?.fingerprint ?? place.group }];
-  await finishChange(context, answer, { ...options, wait: true, values });
+  await withReleaseOutcome(context, { app, digest: release.digest }, (watched) =>
+    finishChange(watched, answer, { ...options, wait: true, values }),
+  );
 }
 
 /** A digest may consist of decimal digits alone, so its length tells it from a version. */

@@ -167,15 +167,23 @@ export async function signDefinitions(
 }
 
 function doubtsOf(context: CommandContext, { path, sources }: Signable, earlier: AppDefinition | null) {
-  return sources.flatMap((source) => sourceDoubts(context, source, earlier).map((doubt) => `${path}: the source ${source.path} ${doubt}`));
+  return sources.flatMap((source) =>
+    sourceDoubts(context, source, earlier).map((doubt) => `${path}: the source ${source.path} ${doubt}`),
+  );
 }
 
 // i[impl signing.effect]
-function effectText(earlier: AppDefinition | null, definition: AppDefinition, runs: DefinitionEffect): string {
+function effectText(
+  earlier: AppDefinition | null,
+  definition: AppDefinition,
+  runs: DefinitionEffect,
+): string {
   if (earlier === null) return `on members: ${effectWords[runs]}`;
   const effect = `on members with the earlier text: ${effectWords[runs]}`;
   const service = runs === 'every-step' ? serviceEffect(definition) : null;
-  return service === null ? effect : `${effect}\nthat ${service}, also where its packages and files are already in place`;
+  return service === null
+    ? effect
+    : `${effect}\nthat ${service}, also where its packages and files are already in place`;
 }
 
 /** What a run of every step does to the app's service; null when the app has none. */
