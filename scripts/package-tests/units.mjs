@@ -93,9 +93,10 @@ async function tryFailingHelper({ leader, member }) {
 /** @param {Pair} pair */
 async function tryRetiring(pair) {
   const { leader, member } = pair;
-  const manual = readFileSync(new URL('../../docs/signed-apps.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/releasing.md', import.meta.url), 'utf8');
   await member.run('rm -f /run/stopped-worker');
-  await assign(pair, 'worker', /^# retired\.yaml\n[^`]*/m.exec(manual)?.[0] ?? assert.fail(), '--wait');
+  const retired = /^# retired\.yaml\n[^`]*/m.exec(manual)?.[0] ?? assert.fail();
+  await assign(pair, 'worker', retired.replaceAll('shop', 'worker'), '--wait');
   await leader.run('seedling-ctl unset app-worker --on clinic-3');
   await member.shows('seedling-ctl --json apps list | grep -c worker', /^0$/m);
   assert.equal(
