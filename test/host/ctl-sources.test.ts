@@ -8,6 +8,7 @@ import {
   mkdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   truncateSync,
   writeFileSync,
@@ -61,6 +62,10 @@ describe('apps sign', () => {
   it.each([
     ['YAML', definition],
     ['JSON', JSON.stringify(parse(definition), null, 2)],
+    [
+      'a text in a Markdown fence',
+      `\n\`\`\`yaml\r\n${definition.replace('[', '[{template_file: menu.json, target: /etc/a}, ')}\`\`\``,
+    ],
     ['a closed document', `---\n${definition}...\n`],
     ['a text with a template', definition.replace('[', '[{template_file: menu.json, target: /etc/a}, ')],
   ])('appends the pins to %s, and keeps those of absent sources', async (_form, text) => {
@@ -91,6 +96,7 @@ describe('apps sign', () => {
       () => write('web/site/a', ' '.repeat(blockBytes - 25) + readFileSync(key.file)),
     ],
     ['path below the dir', () => write('kiosk.yaml', definition.replace('menu.json', '../key'))],
+    ['has a Markdown fence', () => write('kiosk.yaml', `Try this.\n\`\`\`yaml\n${definition}\`\`\`\n`)],
     ['it is a directory', () => write('kiosk.yaml', definition.replace('menu.json', 'web'))],
     ['more than 1 GiB', () => truncateSync(at('web/site/empty'), sourceBytesMax)],
     ['does not exist', () => remove('web')],
@@ -172,6 +178,79 @@ describe('apps sign', () => {
     expect(await sign()).toMatchObject({ ...printed('signer:'), stderr });
     write('web/site/.env', 'PASSWORD=2');
     expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it('carries ./ without the files of git and Grove, and doubts a new untracked file at its top', async () => {
+    const signProject = (...more: string[]) =>
+      ctl(['apps', 'sign', at('kiosk.yaml'), '--key', key.file, ...more]);
+    remove('web');
+    write('kiosk.yaml', definition.replace('web/site/', './'));
+    for (const path of [
+      '.grove/app-1.schema.json',
+      'dist/a.signed',
+      'dist/a.signed.files',
+      'dist/kiosk.yaml',
+    ])
+      write(path, '');
+    expect(await signProject('--dry-run')).toMatchObject({ exitCode: 0, stderr: '' });
+    execFileSync('sh', ['-c', 'git init -q && git add menu.json'], { cwd: at('') });
+    expect(await signProject()).toMatchObject({
+      ...printed('added 2 files: dist/kiosk.yaml, menu.json'),
+      stderr: '',
+    });
+    expect(await signProject()).toMatchObject(printed('unchanged'));
+    write('password.txt', 'made up');
+    expect(await signProject()).toMatchObject(refused('has password.txt, which git does not track', 0));
+    expect(await signProject()).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it.each([
+    ['/srv/a/', '/srv/a/, keep: [/srv/a/data/]', 'write "/data/"'],
+    ['/srv/a/, keep: [/data/]', '/srv/b/, keep: [/data/]', 'would stay in /srv/a/'],
+    ['/srv/a/, keep: [/data/, "*.db"]', '/srv/a/, keep: ["*.db"]', 'no longer has /data/, so'],
+    ['/srv/a/, owner: one', '/srv/a/, owner: other', 'chown -R other'],
+    ['/srv/a/, keep: [/srv/a/data/]', '/srv/a/, keep: [/data/]', ''],
+    ['/srv/a/, keep: [data/shop.db]', '/srv/a/, keep: [/data/]', ''],
+    ['/srv/a/', '/srv/b/, owner: one', ''],
+  ])('judges the step from the target %s to %s once', async (before, after, words) => {
+    const warnings = [];
+    for (const entry of [before, after, after]) {
+      write('kiosk.yaml', definition.replace('/var/www/kiosk/', entry));
+      warnings.push(JSON.parse((await sign('--json')).stdout).warnings);
+    }
+    expect(warnings.slice(1)).toEqual([
+      words === '' ? undefined : [expect.stringContaining(words)],
+      undefined,
+    ]);
+  });
+
+  it('warns of an added owner, with a cure for a new site and for one that has data', async () => {
+    const target = join(laptop.path, "Ana's shop/");
+    write('kiosk.yaml', definition.replace('/var/www/kiosk/', target));
+    await sign();
+    write('kiosk.yaml', definition.replace('/var/www/kiosk/', `${target}, owner: nobody`));
+    const [program, ...words] = parse(/`prepare: (.*)`/.exec((await sign()).stderr)?.[1] ?? '');
+    execFileSync(program, words);
+    mkdirSync(`${target}data`, { recursive: true });
+    execFileSync(program, words);
+    expect(statSync(`${target}data`).uid).toBe(Number(execFileSync('id', ['-u', 'nobody'])));
+  });
+
+  it('notes a script whose #! line ends with CR, until it is signed', async () => {
+    write('web/site/run', '#!/bin/sh\r\ntrue\r\n');
+    write('web/site/fine', '#!/bin/sh\nprintf "\r"\n');
+    expect(await sign()).toMatchObject(refused('has run, whose #! line', 0));
+    expect(await sign()).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it.each([
+    ['CRLF', (text: string) => text.replaceAll('\n', '\r\n')],
+    ['last line end', (text: string) => text.trimEnd()],
+  ])('names the %s of a private key that ssh-keygen refuses', async (cause, damage) => {
+    writeFileSync(key.file, damage(readFileSync(key.file, 'utf8')));
+    expect(await sign()).toMatchObject(refused(cause));
+    rmSync(`${key.file}.pub`);
+    expect(await sign()).toMatchObject(refused(cause));
   });
 
   it('doubts a directory in which only a placeholder of git is left', async () => {

@@ -32,13 +32,13 @@ import type { CommandContext } from '../context.ts';
 import type { Candidate } from '../deploy/forecast.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
-import { count, safe, showWarnings, terminalText, withWarnings } from '../output.ts';
+import { count, safe, showNotes, showWarnings, terminalText, withWarnings } from '../output.ts';
 import { readInput, readsYes } from '../read-input.ts';
 import { readUnverified, refusal, refusing, signedSuffix } from '../signed-files.ts';
 import { fileChangeLines, fileChanges, outwardLinks } from '../sources/file-changes.ts';
 import { listSuffix, writeFileList } from '../sources/file-list.ts';
 import { givenAwayIn, type LocalSource, readLocalSources, unsignedKeys } from '../sources/local-sources.ts';
-import { sourceDoubts } from '../sources/source-doubts.ts';
+import { scriptNotes, sourceDoubts } from '../sources/source-doubts.ts';
 
 export interface SignOptions {
   readonly key: string;
@@ -125,21 +125,23 @@ export async function signDefinitions(
   const reviews = [];
   const apps = [];
   const doubts: string[] = [];
+  const warnings: string[] = [];
   for (const signable of signables) {
     const { last } = signable;
     const { text } = last !== null && isUnchangedSince(last.text, signable) ? last : signable;
     const reviewed = review(context, { ...signable, text });
     const definitions = signables.map(({ definition }) => definition);
     const earlier = await earlierDefinition(context, reviewed.file);
-    doubts.push(...doubtsOf(context, signable, earlier ?? deploying?.published ?? null));
-    doubts.push(...givenAwayIn(signable.path, signable.definition, signable.sources));
+    const judged = await judge(context, signable, earlier, deploying?.published);
+    doubts.push(...judged.doubts);
+    warnings.push(...signable.warnings, ...judged.warnings);
+    showNotes(output, judged.notes);
     const dropped = tellDroppedFiles(context, earlier, signable.definition, definitions);
     const runs = earlier === null ? 'every-step' : definitionEffect(earlier, signable.definition);
     if (reviewed.changed) output.line(effectText(earlier, signable.definition, runs));
     apps.push({ ...signable, text, changed: reviewed.changed, digest: reviewed.digest });
     reviews.push({ ...reviewed, dropped_files: dropped, runs });
   }
-  const warnings = signables.flatMap((signable) => signable.warnings);
   showWarnings(output, warnings);
   if (doubts.length > 0) deploying?.stopAt(doubts);
   showWarnings(output, doubts);
@@ -166,10 +168,31 @@ export async function signDefinitions(
   };
 }
 
-function doubtsOf(context: CommandContext, { path, sources }: Signable, earlier: AppDefinition | null) {
-  return sources.flatMap((source) =>
-    sourceDoubts(context, source, earlier).map((doubt) => `${path}: the source ${source.path} ${doubt}`),
+// i[impl sources.doubts]
+/** A doubt stops a deploy. The warnings also go by the published definition, which this checkout may never have seen. */
+async function judge(
+  context: CommandContext,
+  { path, sources, definition }: Signable,
+  signed: AppDefinition | null,
+  published: AppDefinition | null = null,
+) {
+  const { droppedKeepWarnings, keepDoubts, ownerWarnings } = await import('../../apps/index.ts');
+  const earlier = signed ?? published;
+  const inFile = (sentences: readonly string[]) => [...new Set(sentences)].map((text) => `${path}: ${text}`);
+  const ofSources = sources.flatMap((source) =>
+    sourceDoubts(context, source, earlier).map((doubt) => `the source ${source.path} ${doubt}`),
   );
+  const ofData = [signed, published].flatMap((before) =>
+    before === null ? [] : [...droppedKeepWarnings(before, definition), ...ownerWarnings(before, definition)],
+  );
+  return {
+    doubts: [
+      ...inFile([...ofSources, ...keepDoubts(earlier, definition)]),
+      ...givenAwayIn(path, definition, sources),
+    ],
+    warnings: inFile(ofData),
+    notes: inFile(sources.flatMap(scriptNotes)),
+  };
 }
 
 // i[impl signing.effect]
