@@ -1,6 +1,5 @@
 /** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
 
-import type { ListedChange } from '../operator/contract/results.ts';
 import type { AnswerOf, ValueSource } from '../operator/index.ts';
 import type { NextSteps } from '../protocol/index.ts';
 
@@ -16,7 +15,7 @@ export type ParamAnswer = Printed<
   'name' | 'kind' | 'value' | 'version_seq'
 >;
 export type ValueAnswer = Printed<AnswerOf<'/grove/values'>[number], 'name' | 'kind' | 'value'>;
-export type ChangeAnswer = Printed<ListedChange, 'change'>;
+export type ChangeAnswer = Printed<AnswerOf<'/grove/history'>[number]['changes'][number], 'change'>;
 
 /**
  * A row as a printing function takes it: the fields of all its variants, optional unless they are `Needed`. A field with a fixed
