@@ -297,6 +297,15 @@ describe('publishing sources', () => {
   });
   afterEach(() => node.stop());
 
+  it('a deploy without a signed file stops at a target that has moved away from the published data', async () => {
+    withFields('keep: [/data/]');
+    await sign();
+    await apply();
+    remove('kiosk.yaml.signed');
+    write('kiosk.yaml', definition.replace('kiosk/}', 'moved/, keep: [/data/]}'));
+    expect(await deploy()).toMatchObject(refused('would stay in /var/www/kiosk/'));
+  });
+
   // i[verify sources.upload]
   it('uploads nothing in a dry run, then everything, and then only a damaged block', async () => {
     expect(await apply('--dry-run')).toMatchObject(printed('would upload web/site/ of kiosk'));

@@ -11,7 +11,7 @@ import { readVersion } from '../apply/read-version.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { commitMessage } from '../deploy/commit-message.ts';
-import { type Candidate, type Forecast, forecast, type Target } from '../deploy/forecast.ts';
+import { type Candidate, type Forecast, forecast, inForce, type Target } from '../deploy/forecast.ts';
 import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { CtlError, refusedError, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
@@ -173,8 +173,12 @@ async function sign(
   { target, held }: { readonly target: Target; readonly held: ValueAnswer | undefined },
   options: DeployOptions,
 ) {
-  const { assignedDefinition, sourceModeNotes } = await import('../../apps/index.ts');
-  const parsed = held && assignedDefinition(held.value);
+  const { assignedDefinition, parseDefinitionFile, sourceModeNotes } = await import('../../apps/index.ts');
+  // Another place may rightly have another target or owner, so its definition counts only for a new place.
+  const replaced = inForce(target);
+  const parsed = replaced
+    ? parseDefinitionFile(replaced.text, 'signed')
+    : held && assignedDefinition(held.value);
   const published = parsed?.ok ? parsed.definition : null;
   const stopAt = (doubts: readonly string[]) => {
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);

@@ -67,7 +67,7 @@ async function replacedRelease(
 }
 
 /** A release on trial is not in force yet. */
-function inForce({ payload: { trial: _trial, ...payload }, app, on }: Target): SignedApp | null {
+export function inForce({ payload: { trial: _trial, ...payload }, app, on }: Target): SignedApp | null {
   const values = on === undefined ? payload.params : valuesOn(payload, on);
   const value = values.find(({ name }) => name === paramOfApp(app));
   const read = readSignedApp(value === undefined || isSealed(value) ? '' : value.value);
