@@ -19,7 +19,7 @@
  *   stop()
  */
 import { randomBytes } from 'node:crypto';
-import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { helperThreadFlag } from '../../dist/src/heap/index.js';
 import { builds } from '../lib/builds.mjs';
 
 const names = ['gossipsub', 'iroh-docs', 'iroh-gossip', ...builds];

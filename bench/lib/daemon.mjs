@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { helperThreadFlag } from '../../dist/src/heap/index.js';
 import {
   connectOperator,
   readLocalOperatorKey,

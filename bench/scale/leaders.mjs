@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startNode } from '../../dist/src/daemon/index.js';
-import { helperThreadFlag } from '../../dist/src/daemon/program/heap.js';
+import { helperThreadFlag } from '../../dist/src/heap/index.js';
 import {
   connectOperator,
   packageVersion,

@@ -194,8 +194,8 @@ export function withoutLinks(path: string): string {
 
 // g[impl copies.compared]
 /**
- * A missing or unchanged file costs one `lstat`. That opens nothing, so it needs no process of the directory's owner, and one judgement
- * of the way serves all files of a directory. Every read and write judges the way again.
+ * A missing or unchanged file costs one `lstat`, and a link a `readlink` too. These open nothing, so they need no process of the directory's owner,
+ * and one judgement of the way serves all files of a directory. Every read and write judges the way again.
  */
 function inspector(copiesAt: CopiesOptions['copiesAt']) {
   const usable = new Set<string>();
@@ -205,13 +205,28 @@ function inspector(copiesAt: CopiesOptions['copiesAt']) {
     if (looks % looksPerTurn === 0) await nextTurn();
     const status = statusOf(target);
     if (status === undefined) return succeeded;
-    const isAsSeen = seen !== null && status?.isFile() === true && seen.seal === sealOf(status);
+    const isAsSeen = seen !== null && status !== null && seen.seal === sealOf(status);
     if (!isAsSeen || (!usable.has(dirname(target)) && copiesAt(target).isClosed))
       return copiesAt(target).inspect({ target, seen });
     usable.add(dirname(target));
     const { seal = '', size, blocks } = seen;
-    return { ok: true, result: { seal, content: { size, blocks, ...rightsOf(status) } } };
+    const content = { size, blocks, ...rightsOf(status) };
+    if (!status.isSymbolicLink()) return { ok: true, result: { seal, content } };
+    const link = sealedLink(target, seal);
+    return link === null
+      ? copiesAt(target).inspect({ target, seen })
+      : { ok: true, result: { seal, content: { ...content, link } } };
   };
+}
+
+/** The text of a link. Null when the directory's owner has replaced or removed the link since its seal was compared. */
+function sealedLink(path: string, seal: string): string | null {
+  try {
+    const link = readlinkSync(path);
+    return sealOf(lstatSync(path, { bigint: true })) === seal ? link : null;
+  } catch {
+    return null;
+  }
 }
 
 async function flushDirectories(

@@ -6,9 +6,9 @@
  *
  * The second line is a comment here and a command in a shell. Node forgets at its start which signals it was told to
  * ignore, so the shell tries SIGHUP first, tells the outcome in the environment, and becomes Node. The option is `helperThreadFlag`
- * of `heap.ts`.
+ * of `src/heap`.
  */
-import { keepHeapSmall } from './program/heap.ts';
+import { keepHeapSmall } from '../heap/index.ts';
 import { hearStops } from './program/stop-signals.ts';
 
 const stops = hearStops();

@@ -111,6 +111,8 @@ export interface CallerOptions {
   readonly endsWhenIdle: boolean;
   /** The other side had answered, and then closed the stream during calls. Called before those calls fail. */
   readonly lost?: () => void;
+  /** The last call that was under way has ended. */
+  readonly idle?: () => void;
 }
 
 export interface Caller {
@@ -131,6 +133,7 @@ export function createCaller({
   closed,
   endsWhenIdle,
   lost,
+  idle,
 }: CallerOptions): Caller & { isBusy(): boolean } {
   let current: Connection | null = null;
   let count = 0;
@@ -148,7 +151,9 @@ export function createCaller({
       const hear = tasks.get(task);
       if (answer?.type !== 'begins') for (const table of [tasks, readers]) table.delete(task);
       if (answer !== null) hear?.(answer);
-      if (!endsWhenIdle || tasks.size > 0 || current !== connection) return;
+      if (tasks.size > 0 || current !== connection) return;
+      idle?.();
+      if (!endsWhenIdle) return;
       current = null;
       stream.end();
     });

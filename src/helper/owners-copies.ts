@@ -29,7 +29,8 @@ type BlockAnswer = { readonly bytes: Uint8Array } | { readonly problem: string }
 // g[impl copies.paths]
 /** How this process reaches a file of a source. Only root needs `program`, which is the helper's. */
 export function systemCopiesAt(clock: Clock, program = ''): (target: string) => CopyAccess {
-  const owners = new Map<number, CopyAccess>();
+  /** By the whole account, because a user may get another name or group while the helper runs. */
+  const owners = new Map<string, CopyAccess>();
   return (target) => {
     if (!isRoot()) {
       const problem = pathProblem(target, ownUsers(), { isTarget: true });
@@ -37,10 +38,12 @@ export function systemCopiesAt(clock: Clock, program = ''): (target: string) => 
     }
     const obstacle = obstacleForRoot(target);
     if (obstacle === null) return ownCopies;
-    const { uid = -1, problem } = obstacle;
-    const account = uid === -1 || owners.has(uid) ? null : accountOf(String(uid));
-    if (account !== null) owners.set(uid, copiesOf(account, program, clock));
-    return owners.get(uid) ?? closedCopies(failed('not_permitted', problem));
+    const account = obstacle.uid === undefined ? null : accountOf(String(obstacle.uid));
+    if (account === null) return closedCopies(failed('not_permitted', obstacle.problem));
+    const key = JSON.stringify(account);
+    const copies = owners.get(key) ?? copiesOf(account, program, clock);
+    owners.set(key, copies);
+    return copies;
   };
 }
 

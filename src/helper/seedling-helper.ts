@@ -1,10 +1,15 @@
 /**
  * The program `seedling-helper`. systemd starts it as root when the node opens its socket, and it ends when it has been
  * idle for a while. The socket is its only input.
+ *
+ * Health checks can keep it running, so it reads definitions, signers and accounts anew for each request. The proxy is read only at
+ * the start, so the helper makes way for a new process when the proxy has changed.
  */
 
 import { createServer, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
+import { keepHeapSmall } from '../heap/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { printable } from '../protocol/index.ts';
 import { Helper, helperDirectoryDefault } from './helper.ts';
@@ -12,10 +17,10 @@ import { systemAppsDirectory } from './installed-apps.ts';
 import { copiesOption, serveCopyOrders } from './owners-copies.ts';
 import { fileOption, serveFileOrder } from './owners-files.ts';
 import { readSiteProxy } from './site-proxy.ts';
-import { work, workerOption } from './user-changes.ts';
+import { idleMsDefault, work, workerOption } from './user-changes.ts';
 
-/** Longer than the pause between two probes of a probation. */
-const idleMsDefault = 30_000;
+/** A new process gives back the memory of a large release, and holds no earlier secrets. */
+const ageMsMax = 3_600_000;
 /** A node has one, and the one before it may still be closing. */
 const connectionsMax = 8;
 /** The first descriptor that systemd passes, as `sd_listen_fds(3)` says. */
@@ -35,14 +40,16 @@ function warn(message: string): void {
   process.stderr.write(`${priority}${printable(message, lineCharactersMax)}\n`);
 }
 
-// i[impl helper.on-demand]
+// i[impl helper.on-demand] i[impl helper.fresh]
 function serve(): void {
+  const proxy = readSiteProxy(warn);
+  const isOutdated = () => clock.monotonicMs() > ageMsMax || !isDeepStrictEqual(proxy, readSiteProxy());
   const helper = new Helper({
     appsDirectory: systemAppsDirectory(environment),
     directory: environment.STATE_DIRECTORY || helperDirectoryDefault,
     program: fileURLToPath(import.meta.url),
     clock,
-    environment: { ...readSiteProxy(warn), ...environment },
+    environment: { ...proxy, ...environment },
     warn,
   });
   const idleMs = Number(environment.SEEDLING_HELPER_IDLE_MS) || idleMsDefault;
@@ -53,7 +60,7 @@ function serve(): void {
     connections.add(socket);
     socket.on('close', () => {
       connections.delete(socket);
-      if (connections.size === 0 && server.listening) idle = setTimeout(end, idleMs);
+      if (connections.size === 0 && server.listening) idle = setTimeout(end, isOutdated() ? 0 : idleMs);
     });
     helper.serve(socket);
   });
@@ -70,6 +77,7 @@ function serve(): void {
   }
 }
 
+keepHeapSmall();
 const [option, ...words] = process.argv.slice(2);
 if (option === workerOption) {
   // A stop of the service reaches the worker as the end of its stream, and it then puts unchecked files back.

@@ -15,16 +15,19 @@ const fileBytesMax = 65_536;
 const assignment = /^[ \t]*(\w+)[ \t]*=[ \t]*(["']?)(.*?)\2[ \t]*$/gm;
 
 // i[impl helper.proxy]
-export function readSiteProxy(warn: (message: string) => void, path = '/etc/default/seedlingd'): Environment {
+export function readSiteProxy(
+  warn?: (message: string) => void,
+  path = '/etc/default/seedlingd',
+): Environment {
   if (!existsSync(path)) return {};
   try {
     const lines = [...readTextFile(path, fileBytesMax).matchAll(assignment)];
     const variables = proxyVariables(Object.fromEntries(lines.map(([, name, , value]) => [name, value])));
     const problem = Object.keys(variables).length === 0 ? null : pathProblem(path, ownUsers());
     if (problem === null) return variables;
-    warn(`no proxy is used: ${problem}`);
+    warn?.(`no proxy is used: ${problem}`);
   } catch (error) {
-    warn(`no proxy is used: ${errorText(error)}`);
+    warn?.(`no proxy is used: ${errorText(error)}`);
   }
   return {};
 }

@@ -17,10 +17,11 @@ import {
 } from '../apps/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason } from '../files/index.ts';
+import { helperThreadFlag } from '../heap/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
-import { type Account, accountOf, becomeUser, findAccount, noAccount } from './accounts.ts';
-import { type Caller, createCaller, serveCalls } from './call-stream.ts';
+import { type Account, accountOf, becomeUser, findAccount, groupsOf, noAccount } from './accounts.ts';
+import { createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withReader } from './calls.ts';
 import { type NotedOwners, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
@@ -41,14 +42,25 @@ export interface UserChangesOptions {
   readonly environment: Environment;
   /** Without it, each definition is judged by its own `owner` alone. */
   readonly owners?: NotedOwners;
+  /** Ends idle workers. Without it, they run until `close`. */
+  readonly clock?: Clock;
 }
 
+interface Worker {
+  readonly caller: ReturnType<typeof createCaller>;
+  /** The account and the groups that the process took at its start. */
+  readonly identity: string;
+  idleTimer?: unknown;
+}
+
+/** Longer than the usual minute between health checks, because starting a process costs far more than a check. */
+export const idleMsDefault = 90_000;
 export const workerOption = '--worker';
 const workerDescriptor = 3;
 
 export class UserChanges {
   readonly #options: UserChangesOptions;
-  readonly #workers = new Map<string, Caller>();
+  readonly #workers = new Map<string, Worker>();
   readonly #running = new Set<Promise<void>>();
 
   constructor(options: UserChangesOptions) {
@@ -69,22 +81,40 @@ export class UserChanges {
     const account = judgeSystemApp(judged, environment, occasion);
     if (typeof account === 'string') return refuseCall(hear, account);
     if (account.uid === process.getuid?.()) return this.#options.own(withNotes(call, occasion), hear);
-    let worker: Caller;
+    let worker: Worker;
     try {
-      worker = this.#workers.get(account.name) ?? this.#addWorker(account);
+      worker = this.#workerOf(account);
     } catch (error) {
       return refuseCall(hear, `${this.#options.directory} cannot be prepared: ${fileReason(error)}`);
     }
-    return worker.call(call, hear, call.request.readObject);
+    this.#options.clock?.clearTimeout(worker.idleTimer);
+    return worker.caller.call(call, hear, call.request.readObject);
   };
 
   /** Resolves when the workers have put unchecked files back, and ended. */
   async close(): Promise<void> {
-    for (const worker of this.#workers.values()) worker.close();
+    for (const name of this.#workers.keys()) this.#endWorker(name);
     await Promise.all(this.#running);
   }
 
-  #addWorker(account: Account): Caller {
+  // i[impl helper.fresh]
+  /** A process cannot take on its user's new groups or home, so it is replaced as soon as it has no call. */
+  #workerOf(account: Account): Worker {
+    const identity = JSON.stringify([account, groupsOf(account)]);
+    const worker = this.#workers.get(account.name);
+    if (worker?.identity === identity || worker?.caller.isBusy()) return worker;
+    this.#endWorker(account.name);
+    return this.#addWorker(account, identity);
+  }
+
+  #endWorker(name: string): void {
+    const worker = this.#workers.get(name);
+    this.#options.clock?.clearTimeout(worker?.idleTimer);
+    worker?.caller.close();
+    this.#workers.delete(name);
+  }
+
+  #addWorker(account: Account, identity: string): Worker {
     const { name, uid, gid } = account;
     const directory = join(this.#options.directory, name);
     const umask = process.umask(0o022);
@@ -95,11 +125,16 @@ export class UserChanges {
     }
     chmodSync(directory, 0o700);
     chownSync(directory, uid, gid);
-    const worker = createCaller({
+    const caller = createCaller({
       open: () => this.#start(account, directory),
       closed: () => ({ type: 'lost', message: `the process that works as ${name} ended: the log says why` }),
       endsWhenIdle: false,
+      idle: () => {
+        this.#options.clock?.clearTimeout(worker.idleTimer);
+        worker.idleTimer = this.#options.clock?.setTimeout(() => this.#endWorker(name), idleMsDefault);
+      },
     });
+    const worker: Worker = { caller, identity };
     this.#workers.set(name, worker);
     return worker;
   }
@@ -109,7 +144,7 @@ export class UserChanges {
     const { PATH, LANG, LC_ALL, TZ } = environment;
     const child = spawn(
       process.execPath,
-      [program, workerOption, name, `${uid}`, `${gid}`, directory, node],
+      [helperThreadFlag, program, workerOption, name, `${uid}`, `${gid}`, directory, node],
       {
         cwd: '/',
         env: {

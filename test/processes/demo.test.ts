@@ -16,8 +16,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
 import { parseArguments } from '../../src/demo/arguments.ts';
+import { helperThreadFlag } from '../../src/heap/index.ts';
 import {
   connectOperator,
   readLocalOperatorKey,

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
+import { helperThreadFlag } from '../../src/heap/index.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,

@@ -4,14 +4,18 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { systemClock } from '../../src/daemon/system-ports.ts';
 import { findAccount } from '../../src/helper/accounts.ts';
-import { createHelperClient } from '../../src/helper/index.ts';
+import { createHelperClient, portOf, UserChanges } from '../../src/helper/index.ts';
+import { sourceTasks } from '../helper/source-fixture.ts';
 import { asAnotherUser } from './readable-daemon.ts';
 import { createPlace, ctlProgram, daemonProgram, type Place } from './support.ts';
 
 const helperProgram = join(dirname(daemonProgram), '../helper/seedling-helper.js');
 const isRoot = process.getuid?.() === 0;
+const canMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
 const nobody = 65_534;
 
 let place: Place;
@@ -46,13 +50,14 @@ os.dup2(server.fileno(), 3); os.set_inheritable(3, True)
 print('listening'); select.select([3], [], [])
 os.execv(sys.argv[2], sys.argv[2:])`;
 
-async function startHelper(env = {}) {
+/** `enter`: a command that becomes the helper. */
+async function startHelper(env = {}, enter: readonly string[] = []) {
   const socket = join(place.path, 'helper.sock');
   const directories = {
     SEEDLING_SYSTEM_APPS_DIR: place.directory('apps'),
     STATE_DIRECTORY: place.directory('state'),
   };
-  const argv = [socket, process.execPath, helperProgram];
+  const argv = [socket, ...enter, process.execPath, helperProgram];
   // As under systemd. The helper refuses a PATH with a directory that other users can write.
   const PATH = '/usr/local/bin:/usr/bin:/bin';
   const { child } = await python(activation, argv, { LISTEN_FDS: '1', PATH, ...directories, ...env });
@@ -65,6 +70,69 @@ it('the helper answers on the socket that it is handed, and ends when it is idle
   const exit = once(child, 'exit');
   expect(await createHelperClient(socket).installed()).toEqual({ apps: [], problems: [] });
   expect(await exit).toEqual([0, null]);
+});
+
+/** Starts a helper that alone sees `own` in the place of the machine's `path`. */
+function startHelperWith(own: string, path: string) {
+  const script = 'mount --bind "$0" "$1" && shift && exec "$@"';
+  return startHelper({}, ['/usr/bin/unshare', '--mount', 'sh', '-c', script, own, path]);
+}
+
+// i[verify helper.fresh]
+it.runIf(canMount)('a running helper makes way for a new one when root has changed the proxy', async () => {
+  const defaults = place.directory('default');
+  mkdirSync(defaults, { mode: 0o755 });
+  const { socket, child } = await startHelperWith(defaults, '/etc/default');
+  const client = createHelperClient(socket);
+  for (let call = 0; call < 3; call += 1)
+    expect(await client.installed()).toEqual({ apps: [], problems: [] });
+  writeFileSync(join(defaults, 'seedlingd'), 'http_proxy=http://127.0.0.1:3128\n', { mode: 0o600 });
+  await client.installed();
+  await expect.poll(() => child.exitCode, { timeout: 15_000 }).toBe(0);
+});
+
+/** Installs an app of the user `daemon`. Returns a function that runs it, and gives the worker's process id and groups. */
+function appOfDaemon(perform: Parameters<typeof portOf>[0]) {
+  const [apps, ran] = [place.directory('apps'), join(place.path, 'ran')];
+  const app = { app: 'web', user: 'daemon', on_change: ['sh', '-c', `echo $PPID $(id -G) > ${ran}`] };
+  mkdirSync(apps, { mode: 0o755 });
+  writeFileSync(join(apps, 'web.json'), JSON.stringify(app), { mode: 0o600 });
+  writeFileSync(ran, '');
+  chownSync(ran, findAccount('daemon')?.uid ?? 0, 0);
+  return async () => {
+    const outcome = await sourceTasks(() => portOf(perform)).change(appDefinitionSchema.parse(app));
+    expect(outcome.failure).toBeNull();
+    const [pid, ...groups] = readFileSync(ran, 'utf8').trim().split(' ');
+    return { pid, groups };
+  };
+}
+
+// i[verify helper.fresh]
+it.runIf(canMount)('one worker serves the calls of a user, until that user joins a group', async () => {
+  const [group, before] = [join(place.path, 'group'), readFileSync('/etc/group', 'utf8')];
+  writeFileSync(group, before, { mode: 0o644 });
+  const { socket } = await startHelperWith(group, '/etc/group');
+  const run = appOfDaemon(createHelperClient(socket).perform);
+  expect(await run()).toEqual(await run());
+  writeFileSync(group, `${before}printers:x:4242:daemon\n`);
+  expect((await run()).groups).toContain('4242');
+});
+
+// i[verify helper.on-demand]
+it.runIf(isRoot)('an idle worker ends, and the next call starts another', async () => {
+  const users = new UserChanges({
+    own: () => expect.unreachable('the app is not root’s'),
+    directory: place.directory('users'),
+    program: helperProgram,
+    node: 'helper',
+    environment: { PATH: '/usr/bin:/bin' },
+    clock: { ...systemClock, setTimeout: (callback, ms) => systemClock.setTimeout(callback, ms / 1_000) },
+  });
+  onTestFinished(() => users.close());
+  const run = appOfDaemon(users.perform);
+  const { pid } = await run();
+  await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 15_000 }).toBe(false);
+  expect((await run()).pid).not.toBe(pid);
 });
 
 // i[verify helper.user]
@@ -116,17 +184,14 @@ while True: print(server.recv(256).decode())`;
 });
 
 // i[verify ctl.service]
-it.runIf(spawnSync('unshare', ['--mount', 'true']).status === 0)(
-  'on a machine with the unit, a stopped node is to be started with systemctl',
-  () => {
-    const machine = `mount -t tmpfs none /run && mount -t tmpfs none /var/lib && mount -t tmpfs none /usr/local/lib
+it.runIf(canMount)('on a machine with the unit, a stopped node is to be started with systemctl', () => {
+  const machine = `mount -t tmpfs none /run && mount -t tmpfs none /var/lib && mount -t tmpfs none /usr/local/lib
       mkdir -p /run/systemd/system /usr/local/lib/systemd/system && touch /usr/local/lib/systemd/system/seedlingd.service
       exec "$@"`;
-    const argv = ['--mount', 'sh', '-ec', machine, 'sh', process.execPath, ctlProgram];
-    const { stderr } = spawnSync('unshare', [...argv, '--data-dir', '/var/lib/seedling', 'status'], {
-      encoding: 'utf8',
-    });
-    expect(stderr).toMatch(/`systemctl start seedlingd`.*`journalctl -u seedlingd`/s);
-    expect(stderr).not.toContain('seedlingd --');
-  },
-);
+  const argv = ['--mount', 'sh', '-ec', machine, 'sh', process.execPath, ctlProgram];
+  const { stderr } = spawnSync('unshare', [...argv, '--data-dir', '/var/lib/seedling', 'status'], {
+    encoding: 'utf8',
+  });
+  expect(stderr).toMatch(/`systemctl start seedlingd`.*`journalctl -u seedlingd`/s);
+  expect(stderr).not.toContain('seedlingd --');
+});

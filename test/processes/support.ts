@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { runCtl } from '../../src/cli/index.ts';
-import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
+import { helperThreadFlag } from '../../src/heap/index.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,

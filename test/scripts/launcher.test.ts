@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { helperThreadFlag } from '../../src/daemon/program/heap.ts';
+import { helperThreadFlag } from '../../src/heap/index.ts';
 
 const launcher = readFileSync(fileURLToPath(new URL('../../packaging/launcher.sh', import.meta.url)), 'utf8');
 let directory = '';

@@ -17,6 +17,7 @@ const layers: { readonly [layer: string]: Layer } = {
   'src/text': { layers: [], packages: [] },
   'src/settings': { layers: ['src/protocol', 'src/text', 'src/text/yaml'], packages: ['yaml', 'csv-parse'] },
   'src/files': { layers: ['src/text'], packages: ['node:*'] },
+  'src/heap': { layers: [], packages: ['node:*'] },
   'src/apps/rules': { layers: ['src/protocol'], packages: [] },
   // Apart from the rules, so that the page does not load the library.
   'src/apps/patterns': { layers: [], packages: ['ignore'] },
@@ -54,7 +55,15 @@ const layers: { readonly [layer: string]: Layer } = {
   },
   // Runs as root, so it knows nothing of the network.
   'src/helper': {
-    layers: ['src/text/yaml', 'src/files', 'src/protocol', 'src/apps/rules', 'src/ports', 'src/apps'],
+    layers: [
+      'src/heap',
+      'src/text/yaml',
+      'src/files',
+      'src/protocol',
+      'src/apps/rules',
+      'src/ports',
+      'src/apps',
+    ],
     packages: ['zod', 'node:*'],
   },
   'src/operator': {
@@ -138,6 +147,7 @@ const layers: { readonly [layer: string]: Layer } = {
   },
   'src/daemon': {
     layers: [
+      'src/heap',
       'src/text/yaml',
       'src/text',
       'src/files',

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { helperThreadFlag } from '../../../dist/src/daemon/program/heap.js';
+import { helperThreadFlag } from '../../../dist/src/heap/index.js';
 import { fileOf } from '../../lib/builds.mjs';
 import { Child } from '../../lib/child.mjs';
 import { endWithRun } from '../../lib/ending.mjs';

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { firstRunFlag, optimiserFlags } from '../../../src/daemon/program/first-runs.ts';
-import { heapFlags, helperThreadFlag } from '../../../src/daemon/program/heap.ts';
+import { heapFlags, helperThreadFlag } from '../../../src/heap/index.ts';
 
 it('this Node release knows every flag that the daemon starts with', () => {
   const flags = [

@@ -1,4 +1,4 @@
-/** How the daemon's heap is kept small: it lives for years on small machines and works in short bursts. */
+/** How the heaps of the daemon and its helper are kept small: they live long on small machines, and work in short bursts. */
 import { setFlagsFromString } from 'node:v8';
 
 export function heapFlags(nodeVersion: string): readonly string[] {
