@@ -40,6 +40,12 @@ const besideRsync =
           ),
     ]);
 
+/** One figure of both builds, and their ratio. */
+const bothBuilds = (figures, name, read, atMost) => [
+  ...Object.entries(figures).map(([build, one]) => row(`${name}, ${build}`, read(one))),
+  row(`grove ÷ ${released}`, read(figures.grove) / read(figures[released]), atMost && { atMost }),
+];
+
 const rowsOf = {
   clean: (seconds) => [
     ...timeRows(seconds),
@@ -112,6 +118,16 @@ const rowsOf = {
       row(`${subject}, for each site (KB)`, bytes / 1_000),
       row(`${subject} (s)`, seconds),
     ]),
+  wait: (figures, { seconds }) => [
+    ...bothBuilds(figures, `a wait of ${seconds} s (KB)`, ({ bytes }) => bytes / 1_000, 0.1),
+    ...bothBuilds(figures, 'a wait for a command of one second (ms)', ({ shortMs }) => shortMs, 1.05),
+  ],
+  'idle-site': (figures) => [
+    ...bothBuilds(figures, 'health checks', ({ checks }) => checks),
+    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, 0.45),
+    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, 1.3),
+    ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
+  ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),

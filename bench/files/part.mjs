@@ -11,6 +11,7 @@ import {
   measureTimes,
   measureVersion,
 } from './measures.mjs';
+import { measureIdleSite, measureWait } from './resting.mjs';
 
 const parts = {
   clean: measureTimes,
@@ -32,6 +33,8 @@ const parts = {
   noise: measureNoise,
   'hub-turns': measureHubTurns,
   value: measureValue,
+  wait: measureWait,
+  'idle-site': measureIdleSite,
   loopback: measureLoopback,
 };
 const settings = JSON.parse(process.argv[3]);

@@ -1,0 +1,188 @@
+/** What Grove costs while nothing happens: a command that waits, and an idle site. Both builds run at the same time. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { helperThreadFlag } from '../../dist/src/heap/index.js';
+import { FieldNode } from '../field/field-node.mjs';
+import { builds, fileOf } from '../lib/builds.mjs';
+import { median } from '../lib/statistics.mjs';
+import { sleep } from '../lib/time.mjs';
+import { joinAll, Kiosk, limitMs, newFolder, rootOf, startLeader } from './kiosk.mjs';
+
+const msPerTick = 10;
+const sampleEveryMs = 500;
+const waiting = ['--wait', '--timeout', `${limitMs / 1_000}s`];
+
+const forEachBuild = async (measure) =>
+  Object.fromEntries(await Promise.all(builds.map(async (build) => [build, await measure(build)])));
+
+/** For each build: the time of a `set --wait` for an app that takes a second, and the laptop's IP bytes in a wait for a member that is off. */
+export async function measureWait(machine, { seconds, rounds }) {
+  const groves = await forEachBuild((build) => startWithLaptop(machine, rootOf(build)));
+  const shortMs = await forEachBuild(() => []);
+  for (let round = 0; round < rounds; round += 1)
+    for (const build of builds) {
+      const startMs = performance.now();
+      await groves[build].ask('set', 'sign', `${round}`, ...waiting);
+      shortMs[build].push(performance.now() - startMs);
+    }
+  return forEachBuild(async (build) => {
+    const { ask, site, lineBytes } = groves[build];
+    await site.stop('SIGTERM');
+    const [before, startMs] = [lineBytes(), performance.now()];
+    const ended = await ask('set', 'sign', 'closed', '--all', '--timeout', `${seconds}`).catch(
+      (error) => error,
+    );
+    if (ended.code !== 4 || performance.now() - startMs < seconds * 1_000)
+      throw new Error(`the wait did not last until its time-out: ${ended.message}`);
+    return { bytes: lineBytes() - before, shortMs: median(shortMs[build]) };
+  });
+}
+
+async function startWithLaptop(machine, root) {
+  const apps = newFolder();
+  const app = {
+    app: 'sign',
+    params: [{ name: 'sign' }],
+    follow: { sign: 'sign' },
+    on_change: ['sleep', '1'],
+  };
+  writeFileSync(join(apps, 'sign.json'), JSON.stringify(app));
+  const leader = await startLeader(machine(), root);
+  const site = new FieldNode(machine(), false, { root, env: { SEEDLING_APPS_DIR: apps } });
+  await joinAll(leader, [site]);
+  const laptop = new FieldNode(machine(), false, { root, env: { XDG_STATE_HOME: newFolder() } });
+  const { fingerprint } = await laptop.ask('fingerprint', '--own');
+  await leader.ask('keys', 'authorise', fingerprint, 'laptop', '--role', 'publish');
+  const host = ['--host', `${leader.machine.address}:7891`, '--fingerprint', leader.fingerprint];
+  const lineBytes = () => laptop.machine.bytes().sent + laptop.machine.bytes().received;
+  return { site, lineBytes, ask: (...words) => laptop.ask(...host, ...words) };
+}
+
+/** For each build: the node, its helper and their children, during the first release of three apps and while those are checked each minute. */
+export function measureIdleSite(machine, { files, calmMs, idleMs }) {
+  return forEachBuild(async (build) => {
+    const [kiosk, root] = [new Kiosk(), rootOf(build)];
+    const env = {
+      SEEDLING_HELPER: join(newFolder(), 'helper'),
+      SEEDLING_APP_SIGNERS: join(kiosk.folder, 'app-signers'),
+    };
+    const [leader, site] = [
+      await startLeader(machine(), root),
+      new FieldNode(machine(), false, { root, env }),
+    ];
+    await site.ask(...kiosk.commands.trust);
+    const activator = await startActivator(build, env);
+    await joinAll(leader, [site]);
+    const service = { checks: 0 };
+    const server = createServer((_request, response) => {
+      service.checks += 1;
+      response.end();
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const processes = () => [site.pid, ...descendantsOf(site.pid), ...descendantsOf(activator.pid)];
+    const processorMs = () => sum([activator.pid, ...processes()].map(processorMsOf));
+    const release = await sampleMemory(
+      processes,
+      releaseApps(leader, site, kiosk, files, server.address().port),
+    );
+    await sleep(calmMs);
+    const beforeMs = processorMs();
+    service.checks = 0;
+    const idle = await sampleMemory(processes, sleep(idleMs));
+    if (service.checks === 0) throw new Error('the service was never checked');
+    return {
+      checks: service.checks,
+      processorMs: processorMs() - beforeMs,
+      meanMiB: sum(idle) / idle.length,
+      releaseMiB: Math.max(...release),
+    };
+  });
+}
+
+/** One app carries files and a link, and two render a file. The checks of all three ask the service at `port`. */
+async function releaseApps(leader, site, kiosk, files, port) {
+  for (let index = 0; index < files; index += 1) kiosk.write(`module-${index}.js`, 10_000);
+  symlinkSync('module-0.js', join(kiosk.source, 'index.js'));
+  const renders = {
+    kiosk: { source: 'site/', target: `${kiosk.target}/` },
+    till: { template: 'open', target: join(newFolder(), 'till.conf') },
+    printer: { template: 'A4', target: join(newFolder(), 'printer.conf') },
+  };
+  const confirm = { http: `http://127.0.0.1:${port}/`, every: '1m' };
+  for (const [app, render] of Object.entries(renders)) {
+    const path = join(kiosk.folder, `${app}.yaml`);
+    writeFileSync(path, JSON.stringify({ app, user: 'root', render: [render], confirm }));
+    await leader.ask('apps', 'sign', path, '--key', kiosk.key);
+    await leader.ask(
+      'set',
+      `app-${app}`,
+      '--kind',
+      'app',
+      '--file',
+      path,
+      '--on',
+      site.fingerprint,
+      ...waiting,
+    );
+  }
+}
+
+/** Like systemd, it keeps the socket and starts the helper again for the next connection. `systemd-socket-activate` does so only once. */
+const activation = `
+import os, select, socket, subprocess, sys
+server = socket.socket(socket.AF_UNIX)
+server.bind(os.environ['SEEDLING_HELPER']); server.listen(); os.dup2(server.fileno(), 3)
+print('listening', flush=True)
+while select.select([3], [], []): subprocess.run(sys.argv[1:], pass_fds=[3], check=True)`;
+
+async function startActivator(build, env) {
+  const program = fileURLToPath(fileOf(build, 'src/helper/seedling-helper.js'));
+  const activator = spawn('python3', ['-c', activation, process.execPath, helperThreadFlag, program], {
+    env: {
+      ...env,
+      PATH: '/usr/bin:/bin',
+      LISTEN_FDS: '1',
+      STATE_DIRECTORY: newFolder(),
+      SEEDLING_SYSTEM_APPS_DIR: newFolder(),
+    },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  await once(activator.stdout, 'data');
+  return activator;
+}
+
+/** Sums of resident memory in MiB, until `work` has ended. */
+async function sampleMemory(processes, work) {
+  const samples = [];
+  const residentMiB = (pid) => (/^VmRSS:\s+(\d+)/m.exec(readOf(pid, 'status'))?.[1] ?? 0) / 1_024;
+  const timer = setInterval(() => samples.push(sum(processes().map(residentMiB))), sampleEveryMs);
+  await work.finally(() => clearInterval(timer));
+  return samples;
+}
+
+const sum = (numbers) => numbers.reduce((total, number) => total + number, 0);
+const statOf = (pid) => readOf(pid, 'stat').split(') ').at(-1).split(' ').map(Number);
+
+/** Includes the children that have ended. */
+const processorMsOf = (pid) => sum(statOf(pid).slice(11, 15)) * msPerTick;
+
+function descendantsOf(parent) {
+  const children = readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => pid > 0 && statOf(pid)[1] === parent);
+  return children.flatMap((pid) => [pid, ...descendantsOf(pid)]);
+}
+
+/** Empty for a process that has just ended. */
+function readOf(pid, name) {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch (error) {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return '';
+    throw error;
+  }
+}
