@@ -67,7 +67,7 @@ it('names the release that a member runs, and rolls back past a failed one', asy
     .toEqual([first, expect.stringMatching(/^release 5 A broken basket.*not running on 1 of 1$/)]);
 
   await release('shop', 'A wrong fix');
-  await goTo(page, 'Apps');
+  await goTo(page, 'apps');
   await page.getByRole('button', { name: 'Roll back shop' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByText('A new version publishes release 4').waitFor();
@@ -78,7 +78,7 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   await expect.poll(rows).toEqual([first]);
   expect(lastStarted('shop')).toBe('Fix <b>totals</b>');
 
-  await goTo(page, 'History');
+  await goTo(page, 'history');
   expect(await page.locator('[data-version="7"] .becomes').textContent()).toBe('release 4 Fix <b>totals</b>');
   expect(await page.locator('[data-version="5"] .chip.bad').textContent()).toBe('failed');
 });

@@ -16,7 +16,7 @@ const machine = {
   temporaryFiles: { fileSystem: 'ext', flushMs: 1 },
 };
 
-it('replaces only the section of the recorded bench, and none for a bench that failed', () => {
+it('replaces only the sections of the recorded bench and its parts, and none for a bench that failed', () => {
   const directory = mkdtempSync(join(tmpdir(), 'grove-results-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'latest');
@@ -25,6 +25,7 @@ it('replaces only the section of the recorded bench, and none for a bench that f
 
   record('files', 'first');
   record('node', 'first');
+  record('files --part loopback', 'first');
   record('files', 'second');
   record('node', 'second', null);
 
