@@ -4,12 +4,19 @@ import { userInfo } from 'node:os';
 import { expect } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import type { Place } from '../processes/support.ts';
+import { unusedPort } from '../unused-port.ts';
 
 export async function shopGrove(place: Place, sites: readonly string[]) {
   const key = makeSigningKey(place.path);
   const env = { SEEDLING_APP_SIGNERS: place.directory('app-signers') };
   writeFileSync(env.SEEDLING_APP_SIGNERS, `ana ${key.publicKey}\n`);
-  const leader = await place.start('head-office', { env, argv: ['--inspect', '127.0.0.1:0'] });
+  // With an advertised address, the leader does not warn of listening on loopback.
+  const address = `127.0.0.1:${await unusedPort()}`;
+  const leader = await place.start('head-office', {
+    env,
+    listen: [address],
+    argv: ['--inspect', '127.0.0.1:0', '--advertise', address],
+  });
   await leader.ask('init', '--label', 'office');
   for (const label of sites) {
     const site = await place.start(label, { env });
@@ -32,7 +39,7 @@ export async function shopGrove(place: Place, sites: readonly string[]) {
         message,
         isBroken ? '1' : '0',
       ],
-      confirm: { command: ['/bin/true'], within: '60s' },
+      confirm: { command: ['/bin/true'], within: '60s', every: '1m' },
     };
     const signed = key.sign(`${JSON.stringify(definition, null, 2)}\n`);
     const { exitCode, stderr } = await leader.ctl(

@@ -61,7 +61,7 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   const page = await browser.open(leader, { view: 'overview' });
   const rows = () =>
     page.getByRole('list', { name: 'Releases of shop' }).getByRole('listitem').allTextContents();
-  const first = expect.stringMatching(/^release 4 Fix <b>totals<\/b>.* agosite-1$/);
+  const first = expect.stringMatching(/^release 4 Fix <b>totals<\/b>.*(ago|now)site-1$/);
   await expect
     .poll(rows)
     .toEqual([first, expect.stringMatching(/^release 5 A broken basket.*not running on 1 of 1$/)]);

@@ -1,14 +1,14 @@
 /** The releases of an app by their names, for the overview, the apps and the history. */
-import { releaseMembers, releaseName, releaseOrigin } from '../../../text/index.ts';
+import { releaseMembers, releaseName } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
-import { now } from '../parts/time.tsx';
+import { Ago } from '../parts/time.tsx';
 
 type FleetApp = ResultOf<'/grove/apps'>['apps'][number];
 type Release = Omit<FleetApp['definitions'][number], 'members_count'>;
 
 export function ReleaseTitle({ release }: { readonly release: Release }) {
   return (
-    <span title={`definition ${release.digest.slice(0, 12)}, signed by ${release.signer}`}>
+    <span class="release" title={`definition ${release.digest.slice(0, 12)}, signed by ${release.signer}`}>
       <strong>{releaseName(release)}</strong> <bdi>{release.message}</bdi>
     </span>
   );
@@ -40,7 +40,14 @@ export function AppReleases({ app }: { readonly app: FleetApp }) {
       {rows.map(({ release, who, tone }, place) => (
         <li key={place}>
           <ReleaseTitle release={release} />
-          <bdi class="faint">{releaseOrigin(release, now.value)}</bdi>
+          <span class="faint">
+            {release.author !== undefined && (
+              <>
+                <bdi>{release.author}</bdi>,{' '}
+              </>
+            )}
+            {release.published_at !== undefined && <Ago time={release.published_at} />}
+          </span>
           <bdi class={tone}>{who}</bdi>
         </li>
       ))}

@@ -52,8 +52,8 @@ function RollbackForm({ app, releases }: Releases) {
           />
           {preview !== null && (
             <p>
-              A new version publishes <ReleaseTitle release={preview.release} />. Other params and the app's
-              data stay as they are.
+              A new version publishes <ReleaseTitle release={preview.release} />. Other params stay as they
+              are, and no migration is undone.
             </p>
           )}
         </>
