@@ -160,16 +160,27 @@ it('with on_drift: report, a release and its undo leave an edit unless the relea
   expect(tree()).toEqual({ same: '644 edit', changed: '644 1' });
 });
 
-it('a recovery does not bring back an edit that was repaired during an unconfirmed change', async () => {
-  const { at, site, release, change, killedAfter, recover, tree } = carriedApp();
-  await release({ same: '1', changed: '1' });
-  await change(site({ same: '1', changed: '2' }));
-  writeFileSync(at('same'), 'edit');
-  await change(site({ same: '1', changed: '2' }));
-  await killedAfter(0, () => change(site({ changed: '3' })));
-  await recover(site({ changed: '3' }));
-  expect(tree()).toEqual({ same: '644 1', changed: '644 1' });
+it('an edit comes back when a check refuses its repair', async () => {
+  const { at, site, release, change, tree } = carriedApp();
+  await release({ a: '1' });
+  writeFileSync(at('a'), 'edit');
+  await change(site({ a: '1' }, {}, { check: ['/bin/false'] }));
+  expect(tree()).toEqual({ a: '644 edit' });
 });
+
+it.each(['1', '2'])(
+  'a recovery does not bring back an edit that release %s repaired before its verdict',
+  async (changed) => {
+    const { at, site, release, change, killedAfter, recover, tree } = carriedApp();
+    await release({ same: '1', changed: '1' });
+    await change(site({ same: '1', changed }));
+    writeFileSync(at('same'), 'edit');
+    await change(site({ same: '1', changed }));
+    await killedAfter(0, () => change(site({ changed: '3' })));
+    await recover(site({ changed: '3' }));
+    expect(tree()).toEqual({ same: '644 1', changed: '644 1' });
+  },
+);
 
 // g[verify copies.emptied]
 it('removes the directory of a dropped file that is missing already, but not in a comparison', async () => {

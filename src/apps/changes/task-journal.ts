@@ -88,9 +88,10 @@ export function earlierFiles(
 ): EarlierFile[] {
   const inherited = unconfirmed?.earlier ?? [];
   // Later changes inherit these entries, and their recovery must not bring back damage that was repaired long before.
-  const changed = drafts.filter(
-    (draft) => needsEntry(draft) && (unconfirmed === null || !repairsCopy(run, draft)),
-  );
+  // Only a check needs such an entry: when it refuses the repair, the edit may be what keeps the service working.
+  const mayRefuse =
+    unconfirmed === null && [run.definition, ...run.definition.render].some(({ check }) => check);
+  const changed = drafts.filter((draft) => needsEntry(draft) && (mayRefuse || !repairsCopy(run, draft)));
   const found = changed.map((draft): EarlierFile => {
     const [{ target }, content] = [draft.render, draft.found];
     const kind = 'blocks' in draft.content && { isCopy: true };
@@ -113,9 +114,10 @@ export function earlierFiles(
 function repairsCopy(run: TaskRun, draft: Drafted): boolean {
   const { target } = draft.render;
   const { copy, isKept } = run.ledger.entryOf(target) ?? {};
-  return (
-    copy?.seal !== undefined && !isKept && !isAsWritten(run, draft) && isAsListed(run, target, draft.content)
-  );
+  if (copy?.seal === undefined || isKept || isAsWritten(run, draft)) return false;
+  // An undo takes the earlier owner from the entry.
+  const { uid = copy.uid, gid = copy.gid } = draft.content;
+  return copy.uid === uid && copy.gid === gid && isAsListed(run, target, draft.content);
 }
 
 /** As with files, an unconfirmed change before this one has the note that counts. */
