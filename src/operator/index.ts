@@ -56,7 +56,13 @@ export {
 } from './keys.ts';
 export { type KeyLine, parseKeysFile } from './keys-file.ts';
 export { type KnownHosts, knownHostsFileName, openKnownHosts } from './known-hosts.ts';
-export { type OperatorLimits, operatorLimits, operatorLimitsOf, uploadPiecesMax } from './limits.ts';
+export {
+  historyEntriesMax,
+  type OperatorLimits,
+  operatorLimits,
+  operatorLimitsOf,
+  uploadPiecesMax,
+} from './limits.ts';
 export type { LineStream } from './line-stream.ts';
 export { ensureLocalOperatorKey, loadUserKey, readLocalOperatorKey } from './local-key.ts';
 export type { MethodOutcome, Surroundings } from './method.ts';

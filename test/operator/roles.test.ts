@@ -32,7 +32,7 @@ describe('the roles of keys', () => {
   it('only methods of params, sources, trials and requests to members are open to publish, and no method that changes keys or apps to read', () => {
     const needing = (role: Role) => methodNames.filter((name) => methodRoles[name] === role);
     const ofParamsOrTrials =
-      /^\/grove\/(params|sources|trial|apply|retry|restart|diagnose|revert|undo|withdraw)\b/;
+      /^\/grove\/(params|sources|trial|apply|retry|restart|rollback|diagnose|revert|undo|withdraw)\b/;
     expect(needing('publish').filter((name) => !ofParamsOrTrials.test(name))).toEqual([]);
     expect(needing('read').filter((name) => /^\/(keys|apps)\/(?!list$|show$)/.test(name))).toEqual([]);
   });

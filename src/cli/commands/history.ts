@@ -1,8 +1,7 @@
 /** `grove history` and `grove payload`: print published versions. */
 
 import { type Command, Option } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
-import { historyEntriesMax } from '../../operator/limits.ts';
+import { type AnswerOf, historyEntriesMax } from '../../operator/index.ts';
 import { type Folded, foldTrials, isName, paramOfApp } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { releaseName, releaseOrigin } from '../../text/index.ts';
