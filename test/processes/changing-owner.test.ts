@@ -39,7 +39,7 @@ function site() {
   async function tryOut(app: AppDefinition) {
     expect(await offer(app)).toMatchObject({ verdict: { ok: true } });
     if (app.prepare) expect(await tasks.prepare(app)).toMatchObject(succeeded);
-    return tasks.change(app);
+    return tasks.change(app, { migrates: app.migrate !== undefined });
   }
   return {
     ...tasks,
