@@ -107,7 +107,8 @@ async function differenceOf(ports: NodePorts, row: AppRow): Promise<AppDifferenc
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
   const { files, unit } = await compare(ports, held);
-  const runs = plan.ok ? runsOf(held, plan.value.run?.reason ?? null, files) : [];
+  const { migrates } = migrationOf(row, isLastGood({ ports }, row, held));
+  const runs = plan.ok ? runsOf(held, plan.value.run?.reason ?? null, files, migrates) : [];
   const { restart } = row.definition;
   const start = unit === null || restart === null ? [] : [systemctlWords(restart)];
   return { app: row.definition.name, files, unit, runs: [...new Set([...runs, ...start])] };

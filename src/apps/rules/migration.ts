@@ -30,7 +30,8 @@ export function migrationOf(
 ): { readonly migrates: boolean; readonly isConfirmed: boolean } {
   const isConfirmed = isRepair || confirmedMarks(app).includes(markOf(app.definition));
   // The definition of a trial is not confirmed before its promotion, but its try has ended with its probation.
-  const isBaking = app.triedParams.includes(definitionParam) && app.owed !== 'definition';
+  const isBaking =
+    app.triedParams.includes(definitionParam) && app.owed !== 'definition' && app.lastError === null;
   const isDue = app.migratesAfter !== undefined || !(isConfirmed || isBaking);
   return { migrates: isDue && app.definition.migrate !== undefined, isConfirmed };
 }
