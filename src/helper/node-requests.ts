@@ -23,7 +23,7 @@ import {
   replacedSecretsMax,
   windowWords,
 } from '../apps/rules/index.ts';
-import type { ChangeNews, Offer } from '../ports/index.ts';
+import type { AppTask, ChangeNews, Offer } from '../ports/index.ts';
 import type { Call } from './calls.ts';
 
 const reasons: { readonly [Reason in HookReason]: Reason } = {
@@ -207,10 +207,7 @@ export function requestOf(call: Call): AppRequest {
 // i[impl helper.values]
 /** In the helper. A text says why the request is refused, and shows no value. */
 export function callOf(request: AppRequest, definition: AppDefinition): Call | string {
-  const earlier = 'digest' in request ? { isEarlierDefinition: true } : {};
-  const { id, knownSecrets, filesOfOthers, keepsObjects } = request;
-  const others = request.signed !== undefined && filesOfOthers !== undefined ? { filesOfOthers } : {};
-  const task = { id, definition, knownSecrets, ...others, ...earlier, ...(keepsObjects && { keepsObjects }) };
+  const task = taskOf(request, definition);
   if (request.method === 'prepare' && request.isGoodPrepare)
     return { method: 'prepare', request: { ...task, isGoodPrepare: true } };
   if (!('values' in request)) return { method: request.method, request: task };
@@ -275,6 +272,13 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     method: 'change',
     request: { ...news, values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn },
   };
+}
+
+function taskOf(request: AppRequest, definition: AppDefinition): AppTask {
+  const earlier = 'digest' in request ? { isEarlierDefinition: true } : {};
+  const { id, knownSecrets, filesOfOthers, keepsObjects } = request;
+  const others = request.signed !== undefined && filesOfOthers !== undefined ? { filesOfOthers } : {};
+  return { id, definition, knownSecrets, ...others, ...earlier, ...(keepsObjects && { keepsObjects }) };
 }
 
 function valuesProblem({ name: app, params }: AppDefinition, given: AppValues): string | null {

@@ -14,7 +14,7 @@ import {
 } from '../apps/rules/index.ts';
 import type { AppSafetyRow, AppStore, SafetyChange } from '../ports/app-store.ts';
 import { runsTakenSql } from './app-listing.ts';
-import type { Connections, Writer } from './database.ts';
+import type { Connections, SqlParameter, Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { phaseOfSafety } from './released.ts';
 
@@ -120,19 +120,7 @@ export function safetyTable({
 
 /** Part of a transaction. */
 export function safetyWriter(connection: Writer): (app: string, change: PhaseChange | SafetyChange) => void {
-  const set = (column: string) => connection.prepare(`UPDATE apps SET ${column} = ? WHERE name = ?`);
-  const asJson = {
-    phase: set('phase_json'),
-    hold: set('hold_json'),
-    lastGood: set('last_good_json'),
-    triedParams: set('tried_params_json'),
-    endings: set('endings_json'),
-    restored: set('restored_json'),
-    confirmed: set('confirmed_json'),
-  };
-  const [setPrepared, setAttempts] = [set('prepared'), set('attempts')];
-  const setMigratesAfter = set('migrates_after');
-  const [setRetryDue, setRestartDue] = [set('is_retry_due'), set('is_restart_due')];
+  const writeColumns = columnsWriter(connection);
   const fail = connection.prepare(
     'UPDATE apps SET last_error = ?, failed_step = ?, failed_exit_code = ? WHERE name = ?',
   );
@@ -148,16 +136,8 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
   const markApplied = appliedWriter(connection);
 
   function write(app: string, change: PhaseChange): void {
-    const { failure, prepared, attempts, runsWith, isLastGood } = change;
-    for (const field of Object.keys(asJson) as (keyof typeof asJson)[]) {
-      const value = change[field];
-      if (value !== undefined) asJson[field].run(value === null ? null : JSON.stringify(value), app);
-    }
-    if (change.isRetryDue === false) setRetryDue.run(0, app);
-    if (change.isRestartDue === false) setRestartDue.run(0, app);
-    if (prepared !== undefined) setPrepared.run(prepared, app);
-    if (change.migratesAfter !== undefined) setMigratesAfter.run(change.migratesAfter, app);
-    if (attempts !== undefined) setAttempts.run(attempts, app);
+    const { failure, runsWith, isLastGood } = change;
+    writeColumns(app, change);
     if (failure !== undefined)
       fail.run(failure?.message ?? null, failure?.step ?? null, failure?.exitCode ?? null, app);
     if (runsWith === 'wanted') markWantedApplied(app, null);
@@ -171,6 +151,32 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     const { safety, held = whyStopped.get(app)?.why ?? null, told: appliedGeneration, ...failure } = change;
     write(app, { ...failure, phase: phaseOfSafety(safety, held), hold: safety.hold });
     if (appliedGeneration !== undefined) markApplied(app, appliedGeneration);
+  };
+}
+
+/** Writes the fields of a step that each have a column. */
+function columnsWriter(connection: Writer): (app: string, change: PhaseChange) => void {
+  const column = (name: string, encode = (value: unknown) => value as SqlParameter) => {
+    const update = connection.prepare(`UPDATE apps SET ${name} = ? WHERE name = ?`);
+    return (app: string, value: unknown) => update.run(value === null ? null : encode(value), app);
+  };
+  const columns = {
+    phase: column('phase_json', JSON.stringify),
+    hold: column('hold_json', JSON.stringify),
+    lastGood: column('last_good_json', JSON.stringify),
+    triedParams: column('tried_params_json', JSON.stringify),
+    endings: column('endings_json', JSON.stringify),
+    restored: column('restored_json', JSON.stringify),
+    confirmed: column('confirmed_json', JSON.stringify),
+    isRetryDue: column('is_retry_due', Number),
+    isRestartDue: column('is_restart_due', Number),
+    prepared: column('prepared'),
+    migratesAfter: column('migrates_after'),
+    attempts: column('attempts'),
+  };
+  return (app, change) => {
+    for (const field of Object.keys(columns) as (keyof typeof columns)[])
+      if (change[field] !== undefined) columns[field](app, change[field]);
   };
 }
 

@@ -11,7 +11,7 @@ import type {
   RenderRequest,
   UndoRequest,
 } from '../../ports/index.ts';
-import { healthCheckName, runningUnit, usesApt } from '../rules/index.ts';
+import { type AppRender, healthCheckName, runningUnit, usesApt } from '../rules/index.ts';
 import { bringBack, putBack } from './bring-back.ts';
 import { nameLeft } from './common-steps.ts';
 import { isWritten, renderRequest } from './drafts.ts';
@@ -42,6 +42,7 @@ import {
 } from './task-journal.ts';
 import { type Steps, type TaskRun, wait } from './task-run.ts';
 
+type ComparedFile = Comparison['files'][number];
 type Ending = Steps<ChangeFailure | null>;
 
 // g[impl apps.prepare]
@@ -156,35 +157,18 @@ export function* forget(run: TaskRun): Ending {
 /** `mayRemember`: false once a change of the app has begun, whose seals are newer. */
 export function* compare(
   run: TaskRun,
-  { definition, values, stamp, isEarlierDefinition }: CompareRequest,
+  request: CompareRequest,
   mayRemember: () => boolean,
 ): Steps<Comparison> {
-  const files: Comparison['files'][number][] = [];
+  const { definition } = request;
+  const files: ComparedFile[] = [];
   const unlisted = yield* listCopies(run);
-  for (const render of definition.render) {
-    if (render.source !== undefined) {
-      files.push(yield* compareCopies(run, render, unlisted));
-      continue;
-    }
-    const request = renderRequest(run, render, values, stamp);
-    const link = placedLinkAbove(run, render.target);
-    let outcome =
-      link !== null
-        ? refusalBehind(link, render.target)
-        : yield* wait<ActionOutcome<FileComparison>>((resume) =>
-            run.parts.actions.compareFile(request, resume),
-          );
-    if (!outcome.ok && link === null && isEarlierDefinition === true)
-      outcome = yield* compareWithJournal(run, request, outcome);
-    const comparison = outcome.ok ? outcome.result : null;
-    if (comparison?.state === 'same' && comparison.file !== request.known && mayRemember())
-      run.remember(comparison.file);
-    if (comparison?.state === 'differs' && comparison.found === null && request.known?.seal === takenAway)
-      outcome = { ok: true, result: { ...comparison, byOthers: false } };
-    if (comparison?.state === 'differs' && run.known(render.target)?.madeFrom === putBackForOthers)
-      outcome = { ok: true, result: { ...comparison, byOthers: true } };
-    files.push({ target: render.target, isKnown: isWritten(request.known), outcome });
-  }
+  for (const render of definition.render)
+    files.push(
+      yield* render.source === undefined
+        ? compareRendered(run, render, request, mayRemember)
+        : compareCopies(run, render, unlisted),
+    );
   const name = runningUnit(definition);
   const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
   // Only an app with `confirm` is ever undone.
@@ -194,6 +178,32 @@ export function* compare(
   if (definition.signed === undefined) return found;
   const { removable, left } = yield* droppedFiles(run, mayRemember);
   return { ...found, leftFiles: [...left, ...removable.map(({ target }) => target)] };
+}
+
+function* compareRendered(
+  run: TaskRun,
+  render: AppRender,
+  { values, stamp, isEarlierDefinition }: CompareRequest,
+  mayRemember: () => boolean,
+): Steps<ComparedFile> {
+  const request = renderRequest(run, render, values, stamp);
+  const link = placedLinkAbove(run, render.target);
+  let outcome =
+    link !== null
+      ? refusalBehind(link, render.target)
+      : yield* wait<ActionOutcome<FileComparison>>((resume) =>
+          run.parts.actions.compareFile(request, resume),
+        );
+  if (!outcome.ok && link === null && isEarlierDefinition === true)
+    outcome = yield* compareWithJournal(run, request, outcome);
+  const comparison = outcome.ok ? outcome.result : null;
+  if (comparison?.state === 'same' && comparison.file !== request.known && mayRemember())
+    run.remember(comparison.file);
+  if (comparison?.state === 'differs' && comparison.found === null && request.known?.seal === takenAway)
+    outcome = { ok: true, result: { ...comparison, byOthers: false } };
+  if (comparison?.state === 'differs' && run.known(render.target)?.madeFrom === putBackForOthers)
+    outcome = { ok: true, result: { ...comparison, byOthers: true } };
+  return { target: render.target, isKnown: isWritten(request.known), outcome };
 }
 
 /** The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has replaced. */

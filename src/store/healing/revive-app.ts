@@ -101,10 +101,15 @@ function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
   const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
-  const isPrepared = isSameDefinition && recorded.isPrepared && hasPrepare(definition);
-  const prepared = isPrepared ? prepareMark(definition) : null;
+  const prepared = preparedMark(definition, recorded);
   const { confirmed = [], migratesAfter = null } = recorded;
   apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });
+}
+
+function preparedMark(definition: AppDefinition, { digest, isPrepared }: RecordedApp): string | null {
+  return isPrepared && digestOf(definition) === digest && hasPrepare(definition)
+    ? prepareMark(definition)
+    : null;
 }
 
 /** The recorded values that this definition can use. */
