@@ -1,0 +1,195 @@
+/**
+ * Plays docs/releasing.md as it stands: two colleagues and a job, each with a clone and keys of their own, and three sites.
+ * Each site has its own `machine/` in a mount namespace, where a small `systemctl` runs the released program as a real process.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import { PageBlocks } from '../../scripts/package-tests/page-blocks.mjs';
+import { ctl } from '../cli/ctl.ts';
+import { formGrove } from './publishing.ts';
+import { createPlace, ctlProgram, type Daemon } from './support.ts';
+
+const labels = ['test-1', 'site-1', 'site-2'];
+
+const systemctl = (machine: string) => `#!/bin/sh
+cd ${machine}
+[ "$1" = is-active ] && exec test -S socket
+[ -e pid ] && kill "$(cat pid)"
+rm -f pid socket
+[ "$1" = disable ] && exit
+setsid node shop/server.js </dev/null >/dev/null 2>&1 &
+echo $! >pid
+`;
+
+/** The service answers with the subject of its commit. */
+const commit = (subject: string) => `
+echo "require('net').createServer((client) => client.end('${subject}')).listen('socket')" >shop/server.js
+git add . && git commit -m '${subject}'`;
+
+// i[verify deploy.stale] i[verify deploy.untrusted] i[verify deploy.counted] i[verify ctl.fleet-logs]
+it('runs on every site the release that apps fleet names, after each step of the page', async () => {
+  const place = createPlace();
+  const at = (...path: string[]) => join(place.path, ...path);
+  onTestFinished(async () => {
+    const pids = labels
+      .map((label) => at(label, 'pid'))
+      .filter(existsSync)
+      .map((file) => readFileSync(file, 'utf8'));
+    await place.clear();
+    for (const pid of pids) process.kill(Number(pid));
+  });
+  const write = (path: string, content: string) => {
+    mkdirSync(dirname(at(path)), { recursive: true });
+    writeFileSync(at(path), content, { mode: 0o755 });
+  };
+  const page = new PageBlocks('docs/releasing.md');
+  const PATH = `${at('bin')}:${process.env.PATH}`;
+  write('bin/systemctl', systemctl(at('machine')));
+  write('bin/seedling-ctl', `#!/bin/sh\nexec node ${ctlProgram} "$@"\n`);
+  for (const name of ['machine', ...labels]) mkdirSync(at(name));
+  const signersOf = (label: string) => ({ SEEDLING_APP_SIGNERS: at(label, 'signers') });
+  const startSite = (label: string) =>
+    place.start(`${label}-node`, {
+      env: { PATH, ...signersOf(label) },
+      through: [
+        'unshare',
+        '--mount',
+        'sh',
+        '-c',
+        `mount --bind ${at(label)} ${at('machine')} && exec "$@"`,
+        'sh',
+      ],
+    });
+  let leader = await place.start('leader');
+  const envOf = (who: string) => ({
+    PATH,
+    HOME: at(who),
+    SEEDLING_HOST: leader.listening[0],
+    SEEDLING_FINGERPRINT: leader.fingerprint,
+  });
+  async function type(who: string, script: string, env = {}): Promise<string> {
+    const shell = spawn('sh', ['-ec', `exec 2>&1\n${script}`], {
+      cwd: at(who, 'clone'),
+      env: { ...envOf(who), ...env },
+    });
+    const [printed, [exitCode]] = await Promise.all([text(shell.stdout), once(shell, 'close')]);
+    expect(exitCode, printed).toBe(0);
+    return printed;
+  }
+  const deploy = (who: string, answer: string, ...flags: string[]) =>
+    ctl(['apps', 'deploy', at(who, 'clone/shop.yaml'), '--on', 'sites', ...flags], {
+      env: { ...envOf(who), NO_COLOR: '1' },
+      terminal: true,
+      stdin: answer,
+    });
+  const trust = (label: string, who: string) =>
+    ctl(['apps', 'trust', at(who, '.ssh/grove-apps.pub')], { env: signersOf(label) });
+  async function expectRunning(...subjects: (string | undefined)[]): Promise<void> {
+    await expect.poll(() => namedByFleet(leader)).toEqual(subjects);
+    const answers = labels.map((label) => text(connect(at(label, 'socket'))).catch(() => undefined));
+    expect(await Promise.all(answers)).toEqual(subjects);
+  }
+
+  for (const who of ['ana', 'ben', 'job']) {
+    mkdirSync(at(who, 'clone'), { recursive: true });
+    write(`${who}/.gitconfig`, `[user]\nname = ${who}\nemail = ${who}@example.org\n`);
+    await type(who, "mkdir ~/.ssh; ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/grove-apps");
+    const own = await ctl(['fingerprint', '--own'], { env: { HOME: at(who) } });
+    await leader.ask('keys', 'authorise', own.stdout.trim(), who, '--role', 'publish');
+  }
+  for (const label of labels) await trust(label, 'ana');
+  await trust('test-1', 'job');
+  const sites = await Promise.all(labels.map(startSite));
+  await formGrove(place, leader, ...sites);
+  for (const [index, label] of labels.entries()) await leader.ask('rename', `member ${index}`, label);
+  await leader.ask('group', 'add', 'sites', 'site-1', 'site-2');
+  const clone = `git clone ${at('origin')} .`;
+  await type('ana', `git init --bare ${at('origin')}; ${clone}`);
+  const shop = {
+    app: 'shop',
+    user: 'root',
+    render: [{ source: 'shop/', target: at('machine/shop/'), keep: ['/orders'] }],
+    on_change: ['systemctl', 'restart', 'shop.service'],
+    confirm: { command: ['systemctl', 'is-active', 'shop.service'] },
+  };
+  write('ana/clone/shop.yaml', JSON.stringify(shop));
+  write('ana/clone/shop/orders', '');
+  write('ana/clone/shop/package.json', '{}');
+  write('ana/clone/shop/package-lock.json', '{"lockfileVersion": 3, "packages": {}}');
+  write('ana/clone/test-password.txt', 'k8Zq-Vw3x');
+
+  // Staging
+  await leader.ask(...page.take('on the leader').trim().split(' ').slice(1));
+  await type('ana', `${commit('Open')}\n${page.take('on your computer')}`);
+  await expectRunning('Open', undefined, undefined);
+  expect(await type('ana', page.take('on your computer, when staging is right'))).not.toContain('warning:');
+  await expectRunning('Open', 'Open', 'Open');
+  expect((await leader.ctl('apps', 'logs', 'shop')).stderr).toContain('diagnose shop --on site-1');
+
+  // A second colleague, whose key is not trusted at first. One site is off for his release.
+  await type('ben', `${clone}${commit('Add receipts')}`);
+  expect(await deploy('ben', 'n')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/no member there trusts.*site-1, site-2.*\nSign .*nothing was signed/s),
+  });
+  const trustBen = `cd; cp .ssh/grove-apps.pub ben.pub\n${page.take('on each machine')}`;
+  for (const label of labels)
+    await type('ben', `unset SEEDLING_HOST SEEDLING_FINGERPRINT; ${trustBen}`, signersOf(label));
+  await expect
+    .poll(async () => (await deploy('ben', '', '--dry-run')).stderr)
+    .not.toContain('no member there');
+  await sites[2]?.stop();
+  expect(await type('ben', page.take("on Ben's computer"))).not.toContain('replaces');
+  await expectRunning('Open', 'Add receipts', 'Open');
+
+  // Ana has not pulled.
+  await leader.stop();
+  leader = await place.start('leader', { listen: leader.listening });
+  expect(await deploy('ana', 'n')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/replaces release \d+ "\w+ Add receipts" \(ben, .*nothing was published/s),
+  });
+  await type('ana', `git pull${commit('Fix totals')}`);
+  await expect.poll(() => leader.ask('members', 'site-1')).toMatchObject({ state: 'up-to-date' });
+  expect(await deploy('ana', 'y')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/\n1 of 3 members with shop runs release \d+\.\n$/),
+    stderr: expect.not.stringContaining('replaces'),
+  });
+  await expectRunning('Open', 'Fix totals', 'Open');
+
+  // Going back, from a computer without a clone
+  await type('job', page.take('on any computer'));
+  await expectRunning('Open', 'Add receipts', 'Open');
+  expect((await deploy('ana', '', '--dry-run')).stderr).not.toContain('replaces');
+  await startSite('site-2');
+  await expectRunning('Open', 'Add receipts', 'Add receipts');
+
+  const ofJob = await type('job', `${clone}${commit('Add coupons')}\n${page.take('in the job')}`, {
+    GROVE_KEY: readFileSync(at('job/.local/state/seedling/client.key'), 'base64'),
+    SIGNING_KEY: readFileSync(at('job/.ssh/grove-apps'), 'utf8'),
+    npm_config_offline: 'true',
+    npm_config_update_notifier: 'false',
+  });
+  expect(ofJob).toMatch(/^note: this replaces release \d+ "\w+ Open"/m);
+  await expectRunning('Add coupons', 'Add receipts', 'Add receipts');
+
+  write('ana/clone/retired.yaml', page.take('retired.yaml'));
+  await type('ana', page.take('on your computer'));
+  await expectRunning(undefined, undefined, undefined);
+  expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
+  page.assertAllTaken();
+});
+
+/** For each site, the subject of the commit that a terminal shows in its row. */
+async function namedByFleet({ dataDir }: Daemon): Promise<(string | undefined)[]> {
+  const { stdout } = await ctl(['--data-dir', dataDir, 'apps', 'fleet', 'shop'], { terminal: true });
+  return labels.map(
+    (label) => new RegExp(`^${label} .* release \\d+\\W+\\w+ ([\\w ()]+)`, 'm').exec(stdout)?.[1],
+  );
+}
