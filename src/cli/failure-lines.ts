@@ -3,10 +3,9 @@ import type { SharedFailure } from '../operator/index.ts';
 import { type Output, safe, sentenceCharactersMax } from './output.ts';
 
 // i[impl ctl.failures]
-export function showFailure(
-  { line, style }: Output,
-  { text, cause, next, actions = [], cause_seq }: SharedFailure,
-): void {
+export function showFailure({ line, style, defersFailure }: Output, failure: SharedFailure): void {
+  if (defersFailure?.(failure)) return;
+  const { text, cause, next, actions = [], cause_seq } = failure;
   const field = (name: string, value: string) =>
     line(`  ${style.dim(name.padEnd(5))}  ${safe(value, sentenceCharactersMax)}`);
   line(style.bad(safe(text, sentenceCharactersMax)));

@@ -2,6 +2,7 @@
  * Prints results as text or as JSON. Text is fitted to a terminal only. Scripts read a pipe with `grep` and `awk`, so there a row or a
  * message is one line, and a table keeps the columns and the words with which it was first released.
  */
+import type { SharedFailure } from '../operator/index.ts';
 import { printable, shortSpelling } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import {
@@ -31,6 +32,8 @@ export interface Output {
   note(text: string): void;
   /** Shows one line of progress, which the next output replaces. Present only on a terminal that can erase a line. */
   readonly progress?: (text: string) => void;
+  /** Is offered each failure before it is printed. True: the command prints that failure later. */
+  readonly defersFailure?: (failure: SharedFailure) => boolean;
   error(error: CtlError): void;
   readonly style: Style;
 }

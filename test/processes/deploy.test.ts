@@ -84,10 +84,10 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   // i[verify ctl.wait]
   const interrupt = new AbortController();
   const stranger = ['--key', makeSigningKey(place.path, 'stranger').file, '--on', 'site', '--yes'];
-  await ctl([...words, ...stranger], {
+  const { stderr } = await ctl([...words, ...stranger, '--accept', 'doubtful-source'], {
     terminal: true,
     signal: interrupt.signal,
     onStderr: (text) => /site: .*does not trust.*\n/.test(text) && interrupt.abort(),
   });
-  expect(interrupt.signal.aborted).toBe(true);
+  expect(interrupt.signal.aborted, stderr).toBe(true);
 });

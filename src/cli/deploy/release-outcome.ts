@@ -1,4 +1,5 @@
 /** The last lines on a terminal after a release was published and awaited: how many members run it, or why it failed. */
+import type { SharedFailure } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, releaseName } from '../../text/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
@@ -27,12 +28,23 @@ export async function withReleaseOutcome(
   const result = (answer: Json) => {
     awaited = answer as Awaited;
   };
+  const deferred: SharedFailure[] = [];
+  // A trial's failure is also printed in its place, because the table of its members refers to it.
+  const defersFailure = (failure: SharedFailure) => {
+    const isDeferred = failure.app === app && failure.trial === undefined;
+    if (isDeferred) deferred.push(failure);
+    return isDeferred;
+  };
   try {
-    await publish({ ...context, output: { ...output, result } });
+    await publish({ ...context, output: { ...output, result, defersFailure } });
   } catch (error) {
     if (error instanceof CtlError && error.exitCode === exitCodes.unfollowed && io.signal?.aborted !== true)
-      await explainFailure(context, app, error, awaited);
+      await diagnoseFirst(context, app, error, awaited);
     throw error;
+  } finally {
+    // The cause comes last, because a diagnosis or a list of members can fill the screen.
+    for (const failure of [...(awaited.trial_status?.failures ?? []), ...deferred])
+      showFailure(output, failure);
   }
   if (awaited.rollout || awaited.trial_status) await countRunning(context, app, digest);
 }
@@ -52,8 +64,7 @@ async function countRunning({ request, output }: CommandContext, app: string, di
 }
 
 // i[impl deploy.diagnosis]
-/** The failure comes last, because a diagnosis or a table of members can fill the screen. */
-async function explainFailure(
+async function diagnoseFirst(
   context: CommandContext,
   app: string,
   error: CtlError,
@@ -64,9 +75,5 @@ async function explainFailure(
   const [first] = [...(trial_status?.members ?? []), ...(rollout?.members ?? [])]
     .filter(({ label, state }) => blamed.includes(label) && (state === 'failed' || state === 'failing'))
     .sort((left, right) => naturalOrder(left.label, right.label));
-  if (first === undefined) return;
-  await offerDiagnosis(context, app, first);
-  const failures =
-    rollout?.brief?.failures.filter(({ trial }) => trial === undefined) ?? trial_status?.failures ?? [];
-  for (const failure of failures) if (failure.app === app) showFailure(context.output, failure);
+  if (first !== undefined) await offerDiagnosis(context, app, first);
 }
