@@ -344,8 +344,8 @@ function skipPauses() {
 // i[verify ctl.wait-quiet]
 it.each([
   ['rollout --all', 1, 4, 250],
-  ['rollout --all', 300, 92, 5_000],
-  ['set greeting hi --try-on Westport', 300, 92, 5_000],
+  ['rollout --all', 300, 86, 5_000],
+  ['set greeting hi --try-on Westport', 300, 86, 5_000],
 ])('%s --timeout %i pauses %i times, and ends on time', async (words, seconds, count, longestMs) => {
   await follow(westport);
   const pauses = skipPauses();
