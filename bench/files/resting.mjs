@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { helperThreadFlag } from '../../dist/src/heap/index.js';
 import { FieldNode } from '../field/field-node.mjs';
+import { listening } from '../field/groves.mjs';
 import { builds, fileOf } from '../lib/builds.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep } from '../lib/time.mjs';
@@ -89,6 +90,9 @@ export function measureIdleSite(machine, { files, calmMs, idleMs }) {
       processes,
       releaseApps(leader, site, kiosk, files, server.address().port),
     );
+    // After a start of the node the three checks fall together. Otherwise their times depend on how long each release took.
+    await site.stop('SIGTERM');
+    await site.start(listening);
     await sleep(calmMs);
     const beforeMs = processorMs();
     service.checks = 0;
