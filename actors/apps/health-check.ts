@@ -48,12 +48,14 @@ export function impliedForMs(row: AppFacts): number {
 
 /** Goes by stored facts, so that the answer is the same after a restart of the node. */
 function mayHaveNewCopies(row: AppFacts): boolean {
-  const { definition, lastGood, phase } = row;
+  const { definition, lastGood, phase, revision } = row;
   if (!row.hasGoodValues || phase.is === 'mending' || (isRepairing(phase) && !isRestartJudged(row)))
     return true;
+  if (lastGood === null) return false;
   const carried = ({ sources, render }: AppDefinition) =>
     JSON.stringify([sources, render.filter(({ source }) => source !== undefined)]);
-  return lastGood !== null && carried(lastGood.definition) !== carried(definition);
+  // A definition between the two may have placed other files, which this one has just replaced.
+  return revision > lastGood.revision + 1 || carried(lastGood.definition) !== carried(definition);
 }
 
 /** The applied definition, values and secrets. Null before the app's first run, and after the undo of its first change. */
