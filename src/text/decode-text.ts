@@ -26,9 +26,13 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   return { ok: true, text: withLineFeeds(withoutByteOrderMark(text)) };
 }
 
-/** Whether the bytes are no text in any encoding. Line ends, tabs and a terminal's escape sequences count as text. */
+/** Whether the bytes are no text in any encoding. Outside UTF-16, a terminal's escape sequences count as text. */
 export function isBinary(bytes: Uint8Array): boolean {
-  return encodingOf(bytes) === 'bytes' && bytes.some((byte) => byte < 0x07 || (byte > 0x0d && byte < 0x1a));
+  const encoding = encodingOf(bytes);
+  if (encoding === 'bytes') return bytes.some((byte) => byte < 0x07 || (byte > 0x0d && byte < 0x1a));
+  // Binary content may begin with the two bytes of a byte order mark.
+  const text = decodeAs(encoding, bytes);
+  return text === null || controlCharacters.test(text);
 }
 
 /** Editors on Windows write the mark before the text, and some programs copy it along. */

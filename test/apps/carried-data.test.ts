@@ -90,6 +90,7 @@ it('counts the room for all large files together', async () => {
 it.each([
   ['a database with a secret', 'SQLite format 3\0made-up-4711\0', 'latin1', true, false],
   ['a record with a secret and no zero byte', '\x12\x0cmade-up-4711', 'latin1', true, false],
+  ['a record that begins like UTF-16', '\xff\xfe\0\0made-up-4711', 'latin1', true, false],
   ['a database without a secret', 'SQLite format 3\0tea\0', 'latin1', true, true],
   ['a text in Latin-1', 'clé=made-up-4711', 'latin1', false, true],
   ['a text in UTF-16', 'key=made-up-4711', 'utf16le', false, true],
