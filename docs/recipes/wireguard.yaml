@@ -7,7 +7,7 @@
 #   echo "vpn-peers: [{public-key: '$(cat server.pub)', endpoint: '192.0.2.1:51820', networks: [10.77.0.0/24]}]" | seedling-ctl apply -
 #   seedling-ctl set vpn-server-address 10.77.0.1
 #   seedling-ctl set vpn-address 10.77.0.3/32 --on clinic-3
-#   seedling-ctl set vpn-key --kind password --file clinic-3.key --on clinic-3
+#   seedling-ctl set vpn-key --kind password --file ~/clinic-3.key --on clinic-3
 # On each machine:
 #   sudo seedling-ctl apps apply wireguard.yaml
 app: wireguard
