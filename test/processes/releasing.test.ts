@@ -121,7 +121,7 @@ it('runs on every site the release that apps fleet names, after each step of the
   write('ana/clone/shop/orders', '');
   write('ana/clone/shop/package.json', '{}');
   write('ana/clone/shop/package-lock.json', '{"lockfileVersion": 3, "packages": {}}');
-  write('ana/clone/test-password.txt', 'k8Zq-Vw3x');
+  write('ana/test-password.txt', 'k8Zq-Vw3x');
 
   // Staging
   await leader.ask(...page.take('on the leader').trim().split(' ').slice(1));
