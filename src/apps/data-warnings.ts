@@ -3,10 +3,10 @@ import { pathMatcher } from './patterns/index.ts';
 import {
   type AppDefinition,
   type AppRender,
-  chownPrepare,
   entriesAt,
   fileNameOf,
   isDirectoryTarget,
+  sparingChownPrepare,
 } from './rules/index.ts';
 
 /** A sentence for each target that `next` still writes, without a pattern of its earlier `keep`. */
@@ -51,7 +51,7 @@ export function ownerWarnings(earlier: AppDefinition, next: AppDefinition): read
     const before = entryAt(earlier, target);
     if (before === undefined || owner === (before.owner ?? next.user)) return [];
     if (!isDirectoryTarget(target) && keep === undefined) return [];
-    return `the \`owner\` of ${target} becomes ${owner}, but existing directories and kept files do not change hands: let \`prepare\` do that, as in \`${chownPrepare(entry, target)}\``;
+    return `the \`owner\` of ${target} becomes ${owner}, but existing directories and kept files do not change hands: let \`prepare\` do that, as in \`${sparingChownPrepare(next, entry)}\``;
   });
 }
 

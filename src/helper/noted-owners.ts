@@ -25,6 +25,15 @@ export function ownersIn({ render, user }: AppDefinition): readonly NotedOwner[]
   );
 }
 
+export function notesBeyond(
+  notes: readonly NotedOwner[],
+  known: readonly NotedOwner[],
+): readonly NotedOwner[] {
+  return notes.filter(
+    ({ target, owner }) => !known.some((note) => note.target === target && note.owner === owner),
+  );
+}
+
 // i[impl helper.noted-owners]
 export class NotedOwners {
   readonly #directory: string;
@@ -38,7 +47,7 @@ export class NotedOwners {
     try {
       return JSON.parse(readFileSync(this.#pathOf(app), 'utf8')) as NotedOwner[];
     } catch {
-      // Most apps have no notes. Without damaged ones the checks are only stricter, and the next task writes them anew.
+      // Most apps have no notes. Damaged notes excuse no directory, and the next task writes them anew.
       return [];
     }
   }
@@ -46,9 +55,7 @@ export class NotedOwners {
   /** Returns why the owners could not be noted. */
   note(definition: AppDefinition): string | null {
     const [path, known] = [this.#pathOf(definition.name), this.of(definition.name)];
-    const added = ownersIn(definition).filter(
-      ({ target, owner }) => !known.some((note) => note.target === target && note.owner === owner),
-    );
+    const added = notesBeyond(ownersIn(definition), known);
     if (added.length === 0) return null;
     try {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });

@@ -23,7 +23,7 @@ import { assert } from '../protocol/index.ts';
 import { type Account, accountOf, becomeUser, findAccount, groupsOf, noAccount } from './accounts.ts';
 import { createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withReader } from './calls.ts';
-import { type NotedOwners, ownersIn } from './noted-owners.ts';
+import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
 import { systemFilesAt } from './owners-files.ts';
 import { type Occasion, untrustedPart, untrustedPath, withPossibleOwner } from './trusted-paths.ts';
@@ -182,16 +182,15 @@ function occasionOf(call: Call): Occasion['is'] {
 function withNotes(call: Call, { is, noted }: Occasion): Call {
   if (noted.length === 0 || call.method === 'prepare') return call;
   const { definition } = call.request;
-  const present = ownersIn(definition).map(({ owner }) => owner);
-  const facts =
-    is === 'new'
-      ? {
-          formerOwners: noted.flatMap(({ owner }) =>
-            present.includes(owner) ? [] : (accountOf(owner) ?? []),
-          ),
-        }
-      : { definition: { ...definition, render: definition.render.map(withPossibleOwner) } };
-  return { ...call, request: { ...call.request, ...facts } } as Call;
+  const formerOwners = notesBeyond(noted, ownersIn(definition)).flatMap((note) => {
+    const account = accountOf(note.owner);
+    return account === null ? [] : { ...note, uid: account.uid };
+  });
+  const render = is === 'new' ? definition.render : definition.render.map(withPossibleOwner);
+  return {
+    ...call,
+    request: { ...call.request, formerOwners, definition: { ...definition, render } },
+  } as Call;
 }
 
 /** The user of a system app, or why this process cannot safely carry the app out. */

@@ -33,6 +33,12 @@ export interface AppTask {
   readonly knownSecrets?: readonly string[];
   /** For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that they have rewritten. */
   readonly filesOfOthers?: readonly string[];
+  /** Only the helper sets it: the users that other definitions of the app have named as a target's `owner`. */
+  readonly formerOwners?: readonly {
+    readonly target: string;
+    readonly owner: string;
+    readonly uid: number;
+  }[];
   /** Where the objects of the definition's sources come from. Objects from any origin are verified. */
   readonly readObject?: ReadObject | undefined;
   /** An upgrade may bring an earlier journal back, so no object of the app's store is collected. */
@@ -60,8 +66,6 @@ export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
 export interface ChangeRequest extends AppTask, ChangeNews {
   readonly values: AppValues;
   readonly operation: 'install' | 'on_change';
-  /** Only the helper sets it, for a new definition: the users that earlier ones named as `owner`, and this one does not. */
-  readonly formerOwners?: readonly { readonly name: string; readonly uid: number }[];
   /** This machine has confirmed the definition before. */
   readonly isConfirmed?: boolean | undefined;
   /** The change before failed or was cut short, so every step runs although no file differs. */

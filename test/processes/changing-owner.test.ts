@@ -4,6 +4,7 @@ import { chmodSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
+import { ownerWarnings } from '../../src/apps/index.ts';
 import type { AppDefinition } from '../../src/apps/rules/index.ts';
 import { findAccount, userName } from '../../src/files/index.ts';
 import { createHelperClient, portOf } from '../../src/helper/index.ts';
@@ -133,6 +134,49 @@ describe.runIf(isRoot)('a directory of an earlier owner', () => {
     expect(found()).toEqual(['2', owner ?? 'root']);
   });
 
+  it('gets no file either while another entry still has that owner', async () => {
+    const { at, shop, release, tryOut } = site();
+    const render = (owner: string) => [
+      { source: 'shop/', target: at('/'), owner },
+      { template: 'a', target: at('../other'), owner: 'daemon' },
+    ];
+    const on_change = { command: ['true'], working_directory: at() };
+    await release(shop('1', undefined, { on_change, render: render('daemon') }));
+    const next = shop('2', undefined, { on_change, render: render('nobody') });
+    expect(await tryOut(next)).toMatchObject(failing('still belongs to daemon'));
+  });
+
+  it("is no drift after an undo, below a target that is root's", async () => {
+    const { at, shop, release, tryOut, undo, compare, found } = site();
+    const fields = { confirm: { command: { command: ['true'], working_directory: at() } } };
+    const good = shop('good', 'daemon', fields);
+    await release(good);
+    await tryOut(shop('bad', 'nobody', { ...fields, prepare: ['chown', '-R', 'nobody:', at('lib')] }));
+    expect([(await undo(good)).failure, ...found()]).toEqual([null, 'good', 'nobody']);
+    expect(await compare(good)).toMatchObject({ result: { state: 'same' } });
+  });
+
+  it("is handed over by signing's advice, except what root relies on", async () => {
+    const { at, shop, release, probe } = site();
+    const fields = (entry = {}) => ({
+      confirm: { command: { command: ['sh', 'tools/bin/check'], working_directory: at() } },
+      render: [
+        { source: 'shop/', target: at('/'), ...entry },
+        { template: 'a', target: at('[etc]/a'), make_directory: true },
+      ],
+    });
+    const first = shop('1', undefined, fields());
+    await release(first);
+    for (const name of ['tools/bin/check', 'tools/library', 'data/orders'])
+      execFileSync('install', ['-D', '/dev/null', at(name)]);
+    const next = fields({ owner: 'nobody' });
+    const [warning = ''] = ownerWarnings(first, shop('2', undefined, next));
+    await release(shop('2', undefined, { ...next, ...parse(warning.split('`').at(-2) ?? '') }));
+    expect(await probe(first)).toMatchObject(succeeded);
+    const owners = ['data', 'data/orders', 'tools/library'].map((name) => userName(statSync(at(name)).uid));
+    expect(owners).toEqual(['nobody', 'nobody', 'root']);
+  });
+
   it('is excused only for that user, and only at that target', async () => {
     const { at, shop, release, undo } = site();
     await release(shop('1', 'daemon'));
@@ -191,14 +235,34 @@ describe.runIf(isRoot)('a command with user', () => {
     expect(await tryOut(app)).toMatchObject({ ...failing(`on_change cannot start: ${words}`), output: '' });
   });
 
-  it("becomes root's again, with its script, when a release drops user and owner", async () => {
-    const { shop, script, release, tryOut } = site();
+  it("becomes root's again, with the whole source of its script, when a release drops user and owner", async () => {
+    const { shop, script, release, tryOut, found } = site();
     await release(shop('1', undefined, { on_change: script() }));
     await release(shop('2', 'nobody', { on_change: script('nobody') }));
     expect(await tryOut(shop('3', undefined, { on_change: script() }))).toMatchObject({
       failure: null,
       output: 'root\n',
     });
+    expect(found()).toEqual(['3', 'root']);
+  });
+
+  it("does not become root's on a return while that user has a directory of its source", async () => {
+    const { at, shop, script, release, change } = site();
+    const first = shop('1', undefined, { on_change: script() });
+    await release(first);
+    await release(
+      shop('2', 'nobody', { on_change: script('nobody'), prepare: ['chown', 'nobody', at('lib')] }),
+    );
+    expect(await change(first, { isConfirmed: true })).toMatchObject({ ...failing('not safe'), output: '' });
+  });
+
+  it('is asked for when a confirmed definition only gets a new health check', async () => {
+    const { shop, script, release, change } = site();
+    await release(shop('1', 'nobody'));
+    const next = shop('1', 'nobody', { confirm: { command: script() } });
+    expect(await change(next, { isConfirmed: true, skipsSteps: true })).toMatchObject(
+      failing('root may not run'),
+    );
   });
 
   // i[verify app.given-away]

@@ -74,7 +74,8 @@ function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
 }
 
 export function* change(run: TaskRun, request: ChangeRequest): Ending {
-  const refusal = request.isConfirmed ? null : yield* refuseGivenAway(run, 'render');
+  // A definition in which only `confirm` differs counts as confirmed, but its health check is new.
+  const refusal = request.isConfirmed && !request.skipsSteps ? null : yield* refuseGivenAway(run, 'render');
   if (refusal !== null) return refusal;
   if (request.skipsSteps === true) return yield* skipSteps(run);
   yield* collect(run, 'tried', () => readEntry(run));

@@ -1,4 +1,4 @@
-/** What a new definition's `owner` must pass before a change touches anything. The helper cannot judge this, because it takes the manifests. */
+/** The checks of `owner` that need a source's list of files. The others are in `helper/trusted-paths.ts`. */
 import type { ChangeFailure, ChangeRequest } from '../../ports/index.ts';
 import type { Manifest } from '../../protocol/index.ts';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../rules/index.ts';
 import { directoriesOf } from './source-directories.ts';
 import { manifestOf } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Copy, Steps, TaskRun } from './task-run.ts';
 
 // i[impl app.given-away]
 export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Steps<ChangeFailure | null> {
@@ -27,18 +27,25 @@ export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Step
 }
 
 // i[impl helper.noted-owners]
-/** A target that has stayed root's may have directories of an earlier `owner`, who would get the new files in them. */
-export function refuseFormerOwners(run: TaskRun, { formerOwners = [] }: ChangeRequest): ChangeFailure | null {
-  if (formerOwners.length === 0) return null;
-  for (const render of run.definition.render) {
-    const copies = [...(run.copied?.values() ?? [])].filter((copy) => copy.render === render);
-    for (const path of directoriesOf(run, copies)) {
-      const entry = run.copies.entryAt(path);
-      const former = formerOwners.find(({ uid }) => entry?.is === 'directory' && entry.rights.uid === uid);
-      if (former === undefined) continue;
-      const cure = chownPrepare(render, render.target, former.name);
-      return { step: 'render', message: `${path} still belongs to ${former.name}: write \`${cure}\`` };
-    }
+/** A new definition must not give its files to an earlier `owner`. */
+export function refuseFormerOwners(run: TaskRun, { isConfirmed }: ChangeRequest): ChangeFailure | null {
+  for (const copy of isConfirmed ? [] : (run.copied?.values() ?? [])) {
+    const former = formerOwnerAbove(run, copy);
+    if (former === undefined) continue;
+    const cure = chownPrepare(copy.render, copy.render.target, former.owner);
+    return { step: 'render', message: `${former.path} still belongs to ${former.owner}: write \`${cure}\`` };
   }
   return null;
+}
+
+/** A target that has stayed root's may have directories of another definition's `owner`, who gets every file in them. */
+export function formerOwnerAbove(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>) {
+  for (const { target, owner, uid } of run.formerOwners) {
+    if (owner === copy.render.owner || !copy.target.startsWith(target)) continue;
+    for (const path of directoriesOf(run, [copy])) {
+      const entry = run.copies.entryAt(path);
+      if (entry?.is === 'directory' && entry.rights.uid === uid) return { path, owner };
+    }
+  }
+  return undefined;
 }

@@ -21,6 +21,7 @@ import {
 import { differenceOfCopy, linkOf } from './contents.ts';
 import type { Drafted } from './drafts.ts';
 import { inspect, isNoted, noteWritten, putBackForOthers, readTarget } from './dropped-files.ts';
+import { formerOwnerAbove } from './owner-checks.ts';
 import { isListedLink, refusalBehind } from './placed-links.ts';
 import { sizeLimit, staysEdited } from './site-content.ts';
 import { gather, manifestOf } from './source-store.ts';
@@ -58,7 +59,7 @@ export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
           size,
           blocks,
           mode: modeOf(render, isExecutable),
-          ...owner.result,
+          ...possibleOwner(run, { render, target }, owner.result),
           ...(link !== undefined && { link }),
         },
       });
@@ -72,6 +73,11 @@ export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
   );
   const behind = link && targets.find((target) => target.startsWith(`${link}/`));
   return link && behind ? failedStep('render', refusalBehind(link, behind).failure) : null;
+}
+
+/** A file in another user's directory cannot have its `owner`, so asking for that would be endless drift. */
+function possibleOwner(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>, owner: FileOwner): FileOwner {
+  return formerOwnerAbove(run, copy) === undefined ? owner : {};
 }
 
 function pathOf(run: TaskRun, render: AppRender): string {
@@ -144,17 +150,18 @@ export function* draftCopies(
   return drafts.with(drafts.indexOf(first), { ...first, render: { ...first.render, check }, ...directory });
 }
 
-/** A copy without `owner` keeps the owner that an earlier release gave it. Root could not run such a file, so root's scripts become root's again. */
+/**
+ * A copy without `owner` keeps the owner that an earlier release gave it, and root could not run such a file. So a source with a script of
+ * root becomes root's again. All its copies do or none, because the script may load any of them.
+ */
 function withScriptsTakenBack(run: TaskRun, copies: readonly Copy[]): readonly Copy[] {
   const wasGiven = ({ target, content }: Copy) =>
     content.uid === undefined && (run.ledger.entryOf(target)?.copy?.uid ?? 0) !== 0;
   if (run.definition.user !== 'root' || !copies.some(wasGiven)) return copies;
+  if (copies.some((copy) => formerOwnerAbove(run, copy) !== undefined)) return copies;
   const scripts = run.copies.commandPaths(run.definition);
-  return copies.map((copy) =>
-    wasGiven(copy) && scripts.includes(run.copies.withoutLinks(copy.target))
-      ? { ...copy, content: { ...copy.content, uid: 0 } }
-      : copy,
-  );
+  if (!copies.some(({ target }) => scripts.includes(run.copies.withoutLinks(target)))) return copies;
+  return copies.map((copy) => (wasGiven(copy) ? { ...copy, content: { ...copy.content, uid: 0 } } : copy));
 }
 
 // g[impl copies.keep]

@@ -130,6 +130,7 @@ export class TaskRun {
   readonly parts: CompleteParts;
   readonly definition: AppDefinition;
   readonly filesOfOthers: readonly string[];
+  readonly formerOwners: NonNullable<AppTask['formerOwners']>;
   readonly keepsObjects: boolean;
   readonly ledger: TaskLedger;
   /** By target: the files of the definition's sources. Null until `source-files.ts` has read their manifests. */
@@ -180,6 +181,7 @@ export class TaskRun {
     this.parts = parts;
     this.definition = definition;
     this.filesOfOthers = task.filesOfOthers ?? [];
+    this.formerOwners = task.formerOwners ?? [];
     this.keepsObjects = task.keepsObjects === true;
     this.#secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
     this.#id = id;

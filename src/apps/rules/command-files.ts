@@ -45,7 +45,7 @@ export function givenAwayProblems(definition: AppDefinition, filesOf: FilesOf): 
   });
 }
 
-function filesRunBy(command: AppCommand): readonly string[] {
+export function filesRunBy(command: AppCommand): readonly string[] {
   const [program = ''] = command.command;
   return [
     ...searchPathDefault.split(':').map((directory) => fullPath(directory, program)),
@@ -78,7 +78,7 @@ function cure([field]: FieldPath, command: AppCommand): string {
 }
 
 /** Node's `resolve`, which a browser lacks. */
-function fullPath(directory: string, path: string): string {
+export function fullPath(directory: string, path: string): string {
   const names: string[] = [];
   for (const name of (path.startsWith('/') ? path : `${directory}/${path}`).split('/'))
     if (name === '..') names.pop();
