@@ -54,7 +54,7 @@ function mayHaveNewCopies(row: AppFacts): boolean {
   if (lastGood === null) return false;
   const carried = ({ sources, render }: AppDefinition) =>
     JSON.stringify([sources, render.filter(({ source }) => source !== undefined)]);
-  // A definition between the two may have placed other files, which this one has just replaced.
+  // After a gap in the revisions, the service may still run the files of an unconfirmed definition.
   return revision > lastGood.revision + 1 || carried(lastGood.definition) !== carried(definition);
 }
 
