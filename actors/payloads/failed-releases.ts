@@ -8,12 +8,12 @@ import type { CompleteStore, GroveNotes } from '../../src/ports/index.ts';
 import {
   appOfParam,
   appValues,
+  byPlace,
   definitionIn,
   definitionOutcome,
   groupedBy,
   type KnownReport,
   listedApp,
-  placeKey,
   shortDigest,
   troublesOf,
 } from '../../src/protocol/index.ts';
@@ -29,12 +29,16 @@ interface Evidence {
 const failedMax = 256;
 
 // i[impl release.failed]
-/** The notes that change in the transaction of `after`. */
+/** The notes that change in the transaction of `after`. A new value can hide those on other levels, so all of its app's are judged. */
 export function releaseNotesAfter(evidence: Evidence, before: Payload | null, after: Payload): GroveNotes {
   if (before === null) return {};
-  const staying = new Map(appValues(after).map((value) => [placeKey(value), value.value]));
-  const replaced = appValues(before).filter((value) => staying.get(placeKey(value)) !== value.value);
-  return replaced.length === 0 ? {} : { failedReleases: failedReleases(evidence, before, replaced) };
+  // A tried value has the place of the value that it would replace, and comes later in the list.
+  const [was, is] = [byPlace(appValues(before)), byPlace(appValues(after))];
+  const changed = new Set(
+    [...was, ...is].flatMap(([key, { name }]) => (was.get(key)?.value === is.get(key)?.value ? [] : name)),
+  );
+  const judged = appValues(before).filter(({ name }) => changed.has(name));
+  return judged.length === 0 ? {} : { failedReleases: failedReleases(evidence, before, judged) };
 }
 
 /** The noted digests, oldest first, corrected by what the reports say now about these definitions of `held`. */
@@ -45,10 +49,13 @@ export function failedReleases(
 ): readonly string[] {
   const failed = new Set(evidence.store.notes().failedReleases);
   for (const [name, values] of groupedBy(judged, (one) => one.name)) {
-    const witnesses = witnessesOf(evidence, held, name);
-    for (const digest of new Set(values.flatMap(({ value }) => definitionIn(held, value)?.digest ?? []))) {
-      const isBlamed = witnesses.some((one) => one.hasFailed && one.assigned() === digest);
-      if (!isBlamed && !failed.has(digest)) continue;
+    const troubled = witnessesOf(evidence, held, name, (report) => troublesOf(report).length > 0);
+    const blamed = new Set(troubled.flatMap((one) => (one.hasFailed && one.assigned()) || []));
+    const digests = new Set(values.flatMap(({ value }) => definitionIn(held, value)?.digest ?? []));
+    const doubted = [...digests].filter((digest) => blamed.has(digest) || failed.has(digest));
+    if (doubted.length === 0) continue;
+    const witnesses = witnessesOf(evidence, held, name, () => true);
+    for (const digest of doubted) {
       if (witnesses.some((one) => one.hasSucceeded && one.assigned() === digest)) failed.delete(digest);
       else if (!witnesses.some((one) => one.runsInstead === shortDigest(digest))) failed.add(digest);
     }
@@ -57,13 +64,18 @@ export function failedReleases(
 }
 
 /** `assigned` may read a stored version, so it is called only when a release is in doubt. */
-function witnessesOf({ store, reportOf }: Evidence, held: Payload, param: string) {
+function witnessesOf(
+  { store, reportOf }: Evidence,
+  held: Payload,
+  param: string,
+  isWanted: (report: KnownReport['report']) => boolean,
+) {
   const app = appOfParam(param) ?? param;
   const definitionsFor = reportedDefinitions(store, held);
   return held.members
     .flatMap(({ fp }) => {
       const report = reportOf(fp)?.report;
-      const listed = listedApp(report, app);
+      const listed = report && isWanted(report) && listedApp(report, app);
       return report && listed ? [{ fp, report, listed }] : [];
     })
     .sort((left, right) => right.report.seq - left.report.seq)
