@@ -1,34 +1,41 @@
 /** Takes an app back to an earlier release, as `seedling-ctl apps rollback` does, after naming that release. */
 import { useState } from 'preact/hooks';
+import { shortFingerprint } from '../../../protocol/index.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
+import { closeDialog, type OpenDialog } from '../grove/dialog-state.ts';
 import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
+type Opened = Extract<OpenDialog, { kind: 'rollback' }>;
 type Releases = ResultOf<'/grove/releases'>;
 type Place = Releases['releases'][number]['places'][number];
 
 const lastGood = 'the last good release';
 
 // w[impl view.releases]
-export function RollbackDialog({ app }: { readonly app: string }) {
+export function RollbackDialog({ app, advised }: Opened) {
   return (
     <Dialog title={`Roll back ${app}`} close={closeDialog}>
       <Loaded of={query('/grove/releases', { app })} what={`the releases of ${app}`}>
-        {(known) => <RollbackForm {...known} />}
+        {(known) => <RollbackForm {...known} advised={advised} />}
       </Loaded>
     </Dialog>
   );
 }
 
-function RollbackForm({ app, releases }: Releases) {
+function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advised'>) {
   // The choices stay as they were when the dialog opened, so that a colleague's change cannot move the selection.
-  const [places] = useState(() => new Map(releases.flatMap((one) => one.places).map(choiceOfPlace)));
+  const [places] = useState(() =>
+    placeChoices(
+      releases.flatMap((one) => one.places),
+      advised,
+    ),
+  );
   const [targets] = useState(
     () =>
       new Map(
@@ -62,7 +69,22 @@ function RollbackForm({ app, releases }: Releases) {
   );
 }
 
-function choiceOfPlace({ group, member }: Place): [title: string, { on: string } | { on_all: true }] {
+type Choice = [title: string, { on: string } | { on_all: true }];
+
+/** The advised place comes first, also where the app is no longer set. */
+function placeChoices(places: readonly Place[], advised: Opened['advised']) {
+  const choices = places.map(choiceOfPlace);
+  if (advised === undefined) return new Map(choices);
+  const { on } = advised;
+  if (on === undefined) return new Map([choiceOfPlace({}), ...choices]);
+  const known = places.find(
+    ({ group, member }) => on === (member ? shortFingerprint(member.fingerprint) : group),
+  );
+  const first: Choice = known ? choiceOfPlace(known) : [on, { on }];
+  return new Map([first, ...choices]);
+}
+
+function choiceOfPlace({ group, member }: Pick<Place, 'group' | 'member'>): Choice {
   if (member !== undefined) return [`the member ${member.label}`, { on: member.fingerprint }];
   return group === undefined ? ['the whole grove', { on_all: true }] : [`the group ${group}`, { on: group }];
 }

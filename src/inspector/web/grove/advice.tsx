@@ -136,8 +136,14 @@ const controls: { readonly [command: string]: MakeControl } = {
     text: 'the view Apps',
     href: addressOf('apps', { options: { open: app } }),
   }),
-  'apps rollback': ([app = '', flag]) =>
-    flag === '--to' ? null : open('Roll back', '/grove/rollback', { kind: 'rollback', app }),
+  'apps rollback': ([app = '', flag, on]) =>
+    flag === '--to'
+      ? null
+      : open('Roll back', '/grove/rollback', {
+          kind: 'rollback',
+          app,
+          advised: flag === undefined ? undefined : { on },
+        }),
   'apps retry': ofApp('Retry', '/apps/retry', 'The app is given its newest values again.'),
   'apps resume': ofApp('Resume', '/apps/resume', 'The app takes changes again.'),
   'apps run': ofApp('Run', '/apps/run', 'Its files are written again and its commands run.'),

@@ -28,7 +28,12 @@ export type OpenDialog =
   | { readonly kind: 'undo'; readonly target: UndoTarget }
   | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: Member }
   | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: Member | undefined }
-  | { readonly kind: 'rollback'; readonly app: string }
+  /** `advised.on`: a group, the start of a member's fingerprint, or undefined for the whole grove. */
+  | {
+      readonly kind: 'rollback';
+      readonly app: string;
+      readonly advised?: { readonly on: string | undefined } | undefined;
+    }
   | { readonly kind: 'revert'; readonly seq: number }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
   /** One request, after a question. */

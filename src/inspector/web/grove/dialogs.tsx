@@ -34,7 +34,7 @@ function dialogOf(open: OpenDialog) {
     case 'revert':
       return <RevertDialog {...open} />;
     case 'rollback':
-      return <RollbackDialog app={open.app} />;
+      return <RollbackDialog key={JSON.stringify(open)} {...open} />;
     case 'restart':
       return <RestartDialog app={open.app} member={open.member} />;
     case 'diagnose':
