@@ -2,7 +2,7 @@
  * Takes one app at one place back to an earlier release: a revert of one value, to a version that the leader chooses.
  *
  * The choice needs no record of earlier rollbacks. Walking back through the history, a release counts only if it is older than every
- * release that followed it at that place. So a release that somebody has gone back from, by whatever command, is passed over.
+ * release that followed it at that place. This skips each release that a rollback, an undo or a revert has replaced.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -139,13 +139,16 @@ function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pi
 
 async function previous(search: Search): Promise<Result<Target, Refusal>> {
   const { held, app, place } = search;
-  let oldestSince = inForce(search, held)?.release.since_seq ?? Number.POSITIVE_INFINITY;
+  let oldest = inForce(search, held)?.release;
   let reachedSeq = held.seq;
+  const seen = new Set([oldest]);
   for await (const { seq, target } of walkBack(search)) {
     reachedSeq = seq;
-    if (target === undefined || target.release.since_seq >= oldestSince) continue;
+    if (target === undefined || seen.has(target.release)) continue;
+    seen.add(target.release);
+    if (oldest !== undefined && !(await isOlder(search, target.release, oldest))) continue;
     if (!target.release.failed) return { ok: true, value: target };
-    oldestSince = target.release.since_seq;
+    oldest = target.release;
   }
   const level = levelText(held, place);
   return offerChoice(
@@ -154,6 +157,15 @@ async function previous(search: Search): Promise<Result<Target, Refusal>> {
       ? `the history has no earlier good release of ${app} for ${level}`
       : `this leader lacks version ${reachedSeq - 1}, so it cannot tell which release of ${app} ${level} had before`,
   );
+}
+
+/** Two releases can date from one version, as after a gap in the history. Then the older is the one that the place had first. */
+async function isOlder(search: Search, release: Release, other: Release): Promise<boolean> {
+  if (release.since_seq !== other.since_seq) return release.since_seq < other.since_seq;
+  let first = other;
+  for await (const { target } of walkBack(search))
+    if (target?.release === release || target?.release === other) first = target.release;
+  return first === release;
 }
 
 async function named(search: Search, to: number | string): Promise<Result<Target, Refusal>> {
