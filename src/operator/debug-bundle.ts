@@ -83,7 +83,7 @@ function withoutValues({ seq, created_at, received_at, actor = null, changes }: 
   const by = actor === null ? null : { display: actor.display };
   const named = changes.map((change) => {
     if (!('name' in change)) return change;
-    const { old_value: _old, new_value: _new, ...rest } = change;
+    const { old_value: _old, new_value: _new, old_release: _from, new_release: _to, ...rest } = change;
     return rest;
   });
   return { seq, created_at, received_at, actor: by, changes: named };
