@@ -65,6 +65,10 @@ export async function findingsOf(
     ...(edit.derivedFrom === 'history'
       ? droppedByGoingBack(asPromoted(changed.before), asPromoted(changed.after))
       : []),
+    // An undo of a running trial is an abort.
+    ...(wanted.kind === 'trial' && wanted.step === 'abort'
+      ? droppedByGoingBack(changed.before, changed.after)
+      : []),
     ...doubtsOf(edit),
     ...call.control.changes.windowFindings(
       changed.after,
