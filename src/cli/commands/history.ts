@@ -58,7 +58,7 @@ async function history(
   const { request, output } = context;
   const { limit, before, steps } = options;
   const answer = await request('/grove/history', { name, limit, before_seq: before });
-  if (name !== undefined && (await mayBeApp(context, name, answer)))
+  if (name !== undefined && answer.length === 0 && (await mayBeApp(context, name)))
     return historyOfApp(context, name, options);
   output.result(answer);
   if (output.json) return;
@@ -67,13 +67,8 @@ async function history(
   else for (const version of answer) showVersion(output, version, isBrief ? briefChange : valueChange);
 }
 
-async function mayBeApp(
-  { request }: CommandContext,
-  name: string,
-  entries: readonly Entry[],
-): Promise<boolean> {
-  const wasParam = entries.some(({ changes }) => changes.some((one) => 'name' in one && one.name === name));
-  return !wasParam && isName(paramOfApp(name)) && (await allValues(request, name))?.length === 0;
+async function mayBeApp({ request }: CommandContext, name: string): Promise<boolean> {
+  return isName(paramOfApp(name)) && (await allValues(request, name))?.length === 0;
 }
 
 // i[impl release.list]

@@ -1,5 +1,5 @@
 /** The history as operators get it: with who asked for each version, with the releases of apps, and narrowed to one param. */
-import { allValues, appOfParam, paramOfApp, readSignedApp } from '../../protocol/index.ts';
+import { appOfParam, readSignedApp } from '../../protocol/index.ts';
 import type { HistoryChange, Refusal, Result } from '../../protocol/types.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ListedChange, ListedVersion } from '../contract/results.ts';
@@ -16,7 +16,7 @@ export async function listHistory(
     ...(before_seq === undefined ? {} : { beforeSeq: before_seq }),
   });
   if (!history.ok) return history;
-  const entries = name === undefined ? history.value : historyOfName(control, history.value, name);
+  const entries = name === undefined ? history.value : historyOfParam(history.value, name);
   const releases = new Map<string, Release>();
   for (const app of new Set(entries.flatMap(({ changes }) => changes.flatMap((one) => appOf(one) ?? []))))
     for (const release of await control.releases(app)) releases.set(release.digest, release);
@@ -26,14 +26,6 @@ export async function listHistory(
     changes: entry.changes.map((change) => withReleases(change, releases)),
   }));
   return { ok: true, value: listed };
-}
-
-// i[impl release.list]
-/** A name that no param has may be that of an app. */
-function historyOfName(control: CompleteControl, entries: readonly HistoryEntry[], name: string) {
-  const [ofParam, held] = [historyOfParam(entries, name), control.version()];
-  const isParam = ofParam.length > 0 || (held.ok && allValues(held.value).some((one) => one.name === name));
-  return isParam ? ofParam : historyOfParam(entries, paramOfApp(name));
 }
 
 // i[impl settings.history-of-param]
