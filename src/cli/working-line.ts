@@ -4,13 +4,13 @@
  */
 import type { Command } from 'commander';
 import { OperatorError } from '../operator/index.ts';
-import { appOfParam, labelWord, paramOfApp } from '../protocol/index.ts';
-import { shellWord } from '../text/index.ts';
+import { appOfParam, labelWord, paramOfApp, shellWord } from '../protocol/index.ts';
 import type { ValueAnswer } from './answer-types.ts';
 import { levelText } from './change-lines.ts';
 import { allValues } from './commands/params.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
+import { signedSuffix } from './signed-files.ts';
 
 const levelsMax = 3;
 
@@ -59,9 +59,10 @@ async function appLines(
 }
 
 async function paramLines({ code, details }: CtlError, command: Command, valuesOf: ValuesOf) {
-  const { on, seq, kind } = command.opts();
+  const { on, seq, kind, file } = command.opts();
+  const setsApp = kind === 'app' || file?.endsWith(signedSuffix);
   const isMissing = (name: string) => code === 'not_found' && name === details?.name;
-  const typed = argumentsCalled('param', command).find((name) => kind === 'app' || isMissing(name));
+  const typed = argumentsCalled('param', command).find((name) => setsApp || isMissing(name));
   if (typed === undefined) return [];
   const own = await valuesOf(typed);
   const name = own.length > 0 ? typed : paramOfApp(typed);

@@ -28,6 +28,8 @@ export {
 export { isTimeZone, momentText, spanText, utcOffsetMs } from './moments.ts';
 export { hasKeyMaterial, hasPrivateKey, keyCharactersMax, keyMarks } from './private-keys.ts';
 export {
+  earlierDefinitionText,
+  reasonWithRelease,
   releaseDigits,
   releaseId,
   releaseMembers,
@@ -38,5 +40,4 @@ export {
 export { foldForSearch, naturalOrder } from './search.ts';
 export { secretIn, secretWarnings } from './secret-looks.ts';
 export { standInProblem, wrappingProblem } from './secret-stand-ins.ts';
-export { shellWord } from './shell-word.ts';
 export { showingValue, showsValue } from './wrong-value.ts';

@@ -27,6 +27,17 @@ export function releaseTitle(release: NamedRelease): string {
   return release.message ? `${releaseName(release)} "${release.message}"` : releaseName(release);
 }
 
+/** A part of an app's `reason`, as scripts get it. */
+export function earlierDefinitionText(digest: string): string {
+  return `it runs the earlier definition ${digest.slice(0, releaseDigits)}`;
+}
+
+/** An app's `reason` for a person: the running release has its name in place of its digest. */
+export function reasonWithRelease(reason: string, running: NamedRelease | null | undefined): string {
+  if (!running) return reason;
+  return reason.replace(earlierDefinitionText(running.digest), () => `it runs ${releaseTitle(running)}`);
+}
+
 /** `ana, 2 h ago`, as far as it is known. */
 export function releaseOrigin({ author, published_at }: NamedRelease, nowMs: number): string {
   const age = published_at && `${spanText(nowMs - Date.parse(published_at))} ago`;

@@ -1,4 +1,5 @@
 /** The `prepare` with which a definition hands an existing path to the `owner` of an entry. */
+import { shellWord } from '../../protocol/index.ts';
 import { commandsOf, trustedFilesOf } from './app-fields.ts';
 import type { AppDefinition, AppRender } from './app-types.ts';
 import { filesRunBy, fullPath } from './command-files.ts';
@@ -47,8 +48,4 @@ function prepareFor(path: string, command: readonly string[]): string {
   // A new site has no such path yet.
   const script = `test ! -e ${shellWord(path)} || ${command.map(shellWord).join(' ')}`;
   return `prepare: [sh, -c, ${JSON.stringify(script)}]`;
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

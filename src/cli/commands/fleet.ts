@@ -7,6 +7,7 @@ import {
   fleetStateWord,
   isRetriable,
   momentText,
+  reasonWithRelease,
   releaseMembers,
   releaseName,
   releaseOrigin,
@@ -294,13 +295,14 @@ function adviseTellLeader(output: Output, apps: readonly MemberApp[]): void {
 }
 
 function showReason(
-  { line }: Output,
+  { line, style }: Output,
   subject: string,
-  { reason, since, cause_seq, output }: MemberApp,
+  { reason, since, cause_seq, output, definition, running_definition: running = definition }: MemberApp,
 ): void {
   const dated = since == null ? '' : `, since ${sinceText(since)}`;
   const blamed = cause_seq === undefined ? '' : `; the likely cause is version ${cause_seq}`;
-  if (reason !== null) line(`  ${safe(subject)}: ${safe(reason, sentenceCharactersMax)}${dated}${blamed}`);
+  const shown = reason !== null && style.terminal ? reasonWithRelease(reason, running) : reason;
+  if (shown !== null) line(`  ${safe(subject)}: ${safe(shown, sentenceCharactersMax)}${dated}${blamed}`);
   // Of a command that printed nothing, the output is Grove's own reason again.
   if (output !== undefined && reason?.includes(output) !== true) showOutput({ line }, output);
 }

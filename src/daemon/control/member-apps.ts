@@ -19,7 +19,7 @@ import {
   withOwnReason,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
-import { type FleetState, fleetStates } from '../../text/index.ts';
+import { earlierDefinitionText, type FleetState, fleetStates } from '../../text/index.ts';
 import { requestAdvice } from './app-advice.ts';
 import { withLeftFiles } from './left-file-words.ts';
 import type { RunningApp } from './running-values.ts';
@@ -143,7 +143,7 @@ function reasonOf(
     withOwnReason(first, own),
     ...others,
     ...(lacksHealthReason ? [plainReasons.unhealthy] : []),
-    ...(digest === undefined ? [] : [`it runs the earlier definition ${digest}`]),
+    ...(digest === undefined ? [] : [earlierDefinitionText(digest)]),
     ...(isReasonCut ? ['the report has no room for the output'] : []),
   ].join('; ');
 }

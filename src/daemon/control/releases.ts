@@ -79,7 +79,7 @@ export async function releaseIndex(parts: ControlSources): Promise<ReleaseIndex>
   const index = new Map<string, StoredDefinition & { sinceSeq: number }>();
   for (const [seq, { name, definitions }] of versions) {
     const actor = publishers.get(seq);
-    // After a gap, any of the missing versions may have been the first.
+    // After a gap, a missing version may have published the definition first.
     const isFirst = seq === 1 || versions.has(seq - 1);
     const origin = isFirst && { ...name, ...(actor && { author: actor.user ?? actor.display }) };
     for (const stored of definitions) {

@@ -92,6 +92,11 @@ function typedWord(argument: Argument): string {
   return labelWord(label, shortFingerprint(fingerprint));
 }
 
+/** Any text as one word of a shell, quoted where it has to be. */
+export function shellWord(text: string): string {
+  return /^[\w./:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
 /** A label as one word of a shell. `otherwise` stands for a label that quotes would not make safe. */
 export function labelWord(label: string, otherwise = 'LABEL'): string {
   if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]*$/u.test(label)) return label;

@@ -1,7 +1,7 @@
 /** One app on one member: its state, what it runs, and why it fails. */
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
-import { type FleetState, fleetStateWord, isRetriable } from '../../../text/index.ts';
+import { type FleetState, fleetStateWord, isRetriable, reasonWithRelease } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
@@ -79,7 +79,7 @@ export function AppLine({
         )}
         <SiteButton kind="diagnose" status={status} app={app} member={member} />
       </span>
-      {reason !== null && <p class="app-reason">{reason}</p>}
+      {reason !== null && <p class="app-reason">{reasonWithRelease(reason, running)}</p>}
       {cause_seq !== undefined && <p class="app-reason faint">The likely cause is version {cause_seq}.</p>}
       {output !== undefined && reason?.includes(output) !== true && <pre class="app-output">{output}</pre>}
       {needs_tell_leader && (
