@@ -1,8 +1,11 @@
 /** The names of releases and the ways back. The members are real nodes, whose time passes when a test says so. */
 
+import { writeFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { assignedDefinition } from '../../src/apps/index.ts';
+import { packBundle } from '../../src/operator/debug-bundle.ts';
 import type { DefinitionVerifier } from '../../src/ports/index.ts';
 import { assert, pinOfSource, readSignedApp } from '../../src/protocol/index.ts';
 import { SimulatedSigners } from '../../src/simulation/world/simulated-signers.ts';
@@ -158,6 +161,35 @@ it('a release whose version is pruned is named by its digest, and a rollback sto
   expect(await terminal('apps fleet')).toContain(`2 × release ${digest}`);
 });
 
+// i[verify release.failed]
+it('a failed release is noted when values on another level hide it', async () => {
+  await deploy('good');
+  await deploy('broken');
+  for (const site of ['site-1', 'site-2']) await deploy('wrong', `--on ${site}`);
+  expect((await json('apps rollback shop --on site-1 --dry-run')).release.message).toBe('good');
+});
+
+// i[verify release.rollback]
+it('of two releases from one version, the older is the one that the place had first', async () => {
+  const value = (title: string, on: string) =>
+    ({ name: 'app-shop', kind: 'app', value: signed(title), on }) as const;
+  await node.own.change({
+    kind: 'settings',
+    set: [value('first', 'sites'), value('second', sites[0].fingerprint)],
+  });
+  await deploy('second');
+  expect([(await run('apps rollback shop --on sites')).exitCode, served()]).toEqual([0, 'second,first']);
+  expect(await run('apps rollback shop --on sites')).toMatchObject(refused('--to N'));
+});
+
+// i[verify release.running]
+it('a terminal names the release that a member runs after its own undo, and a pipe keeps the digest', async () => {
+  const good = await deploy('good');
+  await deploy('broken');
+  expect((await terminal('members site-1')).replace(/\s+/g, ' ')).toContain(`it runs release ${good} "good"`);
+  expect((await run('members site-1')).stdout).toMatch(/it runs the earlier definition [0-9a-f]{12}/);
+});
+
 // i[verify release.dropped]
 it("each way back warns of a package's version that stays", async () => {
   for (const site of sites) await site.stop();
@@ -165,6 +197,8 @@ it("each way back warns of a package's version that stays", async () => {
   await deploy('second', '--on sites', { packages: ['till=2', 'scale=2', 'curl'] });
   for (const words of ['apps rollback shop --dry-run', `revert ${first} --dry-run`, 'undo'])
     expect((await json(words)).warnings).toEqual([expect.stringContaining('till stays at version 2')]);
+  await deploy('third', '--on sites --try-on site-1 --force', { packages: ['till=3'] });
+  expect((await json('undo')).warnings).toEqual([expect.stringContaining('till stays at version 3')]);
 });
 
 // i[verify release.dropped] i[verify release.rollback]
@@ -188,12 +222,34 @@ it('a rollback warns of a dropped `keep`, and advises an upload instead of skipp
   expect(await run('apps rollback shop')).toMatchObject(refused('apps upload'));
 });
 
+// w[verify ctl.debug-bundle]
+it("the history in a debug bundle has no release's message", async () => {
+  await deploy('confidential');
+  const others = {
+    debug: {},
+    ping: {},
+    status: {},
+    peers: [],
+    members: [],
+    params: [],
+    clock: {},
+    events: [],
+  };
+  const { bytes } = await packBundle({ ...others, history: await json('history') });
+  const archive = gunzipSync(bytes).toString();
+  expect(archive).toContain('app-shop');
+  expect(archive).not.toContain('confidential');
+});
+
 // i[verify ctl.working-line]
 it('a command that names the app for its param, or the wrong level, prints a line that works', async () => {
   const first = await deploy('first');
   await deploy('second');
   await run('set motd hello --on sites');
+  const file = `${node.directory}/shop.yaml.signed`;
+  writeFileSync(file, signed('third'));
   for (const [typed, meant] of [
+    [`set shop --file ${file} --dry-run`, `set app-shop --file ${file} --dry-run`],
     ['get shop', 'get app-shop --on sites'],
     ['get shop --on site-1', 'get app-shop --on site-1'],
     ['get motd', 'get motd --on sites'],
