@@ -182,15 +182,15 @@ async function judge(
   const ofSources = sources.flatMap((source) =>
     sourceDoubts(context, source, earlier).map((doubt) => `the source ${source.path} ${doubt}`),
   );
+  const ofKeep = keepDoubts(earlier, definition);
   const ofData = [signed, published].flatMap((before) =>
-    before === null ? [] : [...droppedKeepWarnings(before, definition), ...ownerWarnings(before, definition)],
+    before === null
+      ? []
+      : [keepDoubts, droppedKeepWarnings, ownerWarnings].flatMap((find) => find(before, definition)),
   );
   return {
-    doubts: [
-      ...inFile([...ofSources, ...keepDoubts(earlier, definition)]),
-      ...givenAwayIn(path, definition, sources),
-    ],
-    warnings: inFile(ofData),
+    doubts: [...inFile([...ofSources, ...ofKeep]), ...givenAwayIn(path, definition, sources)],
+    warnings: inFile(ofData.filter((text) => !ofKeep.includes(text))),
     notes: inFile(sources.flatMap(scriptNotes)),
   };
 }
