@@ -4,7 +4,6 @@
  */
 import {
   type AppSource,
-  type BaseCandidates,
   BaseFinder,
   basesBetween,
   type Manifest,
@@ -23,8 +22,7 @@ const formerSourcesMax = 64;
 interface Pairing {
   /** The new source's manifest at the time of pairing. */
   readonly manifest: Manifest | null;
-  readonly candidatesOf: (sha256: string) => BaseCandidates;
-  readonly finder: BaseFinder;
+  readonly basesOf: (sha256: string) => readonly string[] | SearchBases;
 }
 
 /** Finds the hashes of a block's bases from its sketch, in short steps. */
@@ -64,34 +62,31 @@ export class EarlierSources {
 
   /** The hashes of the stored objects that probably resemble this lacking one. In a large file, they have to be searched for. */
   basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
-    const { candidatesOf, finder } = this.#pairingOf(holding);
-    const candidates = candidatesOf(sha256);
-    const stored = (bases: readonly ObjectRef[]) =>
-      bases.flatMap((base) => (this.#ports.blocks.has(base) ? [base.sha256] : []));
-    if (candidates.searchable.length === 0) return stored(candidates.guesses);
-    return function* (sketch) {
-      return stored(yield* finder.search(sketch, candidates));
-    };
-  }
-
-  #pairingOf(holding: Holding): Pairing {
     const known = this.#pairings.get(holding);
-    if (known?.manifest === holding.manifest) return known;
-    const finder = new BaseFinder((sha256) => this.#sources.read(sha256));
-    const pairing = { manifest: holding.manifest, candidatesOf: this.#pair(holding), finder };
+    const { manifest } = holding;
+    const pairing = known?.manifest === manifest ? known : { manifest, basesOf: this.#pair(holding) };
     this.#pairings.set(holding, pairing);
-    return pairing;
+    return pairing.basesOf(sha256);
   }
 
-  #pair({ source, manifest }: Holding): Pairing['candidatesOf'] {
-    const only = (guesses: readonly ObjectRef[]) => () => ({ guesses, searchable: [] });
+  #pair({ source, manifest }: Holding): Pairing['basesOf'] {
+    const isStored = (object: ObjectRef) => this.#ports.blocks.has(object);
+    const storedHashes = (bases: readonly ObjectRef[]) => bases.filter(isStored).map(({ sha256 }) => sha256);
     const named = this.#named.find(({ sha256 }) => sha256 === source.sha256);
-    const stored = (this.#held ?? []).filter((held) => this.#ports.blocks.has(held));
-    const earlier = named && predecessorOf(named, stored);
-    if (earlier === undefined) return only([]);
-    if (manifest === null) return only([earlier]);
+    const earlier = named && predecessorOf(named, (this.#held ?? []).filter(isStored));
+    if (earlier === undefined) return () => [];
+    if (manifest === null) return () => storedHashes([earlier]);
     const bytes = this.#sources.read(earlier.sha256);
     const read = bytes && readManifest(bytes);
-    return read?.ok ? basesBetween(read.value, manifest) : only([]);
+    if (!read?.ok) return () => [];
+    const candidatesOf = basesBetween(read.value, manifest);
+    const finder = new BaseFinder((sha256) => this.#sources.read(sha256));
+    return (sha256) => {
+      const candidates = candidatesOf(sha256);
+      if (candidates.searchable.length === 0) return storedHashes(candidates.guesses);
+      return function* (sketch) {
+        return storedHashes(yield* finder.search(sketch, candidates));
+      };
+    };
   }
 }

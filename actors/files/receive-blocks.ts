@@ -42,7 +42,7 @@ const progressEveryMs = 5_000;
 const claimedRetryMs = 1_000;
 /** One packet can bring the deltas of many blocks, which are all built in one turn of the event loop. */
 const startedBytesMax = 3 * blockBytes;
-const claimedBytesMax = 2 * startedBytesMax;
+const unstartedClaimsMax = 3;
 
 const endings: { readonly [outcome in SliceOutcome]?: FetchEvent } = {
   inconsistent: { type: 'peer.failed' },
@@ -74,8 +74,8 @@ export function receiveBlocksActor(needs: ReceiveNeeds) {
     let told = { atMs: Number.NEGATIVE_INFINITY, lackingBytes: holding.lackingBytes };
 
     const claimNext = (): Claim | null => {
-      const object =
-        ending === null && sumOfSizes([...claims]) < claimedBytesMax ? holding.next(turns.claimed) : null;
+      const unstarted = [...claims].filter(({ askedBytes }) => askedBytes === 0).length;
+      const object = ending === null && unstarted < unstartedClaimsMax ? holding.next(turns.claimed) : null;
       if (object === null) return null;
       const partial = holding.partials.get(object.sha256);
       const bases =

@@ -18,9 +18,6 @@ export interface BaseCandidates {
   readonly searchable: readonly ObjectRef[];
 }
 
-/** Pauses after each block that it has read, so that its caller can give other work a turn. */
-export type BaseSearch = Generator<void, readonly ObjectRef[]>;
-
 /** A byte has left the hash after so many shifts. */
 const windowBytes = 32;
 /** One place in 8,192 is picked. */
@@ -66,7 +63,8 @@ export class BaseFinder {
     this.#read = read;
   }
 
-  *search(sketch: Sketch, { guesses, searchable }: BaseCandidates): BaseSearch {
+  /** Pauses after each block that it has read, so that its caller can give other work a turn. */
+  *search(sketch: Sketch, { guesses, searchable }: BaseCandidates): Generator<void, readonly ObjectRef[]> {
     if (sketch.length < sharedHashesMin) return guesses;
     let cover = yield* this.#cover(sketch, guesses);
     if (cover.lackingShare > negligibleShare) cover = yield* this.#cover(sketch, [...guesses, ...searchable]);

@@ -1,5 +1,6 @@
 /** Sources on their way between whole nodes in memory. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { EarlierSources } from '../../../actors/files/earlier-sources.ts';
 import { pinOfSource } from '../../../src/protocol/index.ts';
 import { hexNoise, type MadeSource, madeSource, noise } from '../../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../../src/simulation/world/simulated-blocks.ts';
@@ -350,6 +351,22 @@ describe('a release that resembles the previous release', () => {
     relay.sentBytes = 0;
     expect(await release(next, leader, far)).toBeLessThan(600);
     expect(relay.sentBytes).toBeLessThan(2_000);
+  });
+
+  it('looks only a few files ahead while large blocks fill the line', async () => {
+    const [leader, kiosk] = await sites('mesh', 2);
+    const tiny = Array.from({ length: 500 }, (_, index) => [`z${index}`, noise(`${index}`, 9)]);
+    const large = Array.from({ length: 12 }, (_, index) => [`a${index}`, Buffer.alloc(262_144, index)]);
+    const lookUp = vi.spyOn(EarlierSources.prototype, 'basesOf');
+    const lookUpsPerRequest: number[] = [];
+    kiosk.node.transport.onFrame = (frame) => {
+      lookUpsPerRequest.push(lookUp.mock.calls.length);
+      lookUp.mockClear();
+      return frame;
+    };
+    await release(madeSource(Object.fromEntries([...large, ...tiny])), leader, kiosk, 10_000);
+    lookUp.mockRestore();
+    expect(Math.max(...lookUpsPerRequest)).toBeLessThanOrEqual(3);
   });
 
   // g[verify transfer.sketch]
