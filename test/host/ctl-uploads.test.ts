@@ -1,7 +1,7 @@
 /** What an upload costs its line and the leader, with a leader in memory and a real cache. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { nodeSystemOf } from '../../actors/index.ts';
 import type { UploadPiece } from '../../src/ports/index.ts';
@@ -139,6 +139,16 @@ describe('the cache', () => {
   it('is done without when it cannot be written', async () => {
     writeFileSync(at('cache'), '');
     expect(await upload({ script })).toBeLessThan(110_000);
+  });
+
+  it('is no part of a project that it lies in, as on a CI runner', async () => {
+    const render = [{ source: './', target: '/var/www/kiosk/', exclude: [`${basename(key)}*`] }];
+    writeFileSync(at('script'), script);
+    writeFileSync(at('kiosk.json'), JSON.stringify({ app: 'kiosk', user: 'root', confirm: false, render }));
+    await run('apps', 'sign', at('kiosk.json'), '--key', key);
+    await run('apps', 'upload', at('kiosk.json'));
+    expect(cachedFiles()).not.toEqual([]);
+    await run('apps', 'upload', at('kiosk.json'));
   });
 
   it('gains the blocks that another machine has uploaded', async () => {

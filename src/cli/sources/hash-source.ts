@@ -54,8 +54,10 @@ export interface Reading {
   onRefusal(reason: string): void;
 }
 
-/** Signing rewrites its own files, so a source that had them could never match its signature. */
-const toolFiles = ['.git', '**/.grove/*.schema.json', '*.signed', '*.signed.files'];
+/** The directories of `UploadCache`. A CI runner often has its home or its caches inside the project. */
+const cachedUploads = `**/seedling/uploads/${'?'.repeat(64)}/`;
+/** Signing and uploading rewrite their own files, so a source that had them could never match its signature. */
+const toolFiles = ['.git', '**/.grove/*.schema.json', '*.signed', '*.signed.files', cachedUploads];
 const headBytes = 256;
 /** Signals and the connection to a node are served after so many blocks. */
 const turnBlocksMax = 64;

@@ -36,7 +36,7 @@ import { localWindowFindings, reportedWindows, windowNotes } from './window-cont
 /** The number of versions that a node keeps, and how many of them are read at a time. */
 const versionsMax = 200;
 const versionsAtOnce = 10;
-/** A wait asks for the same few versions four times a second, and reading one of a large grove takes ten milliseconds. */
+/** A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten milliseconds. */
 const cachedVersionsMax = 6;
 const unfollowedMax = 10;
 
