@@ -1,10 +1,10 @@
-/** A failure on a terminal: what failed where, its cause, and the next step. */
+/** The short form of a failure: what failed where, its cause, and the next step. */
 import type { SharedFailure } from '../operator/index.ts';
 import { type Output, safe, sentenceCharactersMax } from './output.ts';
 
 // i[impl ctl.failures]
-export function showFailure({ line, style, defersFailure }: Output, failure: SharedFailure): void {
-  if (defersFailure?.(failure)) return;
+export function showFailure({ line, style, defersFailures }: Output, failure: SharedFailure): void {
+  if (defersFailures) return;
   const { text, cause, next, actions = [], cause_seq } = failure;
   const field = (name: string, value: string) =>
     line(`  ${style.dim(name.padEnd(5))}  ${safe(value, sentenceCharactersMax)}`);

@@ -4,7 +4,7 @@ import { inTense, showChanges, showConcerned } from './change-lines.ts';
 import { answerWarnings, finishPublish, type WaitOptions } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
 import { showBakeTime } from './durations.ts';
-import { showNotes, showWarnings, withWarnings } from './output.ts';
+import { showNotes, showWarnings, withMoreWarnings } from './output.ts';
 
 export async function finishChange(
   context: CommandContext,
@@ -21,7 +21,7 @@ export async function finishChange(
     showConcerned(output, answer);
     showBakeTime(context);
     showNotes(output, notes);
-    return output.result(withWarnings(answer, warnings));
+    return output.result(withMoreWarnings(answer, warnings));
   }
   if (changes.length > 0) output.line(`published as version ${seq}`);
   await finishPublish(context, answer, seq, options, warnings);

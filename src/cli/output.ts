@@ -2,7 +2,6 @@
  * Prints results as text or as JSON. Text is fitted to a terminal only. Scripts read a pipe with `grep` and `awk`, so there a row or a
  * message is one line, and a table keeps the columns and the words with which it was first released.
  */
-import type { SharedFailure } from '../operator/index.ts';
 import { printable, shortSpelling } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import {
@@ -32,8 +31,8 @@ export interface Output {
   note(text: string): void;
   /** Shows one line of progress, which the next output replaces. Present only on a terminal that can erase a line. */
   readonly progress?: (text: string) => void;
-  /** Is offered each failure before it is printed. True: the command prints that failure later. */
-  readonly defersFailure?: (failure: SharedFailure) => boolean;
+  /** The command prints the failures at its end, so a rollout or a trial leaves them out. */
+  readonly defersFailures?: true;
   error(error: CtlError): void;
   readonly style: Style;
 }
@@ -182,6 +181,12 @@ export function showNotes({ note }: Output, notes: readonly string[]): void {
 export function withWarnings(answer: Json, warnings: readonly string[]): Json {
   const isObject = typeof answer === 'object' && answer !== null && !Array.isArray(answer);
   return isObject && warnings.length > 0 ? { ...answer, warnings } : answer;
+}
+
+/** As `withWarnings`, but keeps the warnings that the answer has already. */
+export function withMoreWarnings(answer: Json, warnings: readonly string[]): Json {
+  const { warnings: own = [] } = answer as { readonly warnings?: readonly string[] };
+  return withWarnings(answer, [...warnings, ...own.filter((one) => !warnings.includes(one))]);
 }
 
 /** A message of several lines, each one safe. */

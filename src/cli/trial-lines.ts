@@ -46,12 +46,13 @@ function showWaves(output: Output, { waves = [] }: ShownTrial): void {
 
 function showMembers(output: Output, { members }: ShownTrial, shownFailures: Failures): void {
   const explained = new Set(shownFailures.flatMap((failure) => failure.members.map(({ label }) => label)));
+  const reference = output.defersFailures ? 'see below' : 'see above';
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))
     .map(({ label, state, text, has_tried_values }) => [
       label,
       state,
-      state === 'failed' && !has_tried_values && explained.has(label) ? 'see above' : text,
+      state === 'failed' && !has_tried_values && explained.has(label) ? reference : text,
     ]);
   if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

@@ -81,10 +81,10 @@ export {
 } from './server.ts';
 export { isService, serviceDirectory, startService } from './service.ts';
 export { type GroveSettings, settingsOf } from './settings/embedded.ts';
-export { keptValueNotes, membersGetting } from './settings/kept-values.ts';
+export { type Assignments, keptValueNotes, membersGetting } from './settings/kept-values.ts';
 export { Names } from './settings/names.ts';
 export type * from './settings/types.ts';
-export { showValue, sourceOf, valuesOn } from './settings/views.ts';
+export { showValue, sourceOf } from './settings/views.ts';
 export type { GroveSigners, MemberSigners } from './signers-control.ts';
 export type { Timers } from './timers.ts';
 export type * from './trial-control.ts';

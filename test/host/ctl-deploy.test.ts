@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
+import { historyVersionsMax } from '../../src/store/limits.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
@@ -23,19 +24,9 @@ async function ask(...words: string[]) {
   return JSON.parse(stdout || expect.fail(stderr));
 }
 /** The site has not joined, so the wait is cut short. */
-const deploy = (...more: string[]) =>
-  ask(
-    'apps',
-    'deploy',
-    at('shop.yaml'),
-    '--key',
-    at('../key'),
-    '--on',
-    'sites',
-    '--timeout',
-    '0.01',
-    ...more,
-  );
+const deployOn = (place: string, ...more: string[]) =>
+  ask('apps', 'deploy', at('shop.yaml'), '--key', at('../key'), '--on', place, '--timeout', '0.01', ...more);
+const deploy = (...more: string[]) => deployOn('sites', ...more);
 
 beforeEach(async () => {
   laptop = temporaryDirectory();
@@ -106,6 +97,37 @@ it('warns a stale clone of the release that it replaces, and only names that wit
   rmSync(at('shop.yaml.signed'));
   const { warnings, notes } = await deploy('--dry-run');
   expect([warnings, notes]).toEqual([undefined, replaces]);
+});
+
+it('warns a stale clone whose release the history no longer has', async () => {
+  await fallBehind();
+  for (let count = 0; count <= historyVersionsMax; count += 1) await ask('set', 'motd', String(count));
+  expect(await node.control.releases?.('shop')).toHaveLength(1);
+  write('conf', 'three');
+  expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('more may change')]);
+}, 60_000);
+
+it('compares with the release that a member inherits, without fetching the whole version', async () => {
+  const payload = vi.spyOn(node.control, 'payload');
+  await fallBehind();
+  write('conf', 'three');
+  expect((await deployOn('site', '--dry-run')).warnings).toEqual([expect.stringContaining('"second"')]);
+  expect(payload).not.toHaveBeenCalled();
+});
+
+// i[verify settings.kept-values]
+it('names a member that keeps its own release once in the warnings of JSON', async () => {
+  await deployOn('site');
+  await deploy();
+  write('conf', 'two');
+  const kept = ['site keeps its own release: `seedling-ctl unset app-shop --on site` ends that.'];
+  for (const answer of [
+    await deploy('--dry-run'),
+    await deploy(),
+    await ask('set', 'app-shop', '--file', at('shop.yaml'), '--on', 'sites'),
+    await ask('apps', 'rollback', 'shop', '--on', 'sites', '--dry-run'),
+  ])
+    expect(answer).toMatchObject({ warnings: kept, notes: kept });
 });
 
 // i[verify ctl.apply-apps]

@@ -71,8 +71,13 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
     const run = await ctl([...words, '--yes', ...flags], { terminal: true });
     expect(run).toMatchObject({ exitCode: 4, stdout: expect.stringContaining(log) });
     expect(run.stdout.split(log)[1]).toMatch(/shop failed on site.*\n.*cause.*exited with 1/);
+    expect(run.stdout.match(/shop failed on site/g)).toHaveLength(1);
   }
-  expect(await deploy()).toMatchObject({ exitCode: 4, stdout: expect.not.stringContaining(log) });
+  expect(await deploy()).toMatchObject({
+    exitCode: 4,
+    stdout: expect.not.stringContaining(log),
+    stderr: expect.stringMatching(/shop failed on site.*\n.*cause.*exited with 1.*\n( .*\n)*error: .*\n$/),
+  });
 
   release('good 3');
   expect(await deploy('--on', 'site')).toMatchObject({ exitCode: 0 });
@@ -81,9 +86,24 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   release('good 4');
   expect((await deploy('--on', 'sites')).stderr.match(/unset app-shop --on site`/g)).toHaveLength(1);
 
+  await office.ask('set', 'quiet-hours', 'never');
+  writeFileSync(at('shop.json'), JSON.stringify({ ...shop, window: 'quiet-hours' }));
+  const frozen = await ctl([...words, '--on', 'site', '--yes'], { terminal: true });
+  expect(frozen).toMatchObject({ exitCode: 6, stdout: expect.not.stringMatching(/runs? release|cause/) });
+  expect(read('www/page')).toBe('good 3');
+  await office.ask('set', 'quiet-hours', 'always', '--wait');
+  writeFileSync(at('shop.json'), JSON.stringify(shop));
+
   // i[verify ctl.wait]
+  release('good 5');
   const interrupt = new AbortController();
   const stranger = ['--key', makeSigningKey(place.path, 'stranger').file, '--on', 'site', '--yes'];
+  const tried = await ctl(
+    [...words, ...stranger, '--accept', 'doubtful-source', '--try-on', 'site', '--timeout', '20'],
+    { terminal: true },
+  );
+  expect(tried.stdout).toMatch(/trial was aborted.*cause.*does not trust/s);
+  release('good 6');
   const { stderr } = await ctl([...words, ...stranger, '--accept', 'doubtful-source'], {
     terminal: true,
     signal: interrupt.signal,

@@ -2,17 +2,17 @@
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { replaceFileDurably } from '../../files/index.ts';
-import { Names, refuseBelow } from '../../operator/index.ts';
+import { refuseBelow } from '../../operator/index.ts';
 import { assert, guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { acceptParams } from '../accept-options.ts';
-import type { ValueAnswer } from '../answer-types.ts';
-import { readVersion } from '../apply/read-version.ts';
+import type { PublishedAnswer, ValueAnswer } from '../answer-types.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { commitMessage } from '../deploy/commit-message.ts';
-import { type Candidate, type Forecast, forecast, inForce, type Target } from '../deploy/forecast.ts';
+import { type Candidate, type Forecast, forecast } from '../deploy/forecast.ts';
 import { withReleaseOutcome } from '../deploy/release-outcome.ts';
+import { findTarget, type Target } from '../deploy/target.ts';
 import { CtlError, refusedError, usageError } from '../exit.ts';
 import { type Run, withExamples } from '../help.ts';
 import {
@@ -23,7 +23,7 @@ import {
   safe,
   showNotes,
   showWarnings,
-  withWarnings,
+  withMoreWarnings,
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readInput } from '../read-input.ts';
@@ -60,10 +60,11 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   const file = sourceOf(io, given);
   const app = await checkedName(context, file);
   const param = paramOfApp(app);
+  const listed = (await allValues(context.request, param)) ?? [];
   // An empty value exempts its members from the app.
-  const values = ((await allValues(context.request, param)) ?? []).filter(({ value }) => value !== '');
+  const values = listed.filter(({ value }) => value !== '');
   const { on, text: place } = placeOf(values, param, options);
-  const target = await findTarget(context, app, on);
+  const target = await findTarget(context, app, on, listed);
   await checkOptions(context, options);
   const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
   const { signed, signing, foreseen } = await sign(context, file, { target, held: values[0] }, options);
@@ -106,14 +107,9 @@ function afterSigning(output: Output, signing: Json, foreseen: Forecast): Output
     ...output,
     note: (line) => printed.has(line) || output.note(line),
     result: (answer) => {
-      const { warnings = [], notes: later = [], ...rest } = answer as Partial<Forecast>;
-      const notes = [...new Set([...foreseen.notes, ...later])];
-      output.result(
-        withWarnings({ ...rest, ...(notes.length > 0 && { notes }), signing }, [
-          ...foreseen.warnings,
-          ...warnings,
-        ]),
-      );
+      const notes = [...new Set([...foreseen.notes, ...((answer as PublishedAnswer).notes ?? [])])];
+      const whole = { ...(answer as object), ...(notes.length > 0 && { notes }), signing };
+      output.result(withMoreWarnings(whole, [...foreseen.warnings, ...foreseen.kept]));
     },
   };
 }
@@ -147,13 +143,6 @@ function placeOf(
   throw usageError(`${param} ${where}: add --on with a member or a group, or --on-all for the whole grove`);
 }
 
-async function findTarget({ request }: CommandContext, app: string, on: string | undefined): Promise<Target> {
-  const payload = await readVersion(request);
-  const level = new Names(payload).level(on);
-  if (!level.ok) throw refusedError(level);
-  return { payload, app, ...level.value };
-}
-
 /** A wrong node or a key that only reads is refused before anything is signed. The preview of an empty change judges the options. */
 async function checkOptions(context: CommandContext, options: DeployOptions) {
   const publishing = await publishParams(context, options);
@@ -175,7 +164,7 @@ async function sign(
 ) {
   const { assignedDefinition, parseDefinitionFile, sourceModeNotes } = await import('../../apps/index.ts');
   // Another place may rightly have another target or owner, so its definition counts only for a new place.
-  const replaced = inForce(target);
+  const replaced = target.inForce;
   const parsed = replaced
     ? parseDefinitionFile(replaced.text, 'signed')
     : held && assignedDefinition(held.value);
@@ -184,7 +173,7 @@ async function sign(
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
     if (refused !== null) throw refusedError(refused);
   };
-  let foreseen: Forecast = { warnings: [], notes: [] };
+  let foreseen: Forecast = { warnings: [], notes: [], kept: [] };
   const warnsOf = async (candidate: Candidate) => {
     foreseen = await forecast(context, target, candidate);
     showNotes(context.output, foreseen.notes);

@@ -32,7 +32,7 @@ import {
   showWarnings,
   table,
   terminalText,
-  withWarnings,
+  withMoreWarnings,
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { readsYes, readValue } from '../read-input.ts';
@@ -443,7 +443,7 @@ function onLevel(on: string | undefined): string {
 function showPreview(context: CommandContext, answer: PublishedAnswer, warnings: readonly string[]): void {
   const { output } = context;
   const { changes = [], notes = [] } = answer;
-  output.result(withWarnings(answer, warnings));
+  output.result(withMoreWarnings(answer, warnings));
   showChanges(output, inTense(changes, { dryRun: true }));
   if (changes.length === 0) output.line('nothing differs');
   showConcerned(output, answer);

@@ -21,7 +21,7 @@ import {
   showNotes,
   shownWord,
   showWarnings,
-  withWarnings,
+  withMoreWarnings,
 } from '../output.ts';
 import { timeoutDefaultSeconds } from '../patience.ts';
 import {
@@ -189,7 +189,7 @@ export async function finishPublish(
   if (trial !== null && options.wait === true && (ended?.isThrough !== false || ended.windows)) {
     showWarnings(output, ofWait);
     await finishTrial(context, trial, optionsNow(), (status, rollout, ofRollout) =>
-      withWarnings({ ...(answer as object), trial_status: status, ...rollout }, [
+      withMoreWarnings({ ...(answer as object), trial_status: status, ...rollout }, [
         ...warnings,
         ...ofWait,
         ...ofRollout,
@@ -200,7 +200,7 @@ export async function finishPublish(
   if (trial !== null)
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`);
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
-  output.result(withWarnings(result, [...warnings, ...ofWait]));
+  output.result(withMoreWarnings(result, [...warnings, ...ofWait]));
   if (ended !== null && !output.json) showEnd(output, ended, ofWait);
   failUnlessThrough(ended, 'restart' in (answer as object) && options.all !== true);
 }

@@ -2,20 +2,13 @@
  * What a deploy will really do in the grove. The signing review compares only with `FILE.signed`, so it cannot show that a
  * colleague's release is replaced, that the members will refuse the key, or that some members keep another release.
  */
-import { keptValueNotes, membersGetting, valuesOn } from '../../operator/index.ts';
-import { isSealed, paramOfApp, readSignedApp, type SignedApp } from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
+import { keptValueNotes, membersGetting } from '../../operator/index.ts';
+import { paramOfApp, type SignedApp } from '../../protocol/index.ts';
 import { releaseOrigin, releaseTitle } from '../../text/index.ts';
-import { type CommandContext, ifAnswered, ifKnown } from '../context.ts';
+import { type CommandContext, ifKnown } from '../context.ts';
 import { labelList } from '../output.ts';
 import { readUnverified } from '../signed-files.ts';
-
-/** `on`: a group's name or a member's fingerprint; absent for the grove. */
-export interface Target {
-  readonly payload: Payload;
-  readonly app: string;
-  readonly on?: string;
-}
+import type { Target } from './target.ts';
 
 /** A definition that is about to be signed and deployed. */
 export interface Candidate extends Pick<SignedApp, 'digest' | 'signer'> {
@@ -27,6 +20,8 @@ export interface Candidate extends Pick<SignedApp, 'digest' | 'signer'> {
 export interface Forecast {
   readonly warnings: readonly string[];
   readonly notes: readonly string[];
+  /** The notes about members that keep their own release, which JSON repeats in `warnings`. */
+  readonly kept: readonly string[];
 }
 
 export async function forecast(
@@ -34,12 +29,9 @@ export async function forecast(
   target: Target,
   candidate: Candidate,
 ): Promise<Forecast> {
-  const [{ warnings = [], notes = [] }, ofKey] = await Promise.all([
-    replacedRelease(context, target, candidate),
-    keyWarnings(context, target, candidate),
-  ]);
-  const kept = keptValueNotes(target.payload, paramOfApp(target.app), target.on);
-  return { warnings: [...warnings, ...ofKey], notes: [...notes, ...kept] };
+  const { warnings = [], notes = [] } = await replacedRelease(context, target, candidate);
+  const kept = keptValueNotes(target.grove, paramOfApp(target.app), target.on);
+  return { warnings: [...warnings, ...keyWarnings(target, candidate)], notes: [...notes, ...kept], kept };
 }
 
 // i[impl deploy.stale]
@@ -48,7 +40,7 @@ async function replacedRelease(
   target: Target,
   { digest, file }: Candidate,
 ): Promise<Partial<Forecast>> {
-  const held = inForce(target);
+  const held = target.inForce;
   const earlierDigest = (await readUnverified(io, file))?.digest;
   if (held === null || held.digest === digest || held.digest === earlierDigest) return {};
   const releases = (await ifKnown(request('/grove/releases', { app: target.app })))?.releases ?? [];
@@ -62,27 +54,14 @@ async function replacedRelease(
   if (replaced && earlier) return replaced.since_seq > earlier.since_seq ? { warnings } : {};
   // The history lacks a release that is very old, and also one that `apps sign` has just made for this deploy.
   const isPruned =
-    earlierDigest !== undefined && earlierDigest !== digest && releases.at(-1)?.seq === undefined;
-  return isPruned && replaced?.seq !== undefined ? { warnings } : { notes: [replaces] };
-}
-
-/** A release on trial is not in force yet. */
-export function inForce({ payload: { trial: _trial, ...payload }, app, on }: Target): SignedApp | null {
-  const values = on === undefined ? payload.params : valuesOn(payload, on);
-  const value = values.find(({ name }) => name === paramOfApp(app));
-  const read = readSignedApp(value === undefined || isSealed(value) ? '' : value.value);
-  return read.ok ? read.value : null;
+    earlierDigest !== undefined && earlierDigest !== digest && releases.some(({ seq }) => seq === undefined);
+  return isPruned ? { warnings } : { notes: [replaces] };
 }
 
 // i[impl deploy.untrusted]
-async function keyWarnings(
-  { request }: CommandContext,
-  { payload, app, on }: Target,
-  { signer }: Candidate,
-): Promise<readonly string[]> {
-  const getting = new Set(membersGetting(payload, paramOfApp(app), on));
-  const reported = await ifAnswered(request('/grove/signers'));
-  const members = reported?.members.filter(({ fingerprint }) => getting.has(fingerprint)) ?? [];
+function keyWarnings({ grove, app, on, trust }: Target, { signer }: Candidate): readonly string[] {
+  const getting = new Set(membersGetting(grove, paramOfApp(app), on));
+  const members = trust.filter(({ fingerprint }) => getting.has(fingerprint));
   // A report has only the beginnings of the first few keys.
   const mayTrust = members.some(
     ({ signers }) =>

@@ -1,5 +1,4 @@
-/** The last lines on a terminal after a release was published and awaited: how many members run it, or why it failed. */
-import type { SharedFailure } from '../../operator/index.ts';
+/** The last lines after a release was published and awaited: how many members run it, or why it failed. */
 import type { Json } from '../../protocol/types.ts';
 import { naturalOrder, releaseName } from '../../text/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
@@ -7,7 +6,7 @@ import { offerDiagnosis } from '../commands/diagnose.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { showFailure } from '../failure-lines.ts';
-import { count, safe } from '../output.ts';
+import { count, type Output, safe } from '../output.ts';
 
 /** What a wait adds to the result of a command. A dry run has neither. */
 interface Awaited {
@@ -22,31 +21,31 @@ export async function withReleaseOutcome(
   publish: (context: CommandContext) => Promise<void>,
 ): Promise<void> {
   const { io, output } = context;
-  // A service's log must not end up in the log of a job, which more people can read.
-  if (output.style.terminal === undefined || output.json) return publish(context);
+  if (output.json) return publish(context);
+  const isTerminal = output.style.terminal !== undefined;
   let awaited: Awaited = {};
   const result = (answer: Json) => {
     awaited = answer as Awaited;
   };
-  const deferred: SharedFailure[] = [];
-  // A trial's failure is also printed in its place, because the table of its members refers to it.
-  const defersFailure = (failure: SharedFailure) => {
-    const isDeferred = failure.app === app && failure.trial === undefined;
-    if (isDeferred) deferred.push(failure);
-    return isDeferred;
-  };
   try {
-    await publish({ ...context, output: { ...output, result, defersFailure } });
+    await publish({ ...context, output: { ...output, result, defersFailures: true } });
   } catch (error) {
-    if (error instanceof CtlError && error.exitCode === exitCodes.unfollowed && io.signal?.aborted !== true)
+    const hasFailed = error instanceof CtlError && error.exitCode === exitCodes.unfollowed;
+    // A service's log must not end up in the log of a job, which more people can read.
+    if (hasFailed && isTerminal && io.signal?.aborted !== true)
       await diagnoseFirst(context, app, error, awaited);
+    // Scripts read a piped standard output, so there the failures go to standard error.
+    showFailures(isTerminal ? output : { ...output, line: (text = '') => output.note(text) }, app, awaited);
     throw error;
-  } finally {
-    // The cause comes last, because a diagnosis or a list of members can fill the screen.
-    for (const failure of [...(awaited.trial_status?.failures ?? []), ...deferred])
-      showFailure(output, failure);
   }
-  if (awaited.rollout || awaited.trial_status) await countRunning(context, app, digest);
+  if (isTerminal && (awaited.rollout || awaited.trial_status)) await countRunning(context, app, digest);
+}
+
+/** The failures of `app` come last, because a diagnosis or a list of members can fill the screen. */
+function showFailures(output: Output, app: string, { rollout, trial_status }: Awaited): void {
+  const failures = [...(trial_status?.failures ?? []), ...(rollout?.brief?.failures ?? [])];
+  failures.sort((left, right) => Number(left.app === app) - Number(right.app === app));
+  for (const failure of failures) showFailure(output, failure);
 }
 
 // i[impl deploy.counted]

@@ -24,7 +24,7 @@ import { publishBesideTrial } from './beside-trial.ts';
 import { ownToTry, publishWithFirstValues } from './first-values.ts';
 import { editGroups } from './groups.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
-import { keptValueNotes } from './kept-values.ts';
+import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import { type PlannedEdit, publishSettings, refuseGuesses, type SettingsOptions } from './publish.ts';
 import { retryValue } from './retry.ts';
@@ -95,7 +95,9 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Resul
   if (!published.ok) return published;
   const after = call.control.version(published.value.seq);
   if (!after.ok) return published;
-  const unreached = unreachedBy(after.value, { ...place, name: request.name }, published.value);
+  const overridden = request.on === undefined ? countOverridden(after.value, request.name) : 0;
+  const answer =
+    place?.on === undefined ? published.value : withKeptValues(published.value, after.value, place);
   const [secret] = request.dry_run === true ? [] : (planned.value.edit.secrets ?? []);
   const sealed =
     secret === undefined
@@ -104,14 +106,7 @@ export async function setParam(call: Caller, request: SetRequest): Promise<Resul
           (value) => placeKey(value) === placeKey(secret),
         );
   const readers = sealed === undefined ? {} : readersShown(after.value, sealed);
-  return { ok: true, value: { ...published.value, ...readers, ...unreached } };
-}
-
-/** The fields of an answer about the members that do not get a value: a count for the grove, and notes for a group. */
-function unreachedBy(after: Payload, { name, on }: Place, { notes = [] }: Published) {
-  const overridden = on === undefined ? countOverridden(after, name) : 0;
-  const kept = on === undefined ? [] : keptValueNotes(after, name, on);
-  return { ...(overridden > 0 && { overridden }), ...(kept.length > 0 && { notes: [...notes, ...kept] }) };
+  return { ok: true, value: { ...answer, ...readers, ...(overridden > 0 && { overridden }) } };
 }
 
 export async function unsetParam(

@@ -9,11 +9,11 @@ const nameCharactersMax = 64;
 
 // i[impl settings.level-names]
 export class Names {
-  readonly #payload: Payload;
+  readonly #payload: Pick<Payload, 'members' | 'groups'>;
   /** The spelling of each group, by its name in lower case. */
   readonly #groups = new Map<string, string>();
 
-  constructor(payload: Payload) {
+  constructor(payload: Pick<Payload, 'members' | 'groups'>) {
     this.#payload = payload;
     for (const { name } of payload.groups ?? []) this.#groups.set(fold(name), name);
   }

@@ -34,7 +34,7 @@ import type { RolledBack } from '../contract/results.ts';
 import type { CompleteControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { Release } from '../fleet-control.ts';
-import { keptValueNotes } from './kept-values.ts';
+import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import type { TryOptions } from './plan-trial.ts';
 import { publishSettings } from './publish.ts';
@@ -83,14 +83,12 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
   );
   if (!published.ok) return published;
   const findings = [...(published.value.findings ?? []), ...untrustedDefinitions(control, held, set)];
-  const notes = [...(published.value.notes ?? []), ...keptValueNotes(held, place.name, place.on)];
   const replaced = inForce(search.value, held)?.release;
   return {
     ok: true,
     value: {
-      ...published.value,
+      ...withKeptValues(published.value, held, place),
       ...(findings.length > 0 && { findings }),
-      ...(notes.length > 0 && { notes }),
       release,
       ...(replaced && { replaced }),
       place: sourceOf(held, place),

@@ -96,6 +96,8 @@ export interface Published {
   readonly guards?: readonly ShownGuard[];
   /** Sentences to show unchanged. */
   readonly notes?: readonly string[];
+  /** Repeats the `notes` that name members which keep their own value. */
+  readonly warnings?: readonly string[];
 }
 
 export interface ParamPublished extends Published, SecretReaders {

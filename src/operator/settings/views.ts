@@ -101,7 +101,7 @@ export function countOverridden({ groups = [], values = [] }: Payload, name: str
   return new Set(levels.flatMap((on) => groups.find((group) => group.name === on)?.members ?? [on])).size;
 }
 
-export function namedMember(payload: Payload, fingerprint: string): NamedMember {
+export function namedMember(payload: Pick<Payload, 'members'>, fingerprint: string): NamedMember {
   return { fingerprint, label: labelsOf(payload.members).get(fingerprint) ?? shortFingerprint(fingerprint) };
 }
 

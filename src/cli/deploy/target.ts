@@ -1,0 +1,55 @@
+/** The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have megabytes. */
+import { type AnswerOf, type Assignments, Names } from '../../operator/index.ts';
+import { readSignedApp, type SignedApp } from '../../protocol/index.ts';
+import type { ValueAnswer } from '../answer-types.ts';
+import { type CommandContext, ifAnswered } from '../context.ts';
+import { refusedError } from '../exit.ts';
+
+export interface Target {
+  readonly app: string;
+  /** A group's name or a member's fingerprint; undefined for the grove. */
+  readonly on: string | undefined;
+  /** With the values of this app only. */
+  readonly grove: Assignments;
+  /** The release that the place has or inherits. One on trial is not in force yet. */
+  readonly inForce: SignedApp | null;
+  /** The keys that each member trusts. Empty from a node that does not lead. */
+  readonly trust: AnswerOf<'/grove/signers'>['members'];
+}
+
+/** `listed`: the app's values on all levels. Refuses a place that the grove lacks. */
+export async function findTarget(
+  { request }: CommandContext,
+  app: string,
+  place: string | undefined,
+  listed: readonly ValueAnswer[],
+): Promise<Target> {
+  const [groups, signers] = await Promise.all([
+    request('/grove/groups'),
+    ifAnswered(request('/grove/signers')),
+  ]);
+  const members = signers?.members ?? (await request('/grove/members'));
+  const values = listed
+    .filter(({ tried }) => !tried)
+    .map(({ name, value, member, group }) => {
+      const on = member?.fingerprint ?? group;
+      return { name, kind: 'app' as const, value, ...(on !== undefined && { on }) };
+    });
+  const grove = {
+    members: members.map(({ fingerprint, label }) => ({ fp: fingerprint, label })),
+    groups: groups.map((group) => ({
+      name: group.name,
+      members: group.members.map((one) => one.fingerprint),
+    })),
+    values: values.filter(({ on }) => on !== undefined),
+  };
+  const level = new Names(grove).level(place);
+  if (!level.ok) throw refusedError(level);
+  const { on } = level.value;
+  const itsGroups = grove.groups.filter((group) => group.members.includes(on ?? '')).map(({ name }) => name);
+  const [nearest] = [on, ...itsGroups, undefined].flatMap((one) =>
+    values.filter((value) => value.on === one),
+  );
+  const read = readSignedApp(nearest?.value ?? '');
+  return { app, on, grove, inForce: read.ok ? read.value : null, trust: signers?.members ?? [] };
+}
