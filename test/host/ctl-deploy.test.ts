@@ -149,3 +149,14 @@ it('warns when a params file takes back a release or ends an app, but not when t
       expect.stringContaining('ends the app shop on site'),
     );
 });
+
+// i[verify sources.doubts]
+it('warns that a release moves the published target, also if that release is signed already', async () => {
+  const keeping = definition.replace('exclude', 'keep');
+  write('shop.yaml', keeping);
+  await deploy();
+  write('shop.yaml', keeping.replace('/srv/shop/', '/opt/shop/'));
+  await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
+  const { signing } = await deploy('--dry-run');
+  expect(signing.warnings).toEqual([expect.stringContaining('would stay in /srv/shop/')]);
+});
