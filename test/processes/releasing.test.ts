@@ -168,6 +168,8 @@ it('runs on every site the release that apps fleet names, after each step of the
   await expectRunning('Open', 'Add receipts', 'Open');
   expect((await deploy('ana', '', '--dry-run')).stderr).not.toContain('replaces');
   await startSite('site-2');
+  // While a member applies a release, `apps fleet` names that release already.
+  await leader.ask('rollout', '--wait', '--all');
   await expectRunning('Open', 'Add receipts', 'Add receipts');
 
   const ofJob = await type('job', `${clone}${commit('Add coupons')}\n${page.take('in the job')}`, {
