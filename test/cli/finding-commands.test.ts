@@ -83,7 +83,7 @@ describe('the help', () => {
     const sections = (await ctl(['apps', '--help'])).stdout.split('\n\n');
     const below = (title: string) =>
       sections.find((text) => text.startsWith(title))?.match(/(?<=^ {2})\w+/gm);
-    expect(below('For the fleet:')).toEqual(expect.arrayContaining(['new', 'deploy', 'fleet', 'signers']));
+    expect(below('For the fleet:')).toEqual(expect.arrayContaining(['new', 'deploy', 'rollback', 'signers']));
     expect(below('For this machine:')).toEqual(expect.arrayContaining(['apply', 'logs', 'retry', 'trust']));
   });
 
