@@ -31,7 +31,7 @@ export async function tryReadme(site, image) {
   // Without a terminal, nobody can confirm the leader's fingerprint.
   const trustLeader = `export SEEDLING_HOST=leader.example.org:7891 SEEDLING_FINGERPRINT=${await leader.run('seedling-ctl fingerprint')}\n`;
   const deploy = page.take('on your computer');
-  await laptop.type(`${trustLeader}${deploy.trim()} --try-on shop --promote`);
+  await laptop.type(`${trustLeader}${deploy.trim()} --try-on shop --bake 5s --promote`);
   const get = (/** @type {string} */ path) => shop.run(`curl -fsS http://127.0.0.1/${path}`);
   const served = await Promise.all(['', 'menu/today.txt', 'greeting.txt'].map(get));
   assert.deepEqual(served, ['Open', 'Tea', 'Hello']);
