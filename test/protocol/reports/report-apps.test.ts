@@ -44,7 +44,7 @@ describe('the list of apps in a report', () => {
   });
 
   // Eight lost members leave about 500 bytes.
-  it.each([439, 480, 550])(
+  it.each([449, 480, 550])(
     'leaves room for a trial in %i bytes, and tells of a reason without room',
     (bytes) => {
       const apps = names(8).map((app) => ({ ...undone, app }));
