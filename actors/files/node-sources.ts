@@ -140,14 +140,14 @@ export class NodeSources {
     );
   }
 
-  /** Keeps a source that no version names yet. */
-  beginUpload(source: ObjectRef): Holding {
+  /** Keeps a source that no version names yet. `wasScanned`: the caller has just looked at the store, so a whole source needs no scan. */
+  beginUpload(source: ObjectRef, { wasScanned = false } = {}): Holding {
     this.#uploads.delete(source.sha256);
     for (const oldest of this.#uploads.keys())
       if (this.#uploads.size >= namedSourcesMax) this.#uploads.delete(oldest);
     this.#uploads.set(source.sha256, this.#clock.monotonicMs() + uploadKeptMs);
     const holding = this.#track(source);
-    this.#change([holding], () => holding.scan());
+    if (!wasScanned || !holding.isWhole) this.#change([holding], () => holding.scan());
     this.needsChanged.tell();
     return holding;
   }

@@ -56,7 +56,9 @@ export class Uploads implements SourceUploads {
   async begin(source: ObjectRef, from: number, isLaterRound = false): Promise<Result<UploadPage, Refusal>> {
     const { sources } = this.#needs;
     // Only the request for the first page scans the block store. Later pages reuse the holding.
-    const holding = (from > 0 && sources.holdings.get(source.sha256)) || sources.beginUpload(source);
+    const holding =
+      (from > 0 && sources.holdings.get(source.sha256)) ||
+      sources.beginUpload(source, { wasScanned: isLaterRound });
     if (holding.obstacle?.kind === 'bad-manifest')
       return refuse('requirements_invalid', `the source ${holding.obstacle.detail}`);
     const missingBytes = holding.isWhole ? 0 : missingRoom(this.#needs, this.#life(), holding);
@@ -104,7 +106,7 @@ export class Uploads implements SourceUploads {
   }
 
   keep(source: ObjectRef): Promise<Result<null, Refusal>> {
-    return this.#flush(this.#needs.sources.beginUpload(source).objects);
+    return this.#flush(this.#needs.sources.beginUpload(source, { wasScanned: true }).objects);
   }
 
   // i[impl sources.once]

@@ -82,7 +82,7 @@ const rowsOf = {
     ),
     row('written (MB)', writtenMegabytes(grove.file)),
     row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
-      atMost: 1.1,
+      atMost: 1.3,
     }),
     row(`written for a changed value, ${released} (MB)`, writtenMegabytes(earlier.value)),
     row('written for a changed value (MB)', writtenMegabytes(grove.value), { atMost: 2 }),

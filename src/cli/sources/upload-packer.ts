@@ -48,7 +48,7 @@ export class UploadPacker {
   async prepare(object: LackingObject, buffer: Buffer, takesPacked: boolean): Promise<OutgoingObject> {
     const { sha256, size, offset, packed: begun } = object;
     const plain = { sha256, size, offset, bytes: this.#read(object, buffer) };
-    this.#cache?.add(sha256, plain.bytes);
+    if (sha256 !== this.#source.pin.sha256) this.#cache?.add(sha256, plain.bytes);
     // An object that began plain goes on plain.
     if (!takesPacked || offset > 0) return plain;
     // One request may take the deltas of many blocks, and the connection must be served meanwhile.

@@ -5,6 +5,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { makeSigningKey } from '../../apps/signing-key.ts';
+import { ctl } from '../../cli/ctl.ts';
 import { type Release, unpackReleased } from '../../released/program.ts';
 import { unusedPort } from '../../unused-port.ts';
 import { formGrove } from '../publishing.ts';
@@ -41,7 +42,7 @@ async function siteBehindHub(release: Release) {
     await office.ask('apps', 'sign', at('kiosk.json'), '--key', key.file);
     await office.ask('set', 'app-kiosk', '--kind', 'app', '--file', at('kiosk.json'), '--on', 'site');
   };
-  return { place, at, logo, listen, office, hub, publish };
+  return { place, at, key, logo, listen, office, hub, publish };
 }
 
 // g[verify fetch.reported] g[verify transfer.stream]
@@ -73,4 +74,22 @@ it('two releases pass through a hub of 0.6.0, which knows neither compression no
     await office.ask('rollout', '--wait', '--all', '--timeout', '60');
     expect(readFileSync(at('placed'), 'utf8')).toBe(text);
   }
+});
+
+// i[verify sources.packed] g[verify transfer.sketch]
+it('two releases of a large file pass through a hub of 0.7.0, which as the leader takes a plain upload', async () => {
+  const { at, key, logo, office, hub, publish } = await siteBehindHub('344fd88c');
+  const text = logo.toString('hex') + logo.toString('base64');
+  for (const release of [text, `inserted ${text}`]) {
+    writeFileSync(at('logo'), release);
+    await publish();
+    await office.ask('rollout', '--wait', '--all', '--timeout', '60');
+    expect(readFileSync(at('placed'), 'utf8')).toBe(release);
+  }
+  await office.ask('hand-over', 'member 0', '--force');
+  writeFileSync(at('logo'), `third ${text}`);
+  await office.ask('apps', 'sign', at('kiosk.json'), '--key', key.file);
+  await expect
+    .poll(() => ctl(['--data-dir', hub.dataDir, 'apps', 'upload', at('kiosk.json')]), { timeout: deadlineMs })
+    .toMatchObject({ exitCode: 0, stdout: expect.stringContaining('uploaded logo') });
 });
