@@ -11,9 +11,8 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { diskOf, fileReason, isCode } from '../files/index.ts';
 import type { BlockStore } from '../ports/index.ts';
 import { isHex, manifestBytesMax, type ObjectRef } from '../protocol/index.ts';
@@ -24,7 +23,7 @@ export const blocksDirectoryName = 'files';
 const flushedMark = 0o1000;
 /** Flushes that wait together share a commit of the file system's journal. */
 const flushBatchMax = 16;
-/** Marks are read synchronously, at a fraction of the cost. Other work gets a turn before each batch of this size. */
+/** Marks are read synchronously, at a fraction of the cost. Only the first of each batch is awaited, to give other work a turn. */
 const markBatchMax = 256;
 
 export interface BlockFilesOptions extends Pick<BlockStore, 'isPinned'> {
@@ -59,8 +58,9 @@ export function openBlockFiles({ dataDirectory, warn, isPinned }: BlockFilesOpti
   async function flush(objects: readonly ObjectRef[]): Promise<void> {
     const due: ObjectRef[] = [];
     for (const [index, object] of objects.entries()) {
-      if (index % markBatchMax === 0) await nextTurn();
-      if ((statSync(pathOf(object.sha256)).mode & flushedMark) === 0) due.push(object);
+      const path = pathOf(object.sha256);
+      const { mode } = index % markBatchMax === 0 ? await stat(path) : statSync(path);
+      if ((mode & flushedMark) === 0) due.push(object);
     }
     while (due.length > 0)
       await Promise.all(due.splice(0, flushBatchMax).map(({ sha256 }) => flushObject(pathOf(sha256))));
