@@ -28,7 +28,7 @@ export interface ProbationNotes {
   /** The failure of the last probe that failed. */
   failure: AppFailure | null;
   probes: number;
-  /** The probes pass, and `within` ends before the next one is overdue. Never set for a written `for`, which has to be met in full. */
+  /** The probes pass, and `within` ends before the next probe is overdue. Never set for a written `for`, which has to be met in full. */
   passesAtEnd?: boolean;
   /** The start of the app's unit that the first passing health check saw. */
   invocation?: string | undefined;

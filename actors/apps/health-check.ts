@@ -46,7 +46,7 @@ export function impliedForMs(row: AppFacts): number {
   return mayHaveNewCopies(row) ? Math.min(staleCodeMs, confirm.within_ms / 3) : 0;
 }
 
-/** Goes by stored facts, so that the answer is the same after a restart of the node. */
+/** Reads only stored facts, so that the answer is the same after a restart of the node. */
 function mayHaveNewCopies(row: AppFacts): boolean {
   const { definition, lastGood, phase, revision } = row;
   if (!row.hasGoodValues || phase.is === 'mending' || (isRepairing(phase) && !isRestartJudged(row)))

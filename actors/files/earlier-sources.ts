@@ -60,7 +60,7 @@ export class EarlierSources {
     if (JSON.stringify(this.#held) !== JSON.stringify(before)) store.keepNotes({ heldSources: this.#held });
   }
 
-  /** The hashes of the stored objects that probably resemble this lacking one. In a large file, they have to be searched for. */
+  /** The hashes of the stored objects that probably resemble the missing object. For a block of a large file, returns a function that searches for them. */
   basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
     const known = this.#pairings.get(holding);
     const { manifest } = holding;

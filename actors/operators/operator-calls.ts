@@ -109,7 +109,7 @@ export function appRequests(node: NodeParts) {
   } satisfies Partial<NodeSystem>;
 }
 
-/** What a payload holds, and what a change would do to it. No actor takes part. */
+/** Reads a payload, and previews changes to it. No actor takes part. */
 export function payloadQuestions(node: NodeParts) {
   const { supervisor, resources } = node;
   const { ports } = resources;

@@ -29,7 +29,7 @@ interface Evidence {
 const failedMax = 256;
 
 // i[impl release.failed]
-/** The notes that change in the transaction of `after`. A new value can hide those on other levels, so all of its app's are judged. */
+/** The notes that change in the transaction of `after`. A new value can hide those on other levels, so all definitions of its app are judged. */
 export function releaseNotesAfter(evidence: Evidence, before: Payload | null, after: Payload): GroveNotes {
   if (before === null) return {};
   // A tried value has the place of the value that it would replace, and comes later in the list.

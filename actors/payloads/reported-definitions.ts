@@ -5,7 +5,7 @@ import type { Payload, ReportFacts } from '../../src/protocol/types.ts';
 
 type Definitions = ReturnType<typeof definitionsOf>;
 
-/** By a report about an earlier version. */
+/** Caches the assigned definitions for each report about an earlier version. */
 const assignedEarlier = new WeakMap<object, Definitions>();
 
 /** Returns a look-up that reads each stored version once, if it is asked in the order of the reports' versions. */

@@ -59,7 +59,7 @@ function entryAt(definition: AppDefinition | null, target: string): AppRender | 
   return definition?.render.find((entry) => entry.target === target);
 }
 
-/** Such a pattern was meant as a path of the machine, and matches nothing. */
+/** A `keep` pattern that begins with the target was meant as a path of the machine, and matches nothing. */
 function isAbsolute(pattern: string, target: string): boolean {
   return target !== '/' && `${pattern}/`.startsWith(target);
 }

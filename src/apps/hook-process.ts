@@ -21,7 +21,7 @@ const readPauseMs = 50;
 export interface HookProcessOptions {
   readonly clock: Clock;
   readonly environment: { readonly [name: string]: string };
-  /** The other user that the program becomes. */
+  /** The id of the command's `user`, to which the program switches after its start. */
   readonly uid?: number | undefined;
   /** A file system in memory, for standard input. */
   readonly memoryDirectory: string;

@@ -57,7 +57,7 @@ export class KeptFiles {
 
   // g[impl copies.set-aside]
   /**
-   * As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last of many.
+   * As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last file.
    * Binary content keeps its secrets, because a cut would destroy a database. `secrets` null: they are unknown, and nothing is hidden.
    */
   async setAside(

@@ -10,7 +10,7 @@ import { missingPart } from './start-failure.ts';
 export interface Launch {
   readonly run: HookRun;
   readonly environment: { readonly [name: string]: string };
-  /** Of the other user. */
+  /** The id of the command's `user`. */
   readonly uid?: number;
 }
 

@@ -12,7 +12,7 @@ export function pollPauseMs(waitedMs: number, leftMs: number): number {
   return Math.max(pollPauseMsMin, Math.min(waitedMs / 8, pollPauseMsMax, Math.ceil(leftMs)));
 }
 
-/** Ends early when the signal does. */
+/** Ends early when the signal is aborted. */
 export function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

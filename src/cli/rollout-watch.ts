@@ -52,7 +52,7 @@ export interface EndedRollout {
   readonly isThrough: boolean;
   /** Labels of the members that keep the wait from succeeding. */
   readonly missing: readonly string[];
-  /** Labels of those among them that vanished after the publish. */
+  /** Labels of the `missing` members that vanished after the publish. */
   readonly lost: readonly string[];
   /** Labels of the members that are not waited for, because they fail only in apps that the change did not concern. */
   readonly excused: readonly string[];
@@ -108,7 +108,7 @@ async function pollLeader(
   change: AwaitedChange | null,
   promoted: number | null,
 ): Promise<Poll> {
-  // The printed rollout is asked for last, so that it is no older than the judgement.
+  // Request the rollout last, so that the printed state is no older than `progress`.
   const progress = change === null ? null : await ifKnown(context.request('/grove/rollout/change', change));
   const answer = await askRollout(context, progress);
   const excused = promoted === null || progress !== null ? [] : await askExcused(context, answer, promoted);
@@ -230,7 +230,7 @@ class ProgressLines {
     );
     // A terminal erases the line, because the end of the wait prints the failures that have lasted.
     if (output.progress !== undefined) {
-      // Nothing ends the wait for a member that refuses, so the cause would come only after the time-out.
+      // A refused definition does not end the wait, so print its cause now and not after the time-out.
       const refusing = failing.filter(({ troubles = [] }) =>
         troubles.some((one) => meaningOf(one).isRefusal),
       );

@@ -111,7 +111,7 @@ export interface CallerOptions {
   readonly endsWhenIdle: boolean;
   /** The other side had answered, and then closed the stream during calls. Called before those calls fail. */
   readonly lost?: () => void;
-  /** The last call that was under way has ended. */
+  /** Called when the last open call has ended. */
   readonly idle?: () => void;
 }
 

@@ -3,7 +3,7 @@
  *
  * A release may hand a directory to its `owner`, and the release before or after it may name another user, or none. Judged by its own
  * text, that other release could never use the directory. So each `owner` is noted before any step runs, and only from a definition
- * that root has installed or a trusted key has signed. A note grants no rights: a user's directory is only ever used with that user's.
+ * that root has installed or a trusted key has signed. A note grants no rights: a user's directory is only ever used with that user's rights.
  * Notes outlive their app, as its directories do.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ export interface NotedOwner {
   readonly owner: string;
 }
 
-/** For each app. The oldest notes go first. */
+/** The limit for each app. The oldest notes are dropped first. */
 const notesMax = 256;
 
 export function ownersIn({ render, user }: AppDefinition): readonly NotedOwner[] {

@@ -27,8 +27,8 @@ const sticky = 0o1000;
 
 export interface Occasion {
   /**
-   * `new`: a definition that is not confirmed here is about to place files, and notes excuse nothing. `back`: a good state comes back as far as
-   * it can, so its commands are judged only when they start. `other`: no file is placed.
+   * `new`: a definition that is not confirmed here is about to place files, so noted owners are not trusted. `back`: a good state is restored as far as
+   * possible, so the paths of its commands are checked only when they start. `other`: no file is placed.
    */
   readonly is: 'new' | 'back' | 'other';
   readonly noted: readonly NotedOwner[];
@@ -55,7 +55,7 @@ export function untrustedPart(
 }
 
 // i[impl helper.unsafe-command]
-/** The judgement that counts: it is made when a command starts or a signal is sent, and excuses nobody. */
+/** The final check of paths, made when a command starts or a signal is sent. It makes no exception for noted owners. */
 export function untrustedPath(paths: readonly string[], user?: string): string | null {
   forgetAccounts();
   const users = withUser(ownUsers(), user);
@@ -98,7 +98,7 @@ function uidsOf(noted: readonly NotedOwner[]): readonly number[] {
   return noted.flatMap(({ owner }) => accountOf(owner)?.uid ?? []);
 }
 
-/** In another user's directory, an entry cannot have its `owner`, nor a group that this user is not in. Asking for them would be endless drift. */
+/** In another user's directory, an entry cannot have its `owner`, nor a group that this user is not in. Demanding them would cause endless repairs. */
 export function withPossibleOwner(file: AppRender): AppRender {
   const { owner, group, ...rest } = file;
   const uid = obstacleForRoot(someFileOf(file.target))?.uid;

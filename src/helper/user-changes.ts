@@ -40,7 +40,7 @@ export interface UserChangesOptions {
   /** Marks the commands among those of other nodes on the machine. */
   readonly node: string;
   readonly environment: Environment;
-  /** Without it, each definition is judged by its own `owner` alone. */
+  /** The owners that each app has named before. Absent: each definition is judged by its own `owner` alone. */
   readonly owners?: NotedOwners;
   /** Ends idle workers. Without it, they run until `close`. */
   readonly clock?: Clock;
@@ -171,7 +171,7 @@ export class UserChanges {
 
 const nothingUsed = { install: null, on_change: null, render: [], signal: null } as const;
 
-/** Only the node says that a state was good, so that allows no more than an undo, which the node may ask for at any time. */
+/** The helper cannot verify the node's claim that a state was good. So the claim allows no more than an undo, which the node may ask for at any time. */
 function occasionOf(call: Call): Occasion['is'] {
   if (call.method === 'change') return call.request.isConfirmed ? 'back' : 'new';
   if (call.method === 'prepare') return call.request.isGoodPrepare ? 'back' : 'other';

@@ -72,7 +72,7 @@ export interface ChangeRequest extends AppTask, ChangeNews {
   readonly isAfterFailure: boolean;
   /** A new signed definition runs every step and is judged, also when no file differs. */
   readonly isNewlySigned?: boolean | undefined;
-  /** The grove or an operator has gone back to the last good state, so the change goes as far as an undo does. */
+  /** The grove or an operator has gone back to the last good state, so the change continues past the same failures as an undo. */
   readonly isReturn?: boolean | undefined;
 }
 
@@ -274,7 +274,7 @@ export interface PackageNote {
   readonly sourceList?: string | undefined;
   /** The sources that the file lacks, because the machine has them with other options. */
   readonly yieldedSources?: readonly string[];
-  /** The app is gone, and has left its list. */
+  /** The app was removed, and its apt source list remains. */
   readonly isRemoved?: boolean;
   readonly change?: PackageChange | undefined;
 }

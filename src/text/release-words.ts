@@ -9,7 +9,7 @@ interface NamedRelease {
   readonly published_at?: string;
 }
 
-/** As many as a member's report has. */
+/** The length of a short digest, as in a member's report. */
 export const releaseDigits = 12;
 
 /** What `apps rollback --to` takes: the version that first published the release, or else the start of its digest. */

@@ -1,4 +1,4 @@
-/** The names of releases and the ways back. The members are real nodes, whose time passes when a test says so. */
+/** The names of releases, and `apps rollback`, `undo` and `revert`. The members are real nodes, whose time passes when a test says so. */
 
 import { writeFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
@@ -170,7 +170,7 @@ it('a failed release is noted when values on another level hide it', async () =>
 });
 
 // i[verify release.rollback]
-it('of two releases from one version, the older is the one that the place had first', async () => {
+it('of two releases from one version, the first in force at the place counts as older', async () => {
   const value = (title: string, on: string) =>
     ({ name: 'app-shop', kind: 'app', value: signed(title), on }) as const;
   await node.own.change({
@@ -191,7 +191,7 @@ it('a terminal names the release that a member runs after its own undo, and a pi
 });
 
 // i[verify release.dropped]
-it("each way back warns of a package's version that stays", async () => {
+it('going back warns that a package keeps its newer version', async () => {
   for (const site of sites) await site.stop();
   const first = await deploy('first', '--on sites', { packages: ['till', 'scale=1'] });
   await deploy('second', '--on sites', { packages: ['till=2', 'scale=2', 'curl'] });

@@ -74,7 +74,7 @@ async function upload(
 
 // i[verify sources.packed]
 describe('an upload', () => {
-  it('is compressed, and then only a difference, also when the source has a new name', async () => {
+  it('is compressed, and the next upload is a delta, also of a renamed source', async () => {
     expect(await upload({ script })).toBeLessThan(110_000);
     expect(await upload({ script: edited(1) }, { source: 'site-2/' })).toBeLessThan(300);
   });
@@ -85,7 +85,7 @@ describe('an upload', () => {
     expect(await upload({ image: Buffer.concat(layers.toReversed()) })).toBeLessThan(30_000);
   });
 
-  it('goes on in the middle of a delta', async () => {
+  it('resumes in the middle of a delta', async () => {
     await upload({ script });
     let refusals = 0;
     const isRefused = ({ offset }: UploadPiece) => offset > 20_000 && refusals++ === 0;
@@ -136,12 +136,12 @@ describe('the cache', () => {
     expect(await upload({ script: edited(2) })).toBeLessThan(300);
   });
 
-  it('is done without when it cannot be written', async () => {
+  it('does not fail an upload when it cannot be written', async () => {
     writeFileSync(at('cache'), '');
     expect(await upload({ script })).toBeLessThan(110_000);
   });
 
-  it('is no part of a project that it lies in, as on a CI runner', async () => {
+  it('is left out of a source that contains it, as on a CI runner', async () => {
     const render = [{ source: './', target: '/var/www/kiosk/', exclude: [`${basename(key)}*`] }];
     writeFileSync(at('script'), script);
     writeFileSync(at('kiosk.json'), JSON.stringify({ app: 'kiosk', user: 'root', confirm: false, render }));

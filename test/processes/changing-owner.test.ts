@@ -177,7 +177,7 @@ describe.runIf(isRoot)('a directory of an earlier owner', () => {
     expect(owners).toEqual(['nobody', 'nobody', 'root']);
   });
 
-  it('is excused only for that user, and only at that target', async () => {
+  it('is accepted only for the noted user at the noted target', async () => {
     const { at, shop, release, undo } = site();
     await release(shop('1', 'daemon'));
     execFileSync('install', ['-d', '-o', 'daemon', at('../other')]);
@@ -188,7 +188,7 @@ describe.runIf(isRoot)('a directory of an earlier owner', () => {
     expect(await undo(shop('1', 'daemon'))).toMatchObject(failing('belongs to nobody'));
   });
 
-  it('is known from the running text after an upgrade, and from no other', async () => {
+  it('is noted after an upgrade from the running definition only', async () => {
     const { at, shop, release, offer } = site();
     const [running, next] = [shop('1', 'daemon'), shop('2', 'nobody')];
     await release(running);
@@ -256,7 +256,7 @@ describe.runIf(isRoot)('a command with user', () => {
     expect(await change(first, { isConfirmed: true })).toMatchObject({ ...failing('not safe'), output: '' });
   });
 
-  it('is asked for when a confirmed definition only gets a new health check', async () => {
+  it('is advised when a confirmed definition only gets a new health check', async () => {
     const { shop, script, release, change } = site();
     await release(shop('1', 'nobody'));
     const next = shop('1', 'nobody', { confirm: { command: script() } });

@@ -239,7 +239,7 @@ export function startChild(
   const [started = process.execPath, ...words] = [...through, process.execPath, program, ...argv];
   const child = spawn(started, words, {
     stdio: ['pipe', 'pipe', 'pipe'],
-    // No cache can be made there, so uploads leave nothing behind.
+    // No cache can be made below /dev/null, so uploads leave nothing behind.
     env: { PATH, HOME: tmpdir(), XDG_CACHE_HOME: '/dev/null', ...env },
   });
   if (input === 'none') child.stdin.end();

@@ -37,13 +37,13 @@ interface Undo extends UndoRequest {
 /** What an undo has found before it touches the machine. */
 interface Plan extends Undo {
   readonly news: HookNews;
-  /** Its `earlier` has all files that come back. */
+  /** `entry.earlier` lists all files that the undo restores. */
   readonly entry: JournalEntry;
-  /** The files that come back as they were, and are not rendered anew. */
+  /** The files that are restored from their saved content, without rendering. */
   readonly saved: readonly EarlierFile[];
   /** The files that are rendered anew, and whose checks have yet to pass. */
   readonly pending: readonly Drafted[];
-  /** What `pending` replaces. */
+  /** The files on the disk that `pending` replaces. */
   readonly replaced: readonly EarlierFile[];
 }
 
@@ -156,7 +156,7 @@ function* bringFilesBack(run: TaskRun, plan: Plan): Steps<{ readonly anyChanged:
   return unplaced ?? (yield* checkPending(run, plan)) ?? { anyChanged };
 }
 
-/** Files that were rendered anew are not known to be good, so a refusal takes them away again. */
+/** Files that were rendered anew are not known to be good, so a failed check takes them back. */
 function* checkPending(run: TaskRun, { pending, replaced, saved, entry, news }: Plan): Ending {
   const refusal = yield* checkFiles(run, pending, news);
   if (refusal === null) return null;

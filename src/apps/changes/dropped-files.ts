@@ -43,7 +43,7 @@ export interface DroppedFiles {
 }
 
 // g[impl signed.dropped-files]
-/** The dropped files that are still there. A comparison passes `mayNote`: it changes only the ledger, and only while that holds. */
+/** The dropped files that are still on the disk. A comparison passes `mayNote`: only the ledger then changes, and only while `mayNote` returns true. */
 export function* droppedFiles(run: TaskRun, mayNote?: () => boolean): Steps<DroppedFiles> {
   const own = new Set(run.targets);
   // Without its manifest, every file below a directory may be the app's.
@@ -59,7 +59,7 @@ export function* droppedFiles(run: TaskRun, mayNote?: () => boolean): Steps<Drop
   if (dropped.length === 0) return { removable: [], left: [] };
   const { missing, ...present } = yield* sortOut(run, dropped, own);
   // g[impl copies.emptied]
-  // No deletion follows that would remove the directories of a copy that is gone already. Its entry stays until they are removed.
+  // A missing copy is never deleted, so remove its empty directories here. Its ledger entry stays until then.
   const lost = new Set(missing.filter(({ copy }) => copy?.seal !== undefined));
   const problem = mayNote ? null : yield* removeEmptied(run, directoriesOf(run, [...lost]), run.targets);
   if (problem !== null) run.remarks.push(problem);

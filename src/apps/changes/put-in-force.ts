@@ -146,7 +146,7 @@ function* replaceAllOrNone(run: TaskRun, plan: Plan, rechecks: Rechecks): Ending
   return { ...stuck, ...failure, message };
 }
 
-/** One rendered file is replaced in one step, so without a later judgement there is nothing to write down. */
+/** A single rendered file is replaced atomically, so it needs no journal unless a later step may take it back. */
 function needsJournal(run: TaskRun, { isJudged, open, targets }: Plan, rechecks: Rechecks): boolean {
   const hasLaterSteps = isCheckedInPlace(run, rechecks) || run.definition.sources !== undefined;
   return isJudged || open !== null || targets.length > (hasLaterSteps ? 0 : 1);

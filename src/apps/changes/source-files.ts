@@ -75,7 +75,7 @@ export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
   return link && behind ? failedStep('render', refusalBehind(link, behind).failure) : null;
 }
 
-/** A file in another user's directory cannot have its `owner`, so asking for that would be endless drift. */
+/** A file in another user's directory cannot have its `owner`, so demanding that owner would cause endless repairs. */
 function possibleOwner(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>, owner: FileOwner): FileOwner {
   return formerOwnerAbove(run, copy) === undefined ? owner : {};
 }
@@ -152,7 +152,7 @@ export function* draftCopies(
 
 /**
  * A copy without `owner` keeps the owner that an earlier release gave it, and root could not run such a file. So a source with a script of
- * root becomes root's again. All its copies do or none, because the script may load any of them.
+ * root becomes root's again. Root takes all copies of that source or none, because the script may load any of them.
  */
 function withScriptsTakenBack(run: TaskRun, copies: readonly Copy[]): readonly Copy[] {
   const wasGiven = ({ target, content }: Copy) =>

@@ -1,7 +1,7 @@
 /**
  * The files in which apps give apt their `repositories`.
  *
- * apt stops for the whole machine when it has one source twice, with different keys, and many a vendor's package adds its own source.
+ * apt stops for the whole machine when it has one source twice, with different keys, and many vendors' packages add their own source.
  * Grove edits only its own lists, so its entry gives way. The app's note keeps the whole text and names that source, which is left out of
  * every later list for as long as the machine has it from elsewhere.
  */
@@ -51,7 +51,7 @@ export function* putList(run: TaskRun, path: string, text: string | undefined): 
 }
 
 // i[impl app.repositories]
-/** Call after anything that may have added a source. The package that adds one may be another app's than the entry. */
+/** Call after anything that may have added a source. One app's package may conflict with another app's entry. */
 export function* keepAptWorking(run: TaskRun): Steps<void> {
   const problem = appsWithLists(run).length === 0 ? null : yield* resolveConflicts(run);
   if (problem === null || run.stopped('prepare') !== null) return;
@@ -80,7 +80,7 @@ function* giveWay(run: TaskRun, refusal: Obstacle): Steps<Problem | null> {
     return { message: `${conflict}: remove it from /etc/apt, or from repositories` };
   const { app, note, path, text } = yielding;
   const rest = withoutSources(text, [source]);
-  // If a removed app comes back, the source is new to it.
+  // A removed app's note forgets the source, so its entry counts as new if the app returns.
   const noted = note.isRemoved
     ? { sourceList: rest }
     : { yieldedSources: [...(note.yieldedSources ?? []), source] };

@@ -39,7 +39,7 @@ export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFa
   return null;
 }
 
-/** Adds a note to the app's entry. A note that cannot be written is only a remark. */
+/** Adds a note to the app's entry. A failed write adds a remark, and does not fail the task. */
 export function amendJournal(run: TaskRun, note: Partial<JournalEntry>): void {
   const open = readEntry(run);
   const unwritten = open && writeJournal(run, { ...open, ...note });
@@ -120,7 +120,7 @@ function repairsCopy(run: TaskRun, draft: Drafted): boolean {
   return copy.uid === uid && copy.gid === gid && isAsListed(run, target, draft.content);
 }
 
-/** As with files, an unconfirmed change before this one has the note that counts. */
+/** As with files, the unit's state from before an earlier unconfirmed change takes precedence. */
 export function earlierUnits(
   found: EarlierUnit | null,
   open: JournalEntry | null,

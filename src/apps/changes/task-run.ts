@@ -148,15 +148,15 @@ export class TaskRun {
   readonly changedFiles: string[] = [];
   /** The units whose earlier state this undo has brought back. */
   readonly restoredUnits = new Map<string, { readonly staysStopped: boolean }>();
-  /** For the outcome, from `change-steps.ts`. */
+  /** Part of the task's outcome. Written by `change-steps.ts`. */
   notices: readonly FileNotice[] = [];
-  /** For the outcome, from `nameLeft`. */
+  /** Part of the task's outcome. Written by `nameLeft`. */
   leftFiles: readonly string[] | null = null;
-  /** For the outcome, from `put-in-force.ts`. */
+  /** Part of the task's outcome. Written by `put-in-force.ts`. */
   hasNewFiles = false;
-  /** For the outcome, from `package-steps.ts`. */
+  /** Part of the task's outcome. Written by `package-steps.ts`. */
   isPackageBroken = false;
-  /** For the outcome, from `package-changes.ts`. */
+  /** Part of the task's outcome. Written by `package-changes.ts`. */
   notUndone: string | null = null;
   readonly #id: string;
   readonly #knownSecrets: readonly string[];
@@ -270,7 +270,7 @@ export class TaskRun {
     return news;
   }
 
-  /** The app is no longer as it was before the task. */
+  /** Records that this task has changed the app on the machine. */
   touch(): void {
     this.#isTouched = true;
   }
@@ -348,7 +348,7 @@ export class TaskRun {
     );
   }
 
-  /** Gives the reason why the step must not begin. `announced`: the step's name for the handler, which may object. */
+  /** Returns a failure if the step must not begin. `announced`: the step's name for the handler, which may object. */
   #begin(step: AppStepName, announced: Parameters<Begins>[0] | null): ChangeFailure | null {
     const refusal = this.stopped(step)?.message ?? (announced && this.#begins(announced));
     if (typeof refusal === 'string') return { step, message: refusal };

@@ -122,10 +122,10 @@ export const laterInnerFields = {
   migrate: ['user'],
 } satisfies { readonly [Feature in ProgramFeature]?: readonly string[] };
 
-/** The guard `older-apps` does not compile unless it looks for each of these. */
+/** The guard `older-apps` does not compile unless it looks for each of these features. */
 export type NeededFeature = NonNullable<(typeof table)[AppField]['needs']> | keyof typeof laterInnerFields;
 
-/** `prepareMark` does not compile unless it reads each of these. */
+/** `prepareMark` does not compile unless it reads each of these fields. */
 export type PreparingField = {
   [Field in AppField]: (typeof table)[Field]['role'] extends 'prepare' ? Field : never;
 }[AppField];

@@ -45,7 +45,7 @@ export function sparingChownPrepare(definition: AppDefinition, entry: AppRender)
 }
 
 function prepareFor(path: string, command: readonly string[]): string {
-  // A new site has no such path yet.
+  // On a new site the path does not exist yet, and `chown` would fail.
   const script = `test ! -e ${shellWord(path)} || ${command.map(shellWord).join(' ')}`;
   return `prepare: [sh, -c, ${JSON.stringify(script)}]`;
 }

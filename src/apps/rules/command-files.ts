@@ -24,7 +24,7 @@ export function scriptWords({ command: [program = '', ...words] }: AppCommand): 
   return words.filter((word, index) => index === first || word.startsWith('/'));
 }
 
-/** The entries whose target is the path or has it, the one that decides first. */
+/** The entries whose target is the path or contains it, longest target first. */
 export function entriesAt({ render }: AppDefinition, path: string): readonly AppRender[] {
   return render
     .filter(({ target }) => (isDirectoryTarget(target) ? path.startsWith(target) : path === target))

@@ -169,7 +169,7 @@ export async function signDefinitions(
 }
 
 // i[impl sources.doubts]
-/** A doubt stops a deploy. The warnings also go by the published definition, which this checkout may never have seen. */
+/** A doubt stops a deploy. The warnings also compare with the published definition, which this checkout may never have seen. */
 async function judge(
   context: CommandContext,
   { path, sources, definition }: Signable,
@@ -374,7 +374,7 @@ function reviewSource(source: LocalSource) {
   };
 }
 
-/** Asks one question at most. `amount`: the definitions to sign. A deploy with a warning asks also when there are none. */
+/** Asks one question at most. `amount`: the definitions to sign. A deploy with a warning asks even with nothing to sign. */
 async function confirm(
   { io, output }: CommandContext,
   { yes, dryRun }: SignOptions,

@@ -62,7 +62,7 @@ async function replacedRelease(
 function keyWarnings({ grove, app, on, trust }: Target, { signer }: Candidate): readonly string[] {
   const getting = new Set(membersGetting(grove, paramOfApp(app), on));
   const members = trust.filter(({ fingerprint }) => getting.has(fingerprint));
-  // A report has only the beginnings of the first few keys.
+  // A member reports only its first few signers, each by the start of its fingerprint.
   const mayTrust = members.some(
     ({ signers }) =>
       signers === null ||

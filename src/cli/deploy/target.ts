@@ -9,9 +9,9 @@ export interface Target {
   readonly app: string;
   /** A group's name or a member's fingerprint; undefined for the grove. */
   readonly on: string | undefined;
-  /** With the values of this app only. */
+  /** The grove's members and groups, with the values of this app only. */
   readonly grove: Assignments;
-  /** The release that the place has or inherits. One on trial is not in force yet. */
+  /** The release that the place has or inherits. A release on trial is not in force yet. */
   readonly inForce: SignedApp | null;
   /** The keys that each member trusts. Empty from a node that does not lead. */
   readonly trust: AnswerOf<'/grove/signers'>['members'];

@@ -30,7 +30,7 @@ export interface LocalSource {
 }
 
 export interface SignedSource extends LocalSource {
-  /** Its place among the app's sources. Unlike its path, that has no version in it. */
+  /** The position among the app's sources. It identifies the source across releases, whose paths may contain a version. */
   readonly index: number;
   readonly pin: ObjectRef;
   readonly form: SourcePin['form'];

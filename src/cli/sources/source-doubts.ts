@@ -63,7 +63,7 @@ export function sourceDoubts(
 }
 
 // i[impl sources.doubts]
-/** For new and changed files. It is no doubt, because a script that is handed to its interpreter may work. */
+/** For new and changed files. Only a note, because a script that is handed to its interpreter may work. */
 export function scriptNotes({ path, here, signedFiles }: LocalSource): readonly string[] {
   if (here === null || here.crScripts.size === 0) return [];
   const signed = filesByPath(signedFiles);

@@ -23,7 +23,7 @@ import { hashOf } from './hash-source.ts';
 const cacheBytesMax = 2 ** 31;
 /** A node on the same disk needs the room more than the cache does. */
 const freeBytesMin = 2 ** 30;
-/** What a file takes of a disk beside its bytes, at most. */
+/** The most disk space that a file needs beyond its content. */
 const fileOverheadBytes = 4_096;
 
 // i[impl sources.cache]
@@ -73,7 +73,7 @@ export class UploadCache {
     return this.#roomBytes > 0 && orNull(() => this.#write(sha256, bytes)) !== null;
   }
 
-  /** Makes the uploaded source the last one. `read` gives the blocks that the leader had already. */
+  /** Stores the uploaded source as the base for the next upload. `read` gives the blocks that the leader had already. */
   async finish(read: (block: ObjectRef) => Uint8Array): Promise<void> {
     const cached = orNull(() => {
       this.#write('manifest', encodeManifest(this.#next));

@@ -25,7 +25,7 @@ import { turnsOn } from './turns.ts';
 interface StoredDefinition {
   readonly param: string;
   readonly definition: SignedDefinition;
-  /** Of the text with its signature, by which a failed trial is remembered. */
+  /** The digest of the text with its signature, by which a failed trial is remembered. */
   readonly valueDigest: string;
 }
 

@@ -10,7 +10,7 @@ export type Assignments = Pick<Payload, 'members' | 'groups' | 'values'>;
 
 const notesMax = 10;
 
-/** Their fingerprints. `on` is undefined for the grove. */
+/** The fingerprints of the members that get a value set at `on`, which is undefined for the grove. */
 export function membersGetting(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const keeping = new Set(narrowerValues(grove, name, on).flatMap((value) => membersOf(grove, value.on)));
   return membersOf(grove, on).filter((fp) => !keeping.has(fp));

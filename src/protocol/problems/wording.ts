@@ -92,7 +92,7 @@ function typedWord(argument: Argument): string {
   return labelWord(label, shortFingerprint(fingerprint));
 }
 
-/** Any text as one word of a shell, quoted where it has to be. */
+/** Quotes the text, if necessary, so that a shell reads it as one word. */
 export function shellWord(text: string): string {
   return /^[\w./:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

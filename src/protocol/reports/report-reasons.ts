@@ -12,7 +12,7 @@ export const reasonBytesMax = 300;
 
 /** For Grove's own words and an output together. Released leaders read no more. */
 const sealedBytesMax = 421;
-/** A path or an address is not shortened below this. */
+/** A path or an address is not shortened below this length. */
 const wordBytesMin = 40;
 
 /** Why an app fails. */
@@ -32,7 +32,7 @@ export function reasonText({ own, output }: AppReason): string {
   return `${line}\n${endOf(output.trimEnd(), room)}`;
 }
 
-/** Long paths and addresses give way first, because the words around them are the cause and the cure. */
+/** Long paths and addresses are shortened first, because the words around them are the cause and the cure. */
 function shortened(line: string): string {
   let excess = utf8Bytes(line).length - reasonBytesMax;
   const fitted = line.replace(/\S+/g, (word) => {

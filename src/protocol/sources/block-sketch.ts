@@ -12,13 +12,13 @@ import type { ObjectRef } from './manifest.ts';
 export type Sketch = readonly number[];
 
 export interface BaseCandidates {
-  /** The bases by position. */
+  /** The old blocks that are likely bases because of their position in the file. */
   readonly guesses: readonly ObjectRef[];
   /** All blocks of the earlier files, in order. Empty when a search by content is not worth its cost. */
   readonly searchable: readonly ObjectRef[];
 }
 
-/** A byte has left the hash after so many shifts. */
+/** The window of the rolling hash: older bytes have been shifted out. */
 const windowBytes = 32;
 /** One place in 8,192 is picked. */
 const zeroBits = 13;

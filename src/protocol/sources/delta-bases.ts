@@ -4,7 +4,7 @@ import { basesMax } from './file-frames.ts';
 import { blockBytes, blocksOfFile, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';
 import type { AppSource } from './source-pins.ts';
 
-/** A new path is compared with so many earlier paths before it, and after it, in the order of `fromName`. */
+/** A new path is compared with this many earlier paths before it, and after it, in the order of `fromName`. */
 const neighboursMax = 32;
 
 // g[impl transfer.bases]

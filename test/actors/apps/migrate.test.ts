@@ -24,7 +24,6 @@ let schema: number;
 /** The release that the service has read at its last restart. */
 let running: string | null;
 let steps: string[];
-/** By program. */
 let faults: { [program: string]: HookBehaviour };
 let adapt: (definition: AppDefinition, release: string) => AppDefinition;
 
@@ -179,7 +178,7 @@ describe('migrate', () => {
     expect(await deploy('2')).toEqual(migrating('2'));
   });
 
-  it('asks for a later try with 75', async () => {
+  it('asks for a later try with exit code 75', async () => {
     await deploy('1');
     faults = { migrate: { exitCode: 75 } };
     expect(await deploy('2')).not.toContain('changed 2');
