@@ -31,9 +31,9 @@ await build({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
-    // The rules are pure functions: the page takes the few it uses and nothing that only their neighbours need.
+    // The rules and the texts are pure functions: the page takes the few it uses and nothing that only their neighbours need.
     rolldownOptions: {
-      treeshake: { moduleSideEffects: (id) => !id.includes('/src/protocol/') },
+      treeshake: { moduleSideEffects: (id) => !/\/src\/(?:protocol|text|apps\/rules)\//.test(id) },
       // One file has the first view, and one the operator's other views. Dozens of shared parts would compress worse, and cost a request each.
       output: {
         codeSplitting: {
