@@ -142,7 +142,12 @@ export class DemoNode {
       stdout: { write: (text) => (answer += text) },
       stderr: { write: (text) => (refusal += text) },
       stdin: noInput(),
-      env: { ...nodeEnvironment(this.dataDir), SUDO_USER: demoPerson },
+      // The cache of uploads lies in the demo's directory, so that the clean-up removes it.
+      env: {
+        ...nodeEnvironment(this.dataDir),
+        SUDO_USER: demoPerson,
+        XDG_CACHE_HOME: resolve(this.dataDir, 'cache'),
+      },
       signal,
     });
     const exitCode = await this.#inTime(running, `has not done ${words.slice(0, 3).join(' ')}`);

@@ -94,7 +94,13 @@ function spawnDemo(
     cwd: root,
     // A process group of its own, as in a terminal.
     detached: true,
-    env: { ...process.env, NODE_OPTIONS: helperThreadFlag, ...environment, TMPDIR: temporary },
+    env: {
+      ...process.env,
+      NODE_OPTIONS: helperThreadFlag,
+      ...environment,
+      TMPDIR: temporary,
+      XDG_CACHE_HOME: temporary,
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let stdout = '';
