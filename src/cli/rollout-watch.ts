@@ -127,7 +127,7 @@ export function askRollout(
   });
 }
 
-/** The result if the wait ended now, the members that hold the wait up, and what can be expected of them. */
+/** Judges one poll: the result so far, the awaited members, and whether further waiting can help. */
 function judgePoll(poll: Poll, seq: number, options: WaitOptions) {
   const { answer, progress } = poll;
   const { awaited, ...judged } = judgeWait(poll, seq, options);

@@ -19,7 +19,7 @@ export interface Applied {
   readonly paramsChanged: readonly string[];
   /** Monotonic milliseconds. */
   readonly at: number;
-  /** Who asked for the version. Only the node that published it knows. */
+  /** Only the node that published the version knows its author. */
   readonly author?: 'user' | 'demo' | 'node' | undefined;
 }
 

@@ -23,7 +23,7 @@ export const blocksDirectoryName = 'files';
 const flushedMark = 0o1000;
 /** Flushes that wait together share a commit of the file system's journal. */
 const flushBatchMax = 16;
-/** Marks are read synchronously, at a fraction of the cost. Only the first of each batch is awaited, to give other work a turn. */
+/** Marks are read synchronously, at a fraction of the cost. One asynchronous read in each batch yields to the event loop. */
 const markBatchMax = 256;
 
 export interface BlockFilesOptions extends Pick<BlockStore, 'isPinned'> {

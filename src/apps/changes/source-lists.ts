@@ -2,8 +2,8 @@
  * The files in which apps give apt their `repositories`.
  *
  * apt stops for the whole machine when it has one source twice, with different keys, and many vendors' packages add their own source.
- * Grove edits only its own lists, so its entry gives way. The app's note keeps the whole text and names that source, which is left out of
- * every later list for as long as the machine has it from elsewhere.
+ * Grove edits only its own lists, so it removes its own entry. The app's note keeps the list's whole text, and names the duplicate source.
+ * Later lists omit that source while another file on the machine defines it.
  */
 import type { ActionOutcome, FoundFile, PackageNote, RenderResult } from '../../ports/index.ts';
 import { entriesOfList, sourceName, withoutSources } from '../rules/index.ts';

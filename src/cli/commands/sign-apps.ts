@@ -82,7 +82,7 @@ export function keyOption(): Option {
   return new Option('--key <file>', description).default(keyDefault, keyDefault);
 }
 
-/** The path that `--key` names. A new user has no key yet, and is told how to make one. */
+/** The path that `--key` names. If the default key is missing, the error says how to create a key. */
 function keyFileOf({ io }: CommandContext, { key }: SignOptions): string {
   const file = expandHome(key, io.env);
   if (key !== keyDefault || existsSync(file)) return file;

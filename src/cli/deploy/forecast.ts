@@ -16,7 +16,7 @@ export interface Candidate extends Pick<SignedApp, 'digest' | 'signer'> {
   readonly file: string;
 }
 
-/** A terminal asks before it goes on after a warning. */
+/** What a deploy prints before it publishes. On a terminal, a warning needs the user's confirmation. */
 export interface Forecast {
   readonly warnings: readonly string[];
   readonly notes: readonly string[];

@@ -25,7 +25,7 @@ export interface OutgoingObject extends ObjectRef {
 
 // i[impl sources.packed]
 export class UploadPacker {
-  /** The hashes of the objects that were sent to their end. If the leader still lacks one, it lacks a base of it. */
+  /** The hashes of completely sent objects. If the leader still asks for such an object, it lacks a base of the delta. */
   readonly delivered = new Set<string>();
   readonly #source: HashedSource;
   readonly #cache: UploadCache | null;

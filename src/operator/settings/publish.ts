@@ -190,7 +190,7 @@ interface ChangeRequest {
   readonly outdated: Awaited<ReturnType<typeof findOutdated>>;
 }
 
-/** The members whose release may be too old for the change, by what they lack. Only a preview tells whether the change reaches them. */
+/** The members whose Grove may be too old for the change, grouped by the missing feature. Only a preview tells whether the change reaches them. */
 async function findOutdated(control: Caller['control'], wanted: Change) {
   const older = mayAddLevels(wanted) ? await control.olderMembers() : [];
   const withoutApps = mayAssignApps(control, wanted) ? await control.olderMembers('app-kind') : [];

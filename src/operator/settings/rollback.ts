@@ -157,7 +157,7 @@ async function previous(search: Search): Promise<Result<Target, Refusal>> {
   );
 }
 
-/** Two releases can date from one version, as after a gap in the history. The release that was in force at the place first then counts as older. */
+/** Two releases can date from one version, as after a gap in the history. Their order in the history of the place then decides. */
 async function isOlder(search: Search, release: Release, other: Release): Promise<boolean> {
   if (release.since_seq !== other.since_seq) return release.since_seq < other.since_seq;
   let first = other;

@@ -1,4 +1,4 @@
-/** What is left of a failure's reason that is too long for a report. */
+/** How a report shortens the long reason of a failure. */
 import { expect, it } from 'vitest';
 import { reasonText, utf8Length } from '../../../src/protocol/index.ts';
 
