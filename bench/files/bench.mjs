@@ -143,15 +143,12 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
     throw new Error(`the parts are: ${Object.keys(rowsOf).join(', ')}`);
   const lack = lackOfNamespaces();
   if (lack !== null) return { title, tables: [], notes: [`Left out. It needs ${lack}`], data: null };
+  // All releases are built first, so that a failed download costs no measurement.
+  const releases = parts.map((part) => settings[part].software && releasesOf(settings[part].software));
   const [data, cells] = [{}, []];
-  for (const part of parts) {
+  for (const [index, part] of parts.entries()) {
     log(`files: ${part}`);
-    const { software } = settings[part];
-    data[part] = await runPart(
-      part,
-      { ...settings[part], releases: software && releasesOf(software) },
-      program,
-    );
+    data[part] = await runPart(part, { ...settings[part], releases: releases[index] }, program);
     if (data[part] === null) process.exitCode = 1;
     const measured = data[part] === null ? [['failed', '', '']] : rowsOf[part](data[part], settings[part]);
     cells.push(...measured.map(([name, ...rest]) => [`\`${part}\`: ${name}`, ...rest, figure(loadavg()[0])]));
