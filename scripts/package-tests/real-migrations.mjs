@@ -17,6 +17,9 @@ import { save } from './tutorial.mjs';
  * @property {(release: number, sql: string) => readonly [path: string, text: string]} migration
  */
 
+/** Each migration runs this script. It hangs once after the test has made the file `pause`. */
+const pauseOnRequest = 'test ! -e data/pause || { mv data/pause data/paused; sleep 600; }';
+
 /** @type {Program} */
 export const django = {
   app: 'orders',
@@ -52,11 +55,12 @@ urlpatterns = [path("", orders)]
   },
   migration: (release, sql) => [
     `shop/migrations/m${release}.py`,
-    `from django.db import migrations
+    `import os
+from django.db import migrations
 
 class Migration(migrations.Migration):
     dependencies = [${release === 1 ? '' : `("shop", "m${release - 1}")`}]
-    operations = [migrations.RunSQL("${sql}")]
+    operations = [migrations.RunSQL("${sql}"), migrations.RunPython(lambda *_: os.system("${pauseOnRequest}"))]
 `,
   ],
 };
@@ -86,7 +90,12 @@ require('node:http').createServer((request, response) => {
   },
   migration: (release, sql) => [
     `migrations/m${release}.js`,
-    `exports.up = (knex) => knex.raw('${sql}');\nexports.down = async () => {};\n`,
+    `exports.up = async (knex) => {
+  await knex.raw('${sql}');
+  require('node:child_process').execSync('${pauseOnRequest}');
+};
+exports.down = async () => {};
+`,
   ],
 };
 
@@ -146,6 +155,19 @@ export async function tryMigrations({ leader, type }, site, program) {
   await assertWrites(4);
   await undo();
   await assertWrites(2);
+
+  // This release also changes the owner. The power fails in the middle of its migration.
+  const chown = `prepare: [sh, -c, "test ! -e /srv/${app} || chown -R daemon: /srv/${app}"]\n`;
+  await save(leader, `${app}.yaml`, definitionOf(program).replaceAll('www-data', 'daemon') + chown);
+  await site.run(`touch /srv/${app}/data/pause`);
+  const interrupt = async () => {
+    await site.shows(`ls /srv/${app}/data`, /paused/);
+    await site.cutPower();
+    await site.boot();
+  };
+  await Promise.all([deploy(5), interrupt()]);
+  await assertWrites(5);
+  assert.equal(await site.run(`find /srv/${app} ! -user daemon`), '');
 }
 
 /**

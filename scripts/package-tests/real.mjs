@@ -58,12 +58,13 @@ export async function tryReal(site, image, repository) {
     'DokuWiki keeps its page through an update and an undo': () => tryReleases(reader, member, wiki),
     'a Flask service in a venv keeps its database through an update and an undo': () =>
       tryReleases(reader, member, notes),
-    'a Django service takes writes after good, bad and failing migrations, and an undo': () =>
+    'a Django service takes writes after good, bad and failing migrations, an undo and a power cut': () =>
       tryMigrations(reader, second, django),
-    'a Knex service takes writes after good, bad and failing migrations, and an undo': async () => {
-      await copyModules(leader, join(site.place, 'knex'), knex.app);
-      await tryMigrations(reader, second, knex);
-    },
+    'a Knex service takes writes after good, bad and failing migrations, an undo and a power cut':
+      async () => {
+        await copyModules(leader, join(site.place, 'knex'), knex.app);
+        await tryMigrations(reader, second, knex);
+      },
     'Podman runs a carried image through updates and an undo, and old images go': () =>
       tryPodman(reader, member),
   });
