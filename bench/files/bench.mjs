@@ -143,7 +143,7 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
     throw new Error(`the parts are: ${Object.keys(rowsOf).join(', ')}`);
   const lack = lackOfNamespaces();
   if (lack !== null) return { title, tables: [], notes: [`Left out. It needs ${lack}`], data: null };
-  // All releases are built first, so that a failed download costs no measurement.
+  // All releases are built first, so that a failed download stops the run before anything is measured.
   const releases = parts.map((part) => settings[part].software && releasesOf(settings[part].software));
   const [data, cells] = [{}, []];
   for (const [index, part] of parts.entries()) {
