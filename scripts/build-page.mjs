@@ -33,7 +33,7 @@ await build({
     reportCompressedSize: false,
     // The rules and the texts are pure functions: the page takes the few it uses and nothing that only their neighbours need.
     rolldownOptions: {
-      treeshake: { moduleSideEffects: (id) => !/\/src\/(?:protocol|text|apps\/rules)\//.test(id) },
+      treeshake: { moduleSideEffects: (id) => !/\/src\/(?:protocol|fleet|text|apps\/rules)\//.test(id) },
       // One file has the first view, and one the operator's other views. Dozens of shared parts would compress worse, and cost a request each.
       output: {
         codeSplitting: {

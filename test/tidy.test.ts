@@ -137,6 +137,11 @@ describe('the check of imports', () => {
     ['a machine that re-exports an actor', 'machines/a.ts', "export * from '../actors/index.ts';"],
     ['a machine that names an actor in a type', 'machines/a.ts', "type B = import('../actors/index.ts').B;"],
     ['a machine that imports a port', 'machines/a.ts', "import type { Clock } from '../src/ports/index.ts';"],
+    [
+      'a rule of the protocol that imports the fleet',
+      'src/protocol/a.ts',
+      "import { x } from '../fleet/index.ts';",
+    ],
     ['a rule that imports xstate', 'src/protocol/a.ts', "import { assign } from 'xstate';"],
     ['a rule in a folder that imports Node', 'src/protocol/deep/a.ts', "import { hash } from 'node:crypto';"],
     ['a port that imports its adapter', 'src/ports/a.ts', "import type { B } from '../transport/index.ts';"],

@@ -1,0 +1,97 @@
+/** The standing of a member (up to date, behind, off …), derived from its links and reports. */
+import { describe, expect, it } from 'vitest';
+import type { HeardReport } from '../../../src/fleet/rollouts/member-standing.ts';
+import type { MemberFacts } from '../../../src/released/exports/member-standing.ts';
+import { judgeStanding, lostMembers } from '../../../src/released/exports/member-standing.ts';
+
+const published = 1_000_000;
+const newest = { seq: 7, publishedMs: published };
+const soon = published + 2_000;
+const later = published + 60_000;
+const apps = { followed: 1, waiting: 0, failing: 0 };
+const upToDate = { seq: 7, apps, problems: [] };
+
+function standing(facts: Partial<MemberFacts>, now = later) {
+  const known = {
+    report: null,
+    heardMs: 0,
+    linkedSeq: null,
+    lostMs: null,
+    isAwaited: false,
+    hasJoined: true,
+    ...facts,
+  };
+  return judgeStanding(known, newest, now);
+}
+
+// g[verify report.standing]
+describe('a member', () => {
+  it('is up to date when it has the newest version and its apps followed', () => {
+    expect(standing({ report: upToDate, heardMs: soon })).toBe('up-to-date');
+  });
+
+  it('is up to date by the claim in its hello when its program version sends no reports', () => {
+    expect(standing({ linkedSeq: 7 })).toBe('up-to-date');
+  });
+
+  it('is applying while its apps take over new values, and in the first seconds after a publish', () => {
+    expect(standing({ report: { ...upToDate, apps: { ...apps, waiting: 1 } } })).toBe('applying');
+    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 }, soon)).toBe('applying');
+  });
+
+  it('is failing when an app failed or has a value that does not fit', () => {
+    expect(standing({ report: { ...upToDate, apps: { ...apps, failing: 1 } } })).toBe('failing');
+    expect(standing({ report: { ...upToDate, problems: ['mapping-incompatible'] } })).toBe('failing');
+  });
+
+  it('is behind at once when it reports a full disk or a parked version', () => {
+    for (const code of ['store-degraded', 'created-in-future'])
+      expect(standing({ report: { seq: 6, apps, problems: [code] } }, soon)).toBe('behind');
+  });
+
+  it('is behind when it reported an older version after the publish', () => {
+    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published + 9_000 })).toBe('behind');
+  });
+
+  it('is silent when no report arrived since the publish', () => {
+    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 })).toBe('silent');
+    expect(standing({ linkedSeq: 6 })).toBe('silent');
+  });
+
+  it('is off when its last link ended, even with the newest version, but not while it is linked', () => {
+    expect(standing({ report: upToDate, lostMs: soon })).toBe('off');
+    expect(standing({ report: upToDate, lostMs: soon, linkedSeq: 7 })).toBe('up-to-date');
+  });
+
+  it('is silent after a start of this node, until it is linked again', () => {
+    expect(standing({ report: upToDate, isAwaited: true })).toBe('silent');
+    expect(standing({ report: upToDate, isAwaited: true, linkedSeq: 7 })).toBe('up-to-date');
+  });
+
+  it('is invited while no node has ever been linked with it', () => {
+    expect(standing({ hasJoined: false })).toBe('invited');
+    expect(standing({ hasJoined: true })).toBe('unknown');
+  });
+});
+
+// g[verify report.lost]
+describe('a lost link', () => {
+  const at = '2026-05-07T12:00:00Z';
+  const minuteBefore = '2026-05-07T11:59:00Z';
+  const heard = (fingerprint: string, heardMs: number, lost: string[] = []): HeardReport => {
+    return { fingerprint, heardMs, report: { at, lost: lost.map((fp) => ({ fp, since: minuteBefore })) } };
+  };
+
+  it('says since when a member is off by this node’s clock, whatever the clock of the reporter shows', () => {
+    expect([...lostMembers([heard('a', 500_000, ['m'])])]).toEqual([['m', 440_000]]);
+    expect([...lostMembers([heard('a', 500_000, ['m']), heard('m', 441_000)])]).toEqual([['m', 440_000]]);
+  });
+
+  it('ignores a lost member that reported later than the node which lost it', () => {
+    expect([...lostMembers([heard('a', 500_000, ['m']), heard('m', 460_000)])]).toEqual([]);
+  });
+
+  it('ignores a lost link that both ends report, because both members were running', () => {
+    expect([...lostMembers([heard('a', 500_000, ['m']), heard('m', 441_000, ['a'])])]).toEqual([]);
+  });
+});
