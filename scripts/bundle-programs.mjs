@@ -63,7 +63,7 @@ const programs = [
       { name: 'xstate', test: /^node_modules\/xstate\// },
       { name: 'zod', test: /^node_modules\/zod\// },
       { name: 'noble', test: /^node_modules\/@noble\// },
-      { name: 'protocol', test: /^src\/(?:protocol|apps\/rules|text|files)\// },
+      { name: 'protocol', test: /^src\/(?:protocol|fleet|apps\/rules|text|files)\// },
       { name: 'machines', test: /^machines\// },
       { name: 'actors', test: /^actors\// },
       { name: 'transport', test: /^src\/transport\/(?!quic\/)/ },
