@@ -98,6 +98,8 @@ export interface FleetApp {
   /** Assigned definitions that do not run: members wait for them, or have refused them or failed with them. Absent when empty. */
   readonly waiting_definitions?: readonly CountedDefinition[];
   readonly failed_definitions?: readonly CountedDefinition[];
+  /** A place of the app has an earlier release to go back to. Absent for an app without releases. */
+  readonly can_roll_back?: boolean;
   /** Worst first, from `members_offset` on and at most `members_limit`. */
   readonly members: readonly (Named & MemberApp)[];
 }

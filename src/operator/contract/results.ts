@@ -207,6 +207,14 @@ export interface RolledBack extends Published {
   /** The release that was in force at the place. */
   readonly replaced?: Release;
   readonly place: ValueSource;
+  /** The releases that the place had after `release`, newest first. `text` names the release and the reason. */
+  readonly passed_over?: readonly {
+    readonly release: Release;
+    readonly reason: 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
+    readonly text: string;
+  }[];
+  /** The leader does not know whether `release` worked at the place. A finding says so. */
+  readonly unproven?: true;
 }
 
 export interface StoredPayload {

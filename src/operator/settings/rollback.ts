@@ -58,6 +58,8 @@ interface Search {
 interface Target {
   readonly release: Release;
   readonly value: string;
+  /** The last version in which the release worked at the place. */
+  readonly workedSeq?: number;
 }
 
 // i[impl release.rollback]
