@@ -23,6 +23,7 @@ it.each([
   ['0.5.0', '5100b3b7'],
   ['0.6.0', '694e7caf'],
   ['0.7.0', '344fd88c'],
+  ['0.8.0', 'bdad23a0'],
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (_, commit) => {

@@ -61,6 +61,7 @@ describe('the modules of the releases', () => {
     ['0.5.0', '5100b3b7'],
     ['0.6.0', '694e7caf'],
     ['0.7.0', '344fd88c'],
+    ['0.8.0', 'bdad23a0'],
   ])('export what %s promises', (_version, commit) => {
     const { modules, types = {} } = recorded(commit);
     expect([
