@@ -10,6 +10,9 @@ const testsIn = (...folders: readonly string[]) => folders.map((folder) => `test
 
 /** They run in the worker, and need root, other programs, many whole nodes or long waits. */
 const hostTests = testsIn(
+  'actors/apps',
+  'actors/files',
+  'actors/trial',
   'backup',
   'cli',
   'daemon',

@@ -1,22 +1,22 @@
 #!/usr/bin/env node
 /**
- * `npm run test:newest-node`: runs the projects `quick` and `host` on the newest Node release, which it installs from conda-forge with
- * micromamba (Linux on x64 only). It works on a copy in the temporary folder, because better-sqlite3 has to be
- * compiled for that release. The tests on a virtual clock are omitted, because they do not depend on
- * the Node release.
+ * `npm run test:newest-node`: runs the system tests, or with `-- quick` the quick ones, on the newest Node release, which it installs from
+ * conda-forge with micromamba. It works on a copy in the temporary folder, because better-sqlite3 has to be compiled for that release.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { newestNodeCommand } from './newest-node.mjs';
 
-const commandMinutesMax = 25;
+const commandMinutesMax = 50;
 const root = fileURLToPath(new URL('..', import.meta.url));
+const [suite = 'system', ...others] = process.argv.slice(2);
 
-if (process.platform !== 'linux' || process.arch !== 'x64') {
-  console.log('test:newest-node: there is no packaged Node for this platform, nothing was run');
+if (!['system', 'quick'].includes(suite) || others.length > 0) {
+  console.error('usage: npm run test:newest-node [-- quick]');
+  process.exitCode = 2;
 } else if (spawnSync('micromamba', ['--version']).status !== 0) {
   console.error('test:newest-node: micromamba is needed to fetch Node. Install it, and put it on the PATH.');
   process.exitCode = 1;
@@ -27,6 +27,8 @@ if (process.platform !== 'linux' || process.arch !== 'x64') {
 function main() {
   const folder = mkdtempSync(join(tmpdir(), 'grove-newest-node-'));
   try {
+    // Some tests start this Node as another user.
+    chmodSync(folder, 0o755);
     const node = join(folder, 'node');
     const project = join(folder, 'project');
     const environment = {
@@ -39,7 +41,7 @@ function main() {
       { cwd: folder, command: newestNodeCommand(node) },
       { cwd: project, command: ['npm', 'rebuild', 'better-sqlite3'] },
       { cwd: project, command: ['node', '--version'] },
-      { cwd: project, command: ['node', 'scripts/test.mjs', 'newest-node'] },
+      { cwd: project, command: ['node', 'scripts/test.mjs', suite] },
     ];
     return commands.every(({ cwd, command }) => run(command, cwd, environment)) ? 0 : 1;
   } finally {

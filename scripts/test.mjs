@@ -6,7 +6,7 @@
  * `N passed, M failed` (`, K skipped`): vitest's own counts, and one for every other step. The lines before it name the failed steps and tests.
  */
 import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
@@ -20,8 +20,6 @@ const require = createRequire(import.meta.url);
 const stepMinutesMax = 45;
 const outputBytesMax = 2 ** 26;
 const slowestMax = 15;
-/** The tests in these folders run on a virtual clock and network, so another release of Node cannot change their results. */
-const virtualFolders = ['actors', 'conversations', 'machines'];
 const started = process.hrtime.bigint();
 
 /** @type {{ readonly [name: string]: { needsSystem: boolean, run: () => Promise<Awaited<ReturnType<typeof runTests>>[]> } }} */
@@ -35,15 +33,6 @@ const suites = {
         runTests('tests', ['--project=processes', '--project=host'], step),
         runTests('models and simulations', ['--project=computing*', '--maxWorkers=1'], stepBeside),
       ]),
-  },
-  'newest-node': {
-    needsSystem: true,
-    run: async () => {
-      const paths = readdirSync(join(root, 'test'))
-        .filter((name) => !virtualFolders.includes(name))
-        .map((name) => `test/${name}`);
-      return [await runTests('tests', ['--project=quick', '--project=host', ...paths], step)];
-    },
   },
   check: { needsSystem: false, run: runChecks },
 };

@@ -1,4 +1,5 @@
-# Runs the checks and both suites of tests. If they pass for a tag such as v1.2.3, it builds the packages and offers them as a release.
+# Runs the checks and the quick tests on the oldest supported Node, and the system tests on the newest, which the packages carry.
+# If they pass for a tag such as v1.2.3, it builds the packages and offers them as a release.
 name: Test and release
 
 on:
@@ -18,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: lts/*
+          node-version: 20
       - run: npm ci && npm run check && npm test
 
   system:
@@ -26,7 +27,7 @@ jobs:
     timeout-minutes: 60
     # These tests need root and Debian's packages. They mount disks, make network namespaces, and need an init that reaps orphans.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /dev:/dev
     steps:
       - uses: actions/checkout@v5

@@ -77,7 +77,6 @@ describe('access', () => {
   // w[verify view.access]
   it.each(variations({ size: 'a phone', shape: phone }, { size: 'a laptop', shape: {} }))(
     'is given to every view on $size, and nothing is wider than the window',
-    { timeout: 300_000 },
     async ({ shape }) => {
       const page = await browser.open(leader, shape);
       for (const { view, shows, unfold, dialogs } of views) {

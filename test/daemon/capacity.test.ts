@@ -11,8 +11,6 @@ import { ctl } from '../cli/ctl.ts';
 import { call, pageOf, signIn } from '../inspector/http.ts';
 import { groveOf, type OperatedNode, openedBy, operatedNode, payloadOf, restarted } from './secret-nodes.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 type Nodes = [OperatedNode, OperatedNode, OperatedNode];
 
 const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 60_000, interval: 50 });

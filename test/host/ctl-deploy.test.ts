@@ -105,7 +105,7 @@ it('warns a stale clone whose release the history no longer has', async () => {
   expect(await node.control.releases?.('shop')).toHaveLength(1);
   write('conf', 'three');
   expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('more may change')]);
-}, 60_000);
+});
 
 it('compares with the release that a member inherits, without fetching the whole version', async () => {
   const payload = vi.spyOn(node.control, 'payload');

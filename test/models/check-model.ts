@@ -14,9 +14,7 @@ import type { Model } from './model.ts';
 const walks = Number(process.env.MODEL_WALKS ?? '') || 20;
 const seed = Number(process.env.MODEL_SEED ?? '') || 20_260_507;
 const walkStepsMax = 80;
-const walkTimeoutMs = 180_000 + walks * 500;
-/** Exploring takes a few seconds of a free processor. */
-const exploreTimeoutMs = 180_000;
+const walkTimeoutMs = 300_000 + walks * 500;
 /** A walk ends the machine in one of this many steps. */
 const endingEvery = 20;
 
@@ -27,7 +25,7 @@ export function checkModel<Machine extends AnyStateMachine, Memory>(model: Model
     return explored;
   };
 
-  describe(`the model of ${model.machine.id}`, { timeout: exploreTimeoutMs }, () => {
+  describe(`the model of ${model.machine.id}`, () => {
     it('agrees with the oracle on every step from every state within reach', () => {
       const { states, steps, paths, longest } = exploration();
       if (process.env.MODEL_REPORT === '1') {

@@ -52,4 +52,4 @@ it('a raised capacity is refused until members of 0.4.0 are upgraded, then rejec
   for (const name of names.slice(3)) await office.ask('unset', name);
   await office.ask('capacity', '--max', '240KiB');
   await siteIs({ state: 'up-to-date' });
-}, 180_000);
+});

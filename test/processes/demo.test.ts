@@ -304,59 +304,58 @@ describe.concurrent('the demo, run by a person', () => {
     },
   );
 
-  it('lets a plain user deploy a good and a bad release and roll back, in paths with spaces', {
-    ...inTurn,
-    timeout: 240_000,
-  }, async ({ temporary, startDemo }) => {
-    const home = join(temporary, "ana's home");
-    mkdirSync(home);
-    for (const directory of [temporary, home]) chmodSync(directory, 0o1777);
-    const clone = join(home, 'a clone');
-    const demo = startDemo(['--publishes', '1'], {}, asPlainUser(clone, 'npm', 'start', '--silent', '--'));
-    const printed = await demo.shows(/Ctrl-C stops them/);
-    const paste = async (line: string, exitCode = 0) => {
-      const ended = await run(asPlainUser(clone, 'sh', '-c', line));
-      expect(ended.exitCode, ended.stdout + ended.stderr).toBe(exitCode);
-      return ended.stdout;
-    };
-    const [file, deploy] = [lineWith('laptop/hello.sh', printed), lineWith('apps deploy', printed)];
-    const [greeting, rollback] = [lineWith('  sh ', printed), lineWith('apps rollback', printed)];
+  it(
+    'lets a plain user deploy a good and a bad release and roll back, in paths with spaces',
+    inTurn,
+    async ({ temporary, startDemo }) => {
+      const home = join(temporary, "ana's home");
+      mkdirSync(home);
+      for (const directory of [temporary, home]) chmodSync(directory, 0o1777);
+      const clone = join(home, 'a clone');
+      const demo = startDemo(['--publishes', '1'], {}, asPlainUser(clone, 'npm', 'start', '--silent', '--'));
+      const printed = await demo.shows(/Ctrl-C stops them/);
+      const paste = async (line: string, exitCode = 0) => {
+        const ended = await run(asPlainUser(clone, 'sh', '-c', line));
+        expect(ended.exitCode, ended.stdout + ended.stderr).toBe(exitCode);
+        return ended.stdout;
+      };
+      const [file, deploy] = [lineWith('laptop/hello.sh', printed), lineWith('apps deploy', printed)];
+      const [greeting, rollback] = [lineWith('  sh ', printed), lineWith('apps rollback', printed)];
 
-    await paste(`sed -i s/first/second/ ${file}`);
-    await paste(deploy);
-    expect(await paste(greeting)).toBe('Hello from the second release\n');
-    await demo.shows(/app-hello {2}all nodes have it/);
-    await demo.shows(/makes no more changes/);
+      await paste(`sed -i s/first/second/ ${file}`);
+      await paste(deploy);
+      expect(await paste(greeting)).toBe('Hello from the second release\n');
+      await demo.shows(/app-hello {2}all nodes have it/);
+      await demo.shows(/makes no more changes/);
 
-    await paste(`echo exit 1 >>${file}`);
-    await paste(deploy, 4);
-    expect(await paste(greeting)).toBe('Hello from the second release\n');
+      await paste(`echo exit 1 >>${file}`);
+      await paste(deploy, 4);
+      expect(await paste(greeting)).toBe('Hello from the second release\n');
 
-    await paste(rollback);
-    await paste(rollback.replace('apps rollback hello', 'rollout --wait --all'));
-    await paste(rollback);
-    expect(await paste(greeting)).toBe('Hello from the first release\n');
-  });
+      await paste(rollback);
+      await paste(rollback.replace('apps rollback hello', 'rollout --wait --all'));
+      await paste(rollback);
+      expect(await paste(greeting)).toBe('Hello from the first release\n');
+    },
+  );
 
   for (const scene of isLongRun ? ['A trial in waves', 'goes off', 'A bad release'] : [])
-    it(`leaves nothing failed or off when the person deploys during the scene "${scene}"`, {
-      ...inTurn,
-      timeout: 240_000,
-    }, async ({ startDemo }) => {
-      const demo = startDemo(['--publishes', '1']);
-      const deploy = lineWith('apps deploy', await demo.shows(new RegExp(`${scene}.*set release`, 's')));
-      appendFileSync(join(demo.directory(), 'laptop/hello.sh'), 'echo again\n');
-      expect(await run(['sh', '-c', deploy])).toMatchObject({ exitCode: 0 });
-      expect(await demo.shows(/makes no more changes/)).not.toContain('skips this step');
-      const settle = deploy.replace(/apps deploy.*/, 'rollout --wait --all');
-      expect(await run(['sh', '-c', settle])).toMatchObject({ exitCode: 0 });
-    });
+    it(
+      `leaves nothing failed or off when the person deploys during the scene "${scene}"`,
+      inTurn,
+      async ({ startDemo }) => {
+        const demo = startDemo(['--publishes', '1']);
+        const deploy = lineWith('apps deploy', await demo.shows(new RegExp(`${scene}.*set release`, 's')));
+        appendFileSync(join(demo.directory(), 'laptop/hello.sh'), 'echo again\n');
+        expect(await run(['sh', '-c', deploy])).toMatchObject({ exitCode: 0 });
+        expect(await demo.shows(/makes no more changes/)).not.toContain('skips this step');
+        const settle = deploy.replace(/apps deploy.*/, 'rollout --wait --all');
+        expect(await run(['sh', '-c', settle])).toMatchObject({ exitCode: 0 });
+      },
+    );
 
   if (isLongRun)
-    it('goes on with a trial in waves, a member that is off, and an undo', {
-      ...inTurn,
-      timeout: 240_000,
-    }, async ({ startDemo }) => {
+    it('goes on with a trial in waves, a member that is off, and an undo', inTurn, async ({ startDemo }) => {
       const reported = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
       expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next release fixes it/s);
       expect(reported).not.toContain('skips this step');

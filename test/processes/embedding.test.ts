@@ -33,23 +33,19 @@ async function run(file: string, text: string): Promise<string> {
 }
 
 describe('the package grove-node', () => {
-  it('runs the example of its documentation, twice on the same data', {
-    timeout: 2 * deadlineMs,
-  }, async () => {
+  it('runs the example of its documentation, twice on the same data', async () => {
     expect(page).toContain('It prints `ntp-server = 192.0.2.1`.');
     expect(await run('example.mjs', example)).toBe('ntp-server = 192.0.2.1\n');
     expect(await run('example.mjs', example)).toBe('ntp-server = 192.0.2.1\n');
   });
 
-  it('runs the example about groups', { timeout: deadlineMs }, async () => {
+  it('runs the example about groups', async () => {
     const printed = /That prints `(.*?)`/.exec(page)?.[1];
     expect(await run('groups.mjs', withGroups.replace('grove-data', 'groups-data'))).toBe(`${printed}\n`);
   });
 
   // i[verify settings.embedded]
-  it('runs the example of a member, which joins and follows a param and a secret', {
-    timeout: 2 * deadlineMs,
-  }, async () => {
+  it('runs the example of a member, which joins and follows a param and a secret', async () => {
     const [leader] = (await groveOf()) as [OperatedNode];
     await leader.run('set', 'db-host', 'db-1');
     await leader.run('set', 'db-password', 'hunter2', '--kind', 'password');
@@ -70,9 +66,7 @@ describe('the package grove-node', () => {
     expect(await once(program, 'exit')).toEqual([0, null]);
   });
 
-  it('has types that accept the example and refuse a misspelt option', {
-    timeout: 2 * deadlineMs,
-  }, async () => {
+  it('has types that accept the example and refuse a misspelt option', async () => {
     const options = { module: 'nodenext', strict: true, noEmit: true, skipLibCheck: true, types: ['node'] };
     const typeRoots = [join(root, 'node_modules/@types')];
     writeFileSync(join(project, 'package.json'), '{"type":"module"}');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isLongRun } from '../long-run.ts';
-import { askUntil, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
+import { askUntil, createPlace, type Daemon, type Place } from './support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -48,9 +48,7 @@ async function refusalOf(name: string, token: string): Promise<string> {
 }
 
 // i[verify daemon.join] g[verify enrolment.together]
-it('several machines with one token and one app file are members, and their apps follow the grove', {
-  timeout: 3 * deadlineMs,
-}, async () => {
+it('several machines with one token and one app file are members, and their apps follow the grove', async () => {
   const count = isLongRun ? 10 : 4;
   const leader = await startLeader();
   await leader.ask('grove', 'param', 'set', 'upstream', '192.0.2.1');
@@ -92,9 +90,7 @@ function readIfThere(path: string): string {
 }
 
 // i[verify daemon.join]
-it('a machine that is started again with its token stays what it is: a member, or outside after it left', {
-  timeout: 2 * deadlineMs,
-}, async () => {
+it('a machine that is started again with its token stays what it is: a member, or outside after it left', async () => {
   const leader = await startLeader();
   const { id, token } = await createToken(leader);
   const file = join(place.path, 'token.txt');
@@ -116,9 +112,7 @@ it('a machine that is started again with its token stays what it is: a member, o
 });
 
 // i[verify daemon.join] g[verify enrolment.end]
-it('a node ends when its token is mistyped, and has a problem when it is withdrawn, a day old, or of a grove that is no more', {
-  timeout: 3 * deadlineMs,
-}, async () => {
+it('a node ends when its token is mistyped, and has a problem when it is withdrawn, a day old, or of a grove that is no more', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader, '--uses', '5');
   const mistyped = `${token.slice(0, 90)}${token.slice(91)}`;
@@ -153,9 +147,7 @@ it('a node ends when its token is mistyped, and has a problem when it is withdra
 });
 
 // i[verify daemon.join]
-it('a node whose leader is away says so in its status, and joins when the leader is back', {
-  timeout: 2 * deadlineMs,
-}, async () => {
+it('a node whose leader is away says so in its status, and joins when the leader is back', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader);
   const [address = ''] = leader.listening;
@@ -170,9 +162,7 @@ it('a node whose leader is away says so in its status, and joins when the leader
 });
 
 // i[verify daemon.new-identity] g[verify enrolment.copy]
-it('copies of one data directory become members of their own after --new-identity', {
-  timeout: 3 * deadlineMs,
-}, async () => {
+it('copies of one data directory become members of their own after --new-identity', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader, '--uses', '3');
   const copy = (from: Daemon, name: string) =>
@@ -206,9 +196,7 @@ it('copies of one data directory become members of their own after --new-identit
 });
 
 // i[verify restore.tokens] i[verify restore.keys] i[verify keys.confirm] i[verify restore.apps]
-it('a restored leader has no valid token, lists its operator keys as a problem, and runs its apps once', {
-  timeout: 2 * deadlineMs,
-}, async () => {
+it('a restored leader has no valid token, lists its operator keys as a problem, and runs its apps once', async () => {
   const leader = await startLeader();
   const [app, runs, backup] = ['app.json', 'runs', 'backup'].map((name) => join(place.path, name)) as [
     string,

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { variations } from '../long-run.ts';
 import { type Release, unpackReleased } from '../released/program.ts';
 import { formGrove, publishTo } from './publishing.ts';
-import { createPlace, deadlineMs, type Place } from './support.ts';
+import { createPlace, type Place } from './support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -47,5 +47,4 @@ it.each(
       await leader.ask('grove', 'rollout', '--wait');
     expect(await leader.ask('grove', 'status')).toMatchObject({ members_count: 2, connected_peers: 1 });
   },
-  deadlineMs,
 );

@@ -19,53 +19,47 @@ const released = (release: 'ea6f906' | '961862f5' | '57524ec9') => ({
 });
 
 // i[verify signing.older-refused] i[verify signing.older-judged]
-longRun.it(
-  'released members are up to date without an assigned app, and never with one',
-  { timeout: 180_000 },
-  async () => {
-    const [leader, first, second] = await Promise.all([
-      place.start('leader', { env: { SEEDLING_APP_SIGNERS: place.directory('none') } }),
-      place.start('first', released('ea6f906')),
-      place.start('second', released('961862f5')),
-    ]);
-    await formGrove(place, leader, first, second);
-    const set = ['set', 'app-shop', makeSigningKey(place.path).sign('app: shop\nuser: root\n')];
-    const refusal = async (...words: string[]) =>
-      JSON.parse((await leader.ctl('--json', ...words)).stderr).error.message;
-    async function expectMember({ fingerprint }: Daemon, state: string, words = '') {
-      const { current_seq: seq } = (await leader.ask('grove', 'status')) as { current_seq: number };
-      const member = expect.objectContaining({
-        fingerprint,
-        seq,
-        state,
-        text: expect.stringContaining(words),
-      });
-      await expect
-        .poll(() => leader.ask('rollout'), { timeout: 30_000 })
-        .toMatchObject({ members: expect.arrayContaining([member]) });
-    }
+longRun.it('released members are up to date without an assigned app, and never with one', async () => {
+  const [leader, first, second] = await Promise.all([
+    place.start('leader', { env: { SEEDLING_APP_SIGNERS: place.directory('none') } }),
+    place.start('first', released('ea6f906')),
+    place.start('second', released('961862f5')),
+  ]);
+  await formGrove(place, leader, first, second);
+  const set = ['set', 'app-shop', makeSigningKey(place.path).sign('app: shop\nuser: root\n')];
+  const refusal = async (...words: string[]) =>
+    JSON.parse((await leader.ctl('--json', ...words)).stderr).error.message;
+  async function expectMember({ fingerprint }: Daemon, state: string, words = '') {
+    const { current_seq: seq } = (await leader.ask('grove', 'status')) as { current_seq: number };
+    const member = expect.objectContaining({
+      fingerprint,
+      seq,
+      state,
+      text: expect.stringContaining(words),
+    });
+    await expect
+      .poll(() => leader.ask('rollout'), { timeout: 30_000 })
+      .toMatchObject({ members: expect.arrayContaining([member]) });
+  }
 
-    await leader.ask('grove', 'standby', 'add', 'member 1');
-    expect(await refusal(...set, '--on', 'leader')).toContain('the standby member 1 could not take over');
-    await leader.ask('grove', 'standby', 'remove', 'member 1');
-    await leader.ask(...set, '--on', 'leader');
-    await expectMember(leader, 'failing', 'no signers');
-    for (const old of [first, second]) await expectMember(old, 'up-to-date');
-    await leader.ask('set', 'greeting', 'hello', '--wait');
-    expect(await refusal('grove', 'hand-over', 'member 1', '--force')).toContain('knows no signed apps');
+  await leader.ask('grove', 'standby', 'add', 'member 1');
+  expect(await refusal(...set, '--on', 'leader')).toContain('the standby member 1 could not take over');
+  await leader.ask('grove', 'standby', 'remove', 'member 1');
+  await leader.ask(...set, '--on', 'leader');
+  await expectMember(leader, 'failing', 'no signers');
+  for (const old of [first, second]) await expectMember(old, 'up-to-date');
+  await leader.ask('set', 'greeting', 'hello', '--wait');
+  expect(await refusal('grove', 'hand-over', 'member 1', '--force')).toContain('knows no signed apps');
 
-    expect(await refusal(...set)).toContain('member 0, member 1 would not run the app');
-    await leader.ask(...set, '--force');
-    for (const old of [first, second]) await expectMember(old, 'failing', 'older program cannot run');
-    await leader.ask('set', 'app-shop', '', '--on', 'member 1');
-    await expectMember(second, 'up-to-date');
-    expect(await refusal('unset', 'app-shop', '--on', 'member 1')).toContain(
-      'member 1 would not run the app',
-    );
-  },
-);
+  expect(await refusal(...set)).toContain('member 0, member 1 would not run the app');
+  await leader.ask(...set, '--force');
+  for (const old of [first, second]) await expectMember(old, 'failing', 'older program cannot run');
+  await leader.ask('set', 'app-shop', '', '--on', 'member 1');
+  await expectMember(second, 'up-to-date');
+  expect(await refusal('unset', 'app-shop', '--on', 'member 1')).toContain('member 1 would not run the app');
+});
 
-longRun.it('a grove without signed apps has the payload bytes of 0.2.0', { timeout: 180_000 }, async () => {
+longRun.it('a grove without signed apps has the payload bytes of 0.2.0', async () => {
   const texts: string[] = [];
   for (const options of [released('961862f5'), {}]) {
     const leader = await place.start(`leader-${texts.length}`, options);
@@ -81,9 +75,7 @@ longRun.it('a grove without signed apps has the payload bytes of 0.2.0', { timeo
 });
 
 // i[verify signing.newer-definition] i[verify fleet.defaults]
-it('a member of 0.3.0 gets no definition that it would refuse, and the fleet marks its default', {
-  timeout: 120_000,
-}, async () => {
+it('a member of 0.3.0 gets no definition that it would refuse, and the fleet marks its default', async () => {
   const key = makeSigningKey(place.path);
   writeFileSync(place.directory('signers'), `me ${key.publicKey}\n`);
   const env = { SEEDLING_APP_SIGNERS: place.directory('signers') };

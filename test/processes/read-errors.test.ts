@@ -47,67 +47,63 @@ it.runIf(process.platform === 'linux')(
 );
 
 // g[verify healing.read-errors] g[verify healing.unwritable]
-it.runIf(process.platform === 'linux')(
-  'a database is set aside only when its read errors last',
-  async () => {
-    const { place, start } = placeWithFaults();
-    const [file, conf] = [join(place.path, 'motd.json'), join(place.path, 'motd')];
-    const failReads = ({ dataDir }: Daemon, count: number) =>
-      writeFileSync(join(place.path, String(statSync(join(dataDir, 'grove.db')).ino)), Buffer.alloc(count));
-    const soon = (check: () => unknown) => vi.waitFor(check, { timeout: deadlineMs, interval: 250 });
-    const leader = await start('leader');
-    let site = await start('site');
-    const rollout = async () => JSON.stringify(await leader.ask('rollout'));
-    const isSetAside = () => existsSync(join(site.dataDir, 'damaged/grove.db'));
-    async function follows(value: string): Promise<void> {
-      await leader.ask('set', 'greeting', value);
-      await soon(() => expect(readFileSync(conf, 'utf8')).toBe(value));
-    }
-    async function restartWithFailures(count: number): Promise<void> {
-      await site.stop();
-      failReads(site, count);
-      site = await start('site');
-    }
-    await formGrove(place, leader, site);
-    const render = [{ target: conf, template: '{{text}}' }];
-    writeFileSync(
-      file,
-      JSON.stringify({ app: 'motd', params: [{ name: 'text' }], follow: { text: 'greeting' }, render }),
-    );
-    await site.ask('apps', 'apply', file);
-
-    await restartWithFailures(2);
-    expect(JSON.stringify(await site.ask('grove', 'status'))).not.toContain('store-');
-    failReads(site, 4);
-    await follows('while it runs');
-
-    await restartWithFailures(always);
-    await soon(async () => expect(await rollout()).toContain('store-unreadable'));
-    failReads(site, 0);
-    expect(await rollout()).not.toMatch(/healed|version-lost/);
-    await follows('after a while');
-    expect(isSetAside()).toBe(false);
-
+it.runIf(process.platform === 'linux')('a database is set aside only when its read errors last', async () => {
+  const { place, start } = placeWithFaults();
+  const [file, conf] = [join(place.path, 'motd.json'), join(place.path, 'motd')];
+  const failReads = ({ dataDir }: Daemon, count: number) =>
+    writeFileSync(join(place.path, String(statSync(join(dataDir, 'grove.db')).ino)), Buffer.alloc(count));
+  const soon = (check: () => unknown) => vi.waitFor(check, { timeout: deadlineMs, interval: 250 });
+  const leader = await start('leader');
+  let site = await start('site');
+  const rollout = async () => JSON.stringify(await leader.ask('rollout'));
+  const isSetAside = () => existsSync(join(site.dataDir, 'damaged/grove.db'));
+  async function follows(value: string): Promise<void> {
+    await leader.ask('set', 'greeting', value);
+    await soon(() => expect(readFileSync(conf, 'utf8')).toBe(value));
+  }
+  async function restartWithFailures(count: number): Promise<void> {
     await site.stop();
-    const ofDisk = join(place.path, 'site.reads');
-    writeFileSync(ofDisk, Buffer.alloc(always));
+    failReads(site, count);
     site = await start('site');
-    const changed = new Set<string | null>();
-    const watcher = watch(site.dataDir, (_event, name) => changed.add(name));
-    onTestFinished(() => watcher.close());
-    await soon(() => expect(changed).toContain('grove.db.healed'));
-    expect(JSON.stringify(await site.ask('grove', 'status'))).toContain('store-unreadable');
-    writeFileSync(ofDisk, '');
-    await follows('after the whole disk has failed');
-    expect([isSetAside(), (await rollout()).includes('healed')]).toEqual([false, false]);
+  }
+  await formGrove(place, leader, site);
+  const render = [{ target: conf, template: '{{text}}' }];
+  writeFileSync(
+    file,
+    JSON.stringify({ app: 'motd', params: [{ name: 'text' }], follow: { text: 'greeting' }, render }),
+  );
+  await site.ask('apps', 'apply', file);
 
-    await restartWithFailures(always);
-    await follows('with a bad block');
-    expect(isSetAside()).toBe(true);
+  await restartWithFailures(2);
+  expect(JSON.stringify(await site.ask('grove', 'status'))).not.toContain('store-');
+  failReads(site, 4);
+  await follows('while it runs');
 
-    await leader.stop();
-    failReads(leader, always);
-    await expect(start('leader')).rejects.toThrow(/\(EIO\): check its disk/);
-  },
-  3 * deadlineMs,
-);
+  await restartWithFailures(always);
+  await soon(async () => expect(await rollout()).toContain('store-unreadable'));
+  failReads(site, 0);
+  expect(await rollout()).not.toMatch(/healed|version-lost/);
+  await follows('after a while');
+  expect(isSetAside()).toBe(false);
+
+  await site.stop();
+  const ofDisk = join(place.path, 'site.reads');
+  writeFileSync(ofDisk, Buffer.alloc(always));
+  site = await start('site');
+  const changed = new Set<string | null>();
+  const watcher = watch(site.dataDir, (_event, name) => changed.add(name));
+  onTestFinished(() => watcher.close());
+  await soon(() => expect(changed).toContain('grove.db.healed'));
+  expect(JSON.stringify(await site.ask('grove', 'status'))).toContain('store-unreadable');
+  writeFileSync(ofDisk, '');
+  await follows('after the whole disk has failed');
+  expect([isSetAside(), (await rollout()).includes('healed')]).toEqual([false, false]);
+
+  await restartWithFailures(always);
+  await follows('with a bad block');
+  expect(isSetAside()).toBe(true);
+
+  await leader.stop();
+  failReads(leader, always);
+  await expect(start('leader')).rejects.toThrow(/\(EIO\): check its disk/);
+});

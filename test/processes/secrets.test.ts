@@ -123,7 +123,7 @@ describe('a secret of the grove', () => {
       expect(text.includes('hunter2-for-all')).toBe(false);
       expect(text.includes('only-for-reader')).toBe(false);
     }
-  }, 240_000);
+  });
 
   // g[verify secret.carried] g[verify membership.found-again]
   // `daemon/secret-readers.test.ts` and `leader-procedures.test.ts` found groves with secrets again.
@@ -169,7 +169,6 @@ describe('a secret of the grove', () => {
           .toBe(`password=the ${name}\nthe ${name}`);
       }
     },
-    240_000,
   );
 
   // i[verify grove.secrets]

@@ -93,7 +93,7 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
       await converge(grove, 'a');
       await cable[end].move(ip);
       await converge(grove, 'b');
-    }, 200_000);
+    });
 
   // g[verify dial.told]
   it('are linked again after one command when both get other addresses', async ({ place, cable, expect }) => {
@@ -115,7 +115,7 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
       it(`form a grove though the network loses all UDP ${where}`, async ({ place, cable, expect }) => {
         for (const end of ends) await cable[end].lose('meta l4proto udp');
         await converge(await formGrove({ place, cable, expect }), 'a');
-      }, 200_000);
+      });
 
   // t[verify dial.carriers]
   it('links continue over TCP when the network drops UDP packets in one direction and then in both', async ({
@@ -145,7 +145,7 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
     await converge(grove, 'a');
     const peers = (await grove.leader.ask('grove', 'peers')) as unknown as { addresses: string[] }[];
     expect(peers.map(({ addresses }) => addresses)).toEqual([[`${cable.right.ip}:7891`]]);
-  }, 200_000);
+  });
 
   // t[verify flow.datagrams]
   it('deliver long payloads over a path that swallows packets of more than 1,280 bytes in silence', async ({
@@ -155,7 +155,7 @@ describe.runIf(canSeparate()).concurrent('two nodes on two machines', () => {
   }) => {
     for (const machine of [cable.left, cable.right]) await machine.lose('meta length > 1280');
     await converge(await formGrove({ place, cable, expect }), 'a');
-  }, 200_000);
+  });
 
   // t[verify listen.no-ipv4]
   it('say so where the system gives [::] no IPv4', async ({ place, cable, expect }) => {
@@ -213,7 +213,7 @@ it.concurrent('events --follow prints every event once, over a stop and a crash 
   expect(reader.stdout.join()).not.toContain('"gap"');
   reader.process.kill('SIGINT');
   expect(await reader.exited).toEqual({ code: 0, signal: null });
-}, 240_000);
+});
 
 // g[verify report.standing] g[verify report.lost-links]
 it.concurrent('grove rollout reports a killed member as silent, and as off after the idle time-out', async ({
@@ -235,4 +235,4 @@ it.concurrent('grove rollout reports a killed member as silent, and as off after
   await leader.ask('grove', 'param', 'set', 'greeting', 'kia ora');
   await expect.poll(stateOfMember).toBe('silent');
   await expect.poll(stateOfMember, { timeout: lostWithinMs }).toBe('off');
-}, 200_000);
+});

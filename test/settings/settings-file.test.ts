@@ -215,4 +215,4 @@ it('reads the file of 2,000 sites with five values each', () => {
     .join(', ');
   const sites = Array.from({ length: 2_000 }, (_, index) => `  site-${index}: {set: {${set}}}\n`);
   expect(parseSettingsFile(`members:\n${sites.join('')}`).problems).toEqual([]);
-}, 60_000);
+});

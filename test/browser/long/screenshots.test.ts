@@ -71,7 +71,7 @@ beforeAll(async () => {
     await addApp(clinic, 'chrony', 'ntp-server');
     await addApp(clinic, 'backup', 'backup-time');
   }
-}, 240_000);
+});
 afterEach(() => browser.closePages());
 afterAll(async () => {
   await browser.close();

@@ -16,9 +16,7 @@ beforeEach(() => {
 afterEach(() => place.clear());
 
 // `test/host/ctl-signed-apps.test.ts` signs and applies the same files without processes.
-it('the job publishes without a signing key, and refuses a template that is not signed', {
-  timeout: 180_000,
-}, async () => {
+it('the job publishes without a signing key, and refuses a template that is not signed', async () => {
   // The leader trusts no signer, so no app of the example runs on this machine.
   const leader = await place.start('leader', { env: { SEEDLING_APP_SIGNERS: place.directory('none') } });
   await leader.ask('init', '--label', 'leader');

@@ -46,25 +46,21 @@ async function siteBehindHub(release: Release) {
 }
 
 // g[verify fetch.reported] g[verify transfer.stream]
-it(
-  'the leader says why a site behind a released hub waits, and the file arrives when the hub is upgraded',
-  async () => {
-    const { place, at, logo, listen, office, hub, publish } = await siteBehindHub('5100b3b7');
-    await publish();
-    const shown = async () => (await office.ctl('members', 'site')).stdout;
-    await expect
-      .poll(shown, { timeout: deadlineMs, interval: 1_000 })
-      .toContain('no reachable member sends them');
-    expect(await shown()).toContain('the members on the way to the leader run, with a release after 0.5.0');
-    expect(existsSync(at('placed'))).toBe(false);
+it('the leader says why a site behind a released hub waits, and the file arrives when the hub is upgraded', async () => {
+  const { place, at, logo, listen, office, hub, publish } = await siteBehindHub('5100b3b7');
+  await publish();
+  const shown = async () => (await office.ctl('members', 'site')).stdout;
+  await expect
+    .poll(shown, { timeout: deadlineMs, interval: 1_000 })
+    .toContain('no reachable member sends them');
+  expect(await shown()).toContain('the members on the way to the leader run, with a release after 0.5.0');
+  expect(existsSync(at('placed'))).toBe(false);
 
-    await hub.stop();
-    await place.start('hub', { listen });
-    await office.ask('rollout', '--wait', '--all', '--timeout', '60');
-    expect(readFileSync(at('placed')).equals(logo)).toBe(true);
-  },
-  3 * deadlineMs,
-);
+  await hub.stop();
+  await place.start('hub', { listen });
+  await office.ask('rollout', '--wait', '--all', '--timeout', '60');
+  expect(readFileSync(at('placed')).equals(logo)).toBe(true);
+});
 
 it('two releases pass through a hub of 0.6.0, which knows neither compression nor deltas', async () => {
   const { at, logo, office, publish } = await siteBehindHub('694e7caf');

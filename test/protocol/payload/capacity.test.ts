@@ -93,7 +93,7 @@ describe('at the default capacity', () => {
     expect(parts.find(({ name }) => name === 'other')?.bytes).toBeLessThan(300);
     expect(addSites(grove, members_left - 2)).toBe('published');
     expect(addSites(grove, 4)).toMatch(/at most 245760 are allowed.*`capacity --max 4MiB`/);
-  }, 120_000);
+  });
 
   // g[verify payload.removal-fits]
   it('lets a hand-over use the headroom of a full grove', () => {
@@ -131,7 +131,7 @@ describe('at the default capacity', () => {
     expect(last).toEqual({ said: 'published', bytes: payloadBytesMax });
     expect(full.change({ kind: 'take-over' }, [], member)).toBe('published');
     expect(handOver(length + 1).said).toContain('capacity --max');
-  }, 120_000);
+  });
 });
 
 describe('a raised capacity', () => {
