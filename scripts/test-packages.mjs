@@ -46,7 +46,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   lint             lintian has no errors
   install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.5.0
   readme           the README's app, judged by nginx
-  two-machines     every command of docs/two-machines.md
+  two-machines     a grove and a local app without root, as in docs/install.md and docs/apps.md
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those

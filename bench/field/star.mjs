@@ -5,7 +5,7 @@ import { sleep, until } from '../lib/time.mjs';
 import { FieldNode } from './field-node.mjs';
 import { countBytes, listening, untilJoined, waitMsMax } from './groves.mjs';
 
-const manual = new URL('../../docs/operating/nat.md', import.meta.url);
+const manual = new URL('../../docs/operating/network.md', import.meta.url);
 const hubAddress = '203.0.113.7';
 const patterns = { HUB_FINGERPRINT: /\b[0-9a-f]{64}\b/, INVITE: /grove1:\S+/, TOKEN: /grovetoken1:\S+/ };
 

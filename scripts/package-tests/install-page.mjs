@@ -75,6 +75,8 @@ export async function tryInstallPage(site, packages) {
   say('removing the package keeps key and data, and purging deletes them and the user');
 
   await tryArchiveRemoval(site);
+  // The part `two-machines` runs this section.
+  blocks.delete('From a clone');
   assert.deepEqual([...blocks.values()].flat(), [], 'every command of docs/install.md has run');
 }
 
@@ -221,7 +223,7 @@ async function tryArchive(site, { archive }) {
   await machine.run(
     'systemd-run --unit=by-hand --uid=www-data --working-directory=/srv --setenv=HOME=/srv sh -e start.sh',
   );
-  await machine.shows('seedling-ctl --data-dir /srv/grove ping && echo answers', /answers/);
+  await machine.shows('seedling-ctl --data-dir /srv/seedling-data ping && echo answers', /answers/);
   await machine.run('systemctl stop by-hand; systemctl start seedlingd');
   say('the archive runs as a service with system apps, and by hand without root');
 }

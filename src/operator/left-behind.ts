@@ -16,6 +16,6 @@ export function leftBehindNotes({ trial, displaced }: Payload): readonly string[
     ...(displaced === undefined
       ? []
       : [`Trial ${displaced.id}, which it has overtaken, follows it, and then needs \`trial resume\` too.`]),
-    'The record of values that failed in trials, the audit log and the messages in the history do not move to the new leader either. Run `backup FILE` on the new leader, because no backup has it as the leader yet.',
+    'The reasons why trials failed, the audit log and the messages in the history do not move to the new leader either. Run `backup FILE` on the new leader, because no backup has it as the leader yet.',
   ];
 }

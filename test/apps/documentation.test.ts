@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { anchorTemplates, parseDefinitionFile, renderTemplate } from '../../src/apps/index.ts';
 import { effectiveValues } from '../../src/apps/rules/index.ts';
 
-const page = ['signed-apps', 'releasing', 'apps', 'reference/apps']
+const page = ['releasing', 'apps', 'reference/apps']
   .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('');
 /** The complete definitions. Excerpts have no `app:` line. */

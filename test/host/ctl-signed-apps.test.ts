@@ -57,6 +57,12 @@ describe('apps sign', () => {
     expect(await ctl(['check', at('kiosk.yaml')])).toMatchObject({ exitCode: 0, stderr: '' });
   });
 
+  it("signs the guide's example of a trial", async () => {
+    write('shop.yaml', new PageBlocks('docs/operating/fleet.md').take('shop.yaml'));
+    expect(await ctl(['apps', 'sign', at('shop.yaml'), '--key', key.file])).toMatchObject({ exitCode: 0 });
+    expect(read('shop.yaml.signed')).toContain('/usr/local/bin/shop-deploy');
+  });
+
   // i[verify signing.effect]
   it.each([
     ['app: shop', '# for the tills\napp: shop', 'nothing', 'runs nothing'],

@@ -1,4 +1,4 @@
-/** docs/operating/fleet.md from top to bottom, with the commands read from the page and run by a shell on four real nodes. */
+/** The levels, trials and CI job of docs/operating/fleet.md, with the commands read from the page and run by a shell on four real nodes. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,7 +11,8 @@ const page = readFileSync(new URL('../../docs/operating/fleet.md', import.meta.u
 const blocks = [...page.matchAll(/^```\w+\n([\s\S]*?)^```$/gm)].map(([, block = '']) =>
   block.replaceAll('--bake 10m', '--bake 1s').replace('within: 2m', `within: ${confirmWithin}`),
 );
-const [levels = '', app = '', promoted = '', byHand = '', makeKey = ''] = blocks;
+const [levels = '', app = '', promoted = '', byHand = ''] = blocks;
+const makeKey = blocks.at(-1) ?? '';
 const job = readFileSync(new URL('../../docs/example-repository/ci.sh', import.meta.url), 'utf8');
 
 let place: Place;
@@ -29,7 +30,7 @@ beforeAll(async () => {
     writeFileSync(join(work, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   script('shop-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
   script('shop-health', '[ "$PARAM_RELEASE" != broken ]');
-  writeFileSync(join(work, 'shop.yaml'), app.replaceAll('/usr/local/bin', work));
+  writeFileSync(join(work, 'shop.yaml'), app.replace('user: root\n', '').replaceAll('/usr/local/bin', work));
   writeFileSync(join(work, 'job.sh'), job);
   [leader, ...clinics] = await Promise.all([
     place.start('head-office'),
@@ -77,10 +78,9 @@ function deployed(): readonly (readonly string[])[] {
   return clinics.map(({ dataDir }) => readFileSync(join(dataDir, 'deployed'), 'utf8').trim().split('\n'));
 }
 
-describe('the page on changing a fleet safely', () => {
+describe('the page on params and trials', () => {
   // i[verify ctl.groups] i[verify ctl.levels] i[verify ctl.change-lines]
   it('gives a group and a member their own values', async () => {
-    expect(blocks).toHaveLength(5);
     const { stdout, stderr } = await succeeds(shell(levels));
     expect(stdout).toContain('+ in the group north: clinic-1, clinic-2\n');
     expect(stdout).toMatch(/^192\.0\.2\.9$/m);

@@ -1,12 +1,12 @@
 /**
- * The way from a backup to a new machine in docs/operating/backup.md, followed command by command: the commands are read from the
+ * The way from a backup to a new machine in docs/operating/recovery.md, followed command by command: the commands are read from the
  * page. The other ways need no machines of their own, and are in `leader-procedures.test.ts`.
  */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { canPlayMachines, createSite, type PlayedMachine, type Site } from './played-machines.ts';
 
-const page = readFileSync(new URL('../../docs/operating/backup.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/operating/recovery.md', import.meta.url), 'utf8');
 const startNode = "seedlingd --data-dir /var/lib/seedling --listen '[::]:7891'";
 
 /** The story starts some twenty programs, one after the other, and the machine may be busy. */
@@ -94,7 +94,7 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
   it(
     'goes on from a backup on a new machine, also when the backup is older than the newest version',
     async () => {
-      const [prepare, restore, ...more] = stepsUnder('The leader on a new machine');
+      const [prepare, restore, ...more] = stepsUnder('Backups');
       if (prepare === undefined || restore === undefined) throw new Error('the page has two steps');
       expect(more).toEqual([]);
       machines[restore.machine] = await site.machine();

@@ -1,5 +1,5 @@
 /**
- * The procedures of docs/operating/leaders.md, with the commands read from the page. clinic-8
+ * The procedures of docs/operating/recovery.md, with the commands read from the page. clinic-8
  * runs version 0.1.0, and the stolen key does its worst before and after.
  */
 
@@ -12,7 +12,7 @@ import { unpackReleased } from '../released/program.ts';
 import { allLinked, levelWith } from './publishing.ts';
 import { askUntil, connectLocally, createPlace, ctl, type Daemon, type Place } from './support.ts';
 
-const page = readFileSync(new URL('../../docs/operating/leaders.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/operating/recovery.md', import.meta.url), 'utf8');
 const procedure = 'Take over, revoke, renew';
 
 interface Status {
@@ -70,7 +70,7 @@ async function admit(leader: Daemon, member: Daemon, label: string): Promise<voi
 
 /** The commands under each `# on MACHINE` of a section. */
 function stepsUnder(heading: string): readonly (readonly string[])[] {
-  const [, section = ''] = page.split(`\n## ${heading}\n`);
+  const [, section = ''] = page.split(`## ${heading}\n`);
   const [, block = ''] = /^```\n([\s\S]*?)^```$/m.exec(section) ?? [];
   return block
     .split(/^# on .*\n/m)

@@ -147,7 +147,7 @@ export function daemonCommand(): Command {
     .addOption(new Option('--new-identity', 'give a stopped node that was copied a key of its own, and end'))
     .addHelpText(
       'after',
-      '\nWith the package, systemd runs the node, and its options are in /etc/seedling/seedling.yaml:\n  systemctl restart seedlingd\n  journalctl -u seedlingd\n\nExample:\n  seedlingd --data-dir ~/grove --listen "[::]:7891"',
+      '\nWith the package, systemd runs the node, and its options are in /etc/seedling/seedling.yaml:\n  systemctl restart seedlingd\n  journalctl -u seedlingd\n\nExample:\n  seedlingd --data-dir ~/seedling-data --listen "[::]:7891"',
     )
     .allowExcessArguments(false);
 }

@@ -108,7 +108,10 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
     script('shop-health', '[ "$PARAM_RELEASE" != broken ]');
     writeFileSync(
       join(work, 'shop.yaml'),
-      blockWith('app: shop').replaceAll('/usr/local/bin', work).replace('within: 2m', 'within: 3s'),
+      blockWith('app: shop')
+        .replace('user: root\n', '')
+        .replaceAll('/usr/local/bin', work)
+        .replace('within: 2m', 'within: 3s'),
     );
     leader = await place.start('head-office');
     await leader.ask('grove', 'init', '--label', 'head-office');

@@ -1,5 +1,5 @@
 /**
- * The procedures of `docs/operating/nat.md`, run as they stand on real nodes. The leader and two sites are behind NATs of their
+ * The procedures of `docs/operating/network.md`, run as they stand on real nodes. The leader and two sites are behind NATs of their
  * own, one site is off during each procedure, and no command runs on a site.
  */
 import { execFile } from 'node:child_process';
@@ -11,7 +11,7 @@ import { createPlace, ctlProgram, type Daemon } from '../support.ts';
 
 type Name = 'office' | 'hub' | 'new' | 'on' | 'off';
 
-const manual = readFileSync(new URL('../../../docs/operating/nat.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/operating/network.md', import.meta.url), 'utf8');
 const hubName = 'hub.example.org';
 const listen = ['--listen', '[::]:7891'];
 const asHub = [...listen, '--advertise', `${hubName}:7891`];
