@@ -7,7 +7,7 @@ import { OperatorError } from '../operator/index.ts';
 import { appOfParam, labelWord, paramOfApp, shellWord } from '../protocol/index.ts';
 import type { ValueAnswer } from './answer-types.ts';
 import { levelText } from './change-lines.ts';
-import { allValues } from './commands/params.ts';
+import { allValues } from './commands/read-params.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
 import { signedSuffix } from './signed-files.ts';

@@ -80,6 +80,7 @@ export {
   serveOperators,
 } from './server.ts';
 export { isService, serviceDirectory, startService } from './service.ts';
+export { defaultPlace } from './settings/default-place.ts';
 export { type GroveSettings, settingsOf } from './settings/embedded.ts';
 export { type Assignments, keptValueNotes, membersGetting } from './settings/kept-values.ts';
 export { Names } from './settings/names.ts';

@@ -1,5 +1,5 @@
 /** Every bound of the operator interface, in one place. */
-import { capacityBytesMax, scaledBound } from '../protocol/index.ts';
+import { capacityBytesMax, historyVersionsMax, scaledBound } from '../protocol/index.ts';
 
 export interface OperatorLimits {
   /** Bytes of one request, at the default capacity. */
@@ -55,7 +55,7 @@ export const bakeSecondsDefault = 300;
 /** Operations in one answer of `/apps/show`. */
 export const operationsShownMax = 20;
 /** Versions in one answer of `/grove/history`. */
-export const historyEntriesMax = 200;
+export const historyEntriesMax = historyVersionsMax;
 /** Lines in one answer of `/server/audit`. */
 export const auditLinesMax = 1_000;
 export const auditLinesDefault = 50;

@@ -4,6 +4,9 @@
  */
 import { assert } from './assert.ts';
 
+/** The newest versions that a node keeps. One page of the history has room for all of them. */
+export const historyVersionsMax = 200;
+
 // The payload (shared), at the default capacity. `limitsOf` has the bounds of a grove that has raised it.
 /** Canonical JSON of a payload; more is refused by every receiver. */
 export const payloadBytesMax = 262_144;

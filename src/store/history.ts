@@ -8,7 +8,13 @@ import type {
   StoredVersion,
   VersionHead,
 } from '../ports/store.ts';
-import { formatTimestamp, parseTimestamp, readSuccession, versionOf } from '../protocol/index.ts';
+import {
+  formatTimestamp,
+  historyVersionsMax,
+  parseTimestamp,
+  readSuccession,
+  versionOf,
+} from '../protocol/index.ts';
 import type { Authentic } from './authentic.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
@@ -17,7 +23,6 @@ import {
   boundedLimit,
   checkedHistoryBytesMax,
   historyBytesMaxOf,
-  historyVersionsMax,
   limitSql,
   setAsideBytesMaxOf,
   setAsideMax,

@@ -4,8 +4,7 @@
  */
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
-/** History: the newest versions, and no more than these payload bytes of them. */
-export const historyVersionsMax = 200;
+/** The most payload bytes of the history's newest versions. */
 export const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]

@@ -5,8 +5,9 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { historyVersionsMax } from '../../../dist/src/protocol/limits.js';
 import { referenceApps } from '../../../dist/src/simulation/reference-fleet.js';
-import { historyBytesMaxOf, historyVersionsMax } from '../../../dist/src/store/limits.js';
+import { historyBytesMaxOf } from '../../../dist/src/store/limits.js';
 import {
   createEphemeralIdentity,
   createNodeSigner,

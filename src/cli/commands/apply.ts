@@ -64,8 +64,9 @@ import {
   withSourceDoubts,
 } from '../signed-files.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
-import { followerWarnings, levelOption } from './params.ts';
+import { levelOption } from './params.ts';
 import { answerWarnings, countingDown, failUnlessThrough, finishPublish } from './rollout.ts';
+import { followerWarnings } from './set-params.ts';
 
 export { showDifference } from '../apply/show-applied.ts';
 

@@ -2,7 +2,7 @@
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { replaceFileDurably } from '../../files/index.ts';
-import { refuseBelow } from '../../operator/index.ts';
+import { defaultPlace, refuseBelow } from '../../operator/index.ts';
 import { assert, guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { acceptParams } from '../accept-options.ts';
@@ -31,7 +31,9 @@ import { refusal, refusing, signedSuffix, sourceOf } from '../signed-files.ts';
 import { listSuffix } from '../sources/file-list.ts';
 import { withSignedPins } from '../sources/local-sources.ts';
 import { uploadBeforePublish } from '../sources/send-sources.ts';
-import { allValues, levelOption, setParam } from './params.ts';
+import { levelOption } from './params.ts';
+import { allValues } from './read-params.ts';
+import { setParam } from './set-params.ts';
 import { keyOption, type SignOptions, signDefinitions } from './sign-apps.ts';
 
 type DeployOptions = PublishOptions & SignOptions & { readonly on?: string; readonly onAll?: true };
@@ -61,13 +63,12 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   const app = await checkedName(context, file);
   const param = paramOfApp(app);
   const listed = (await allValues(context.request, param)) ?? [];
-  // An empty value exempts its members from the app.
-  const values = listed.filter(({ value }) => value !== '');
-  const { on, text: place } = placeOf(values, param, options);
+  const held = listed.find(({ value }) => value !== '');
+  const { on, text: place } = placeOf(listed, param, options);
   const target = await findTarget(context, app, on, listed);
   await checkOptions(context, options);
   const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
-  const { signed, signing, foreseen } = await sign(context, file, { target, held: values[0] }, options);
+  const { signed, signing, foreseen } = await sign(context, file, { target, held }, options);
   const sources = withSignedPins(signed.sources, signed.definition);
   const deploying = { ...context, output: afterSigning(output, signing, foreseen) };
   // The leader previews only a signed definition.
@@ -135,12 +136,18 @@ function placeOf(
   { on, onAll }: DeployOptions,
 ): { readonly on: string | undefined; readonly text: string } {
   if (on !== undefined || onAll) return { on, text: on === undefined ? 'the grove' : named(on) };
-  const places = new Map(values.map((one) => [one.member?.fingerprint ?? one.group, levelText(one)]));
-  const [only, ...others] = places;
-  if (only !== undefined && others.length === 0) return { on: only[0], text: only[1] };
-  const where =
-    only === undefined ? 'is not set anywhere yet' : `is set for ${labelList([...places.values()])}`;
-  throw usageError(`${param} ${where}: add --on with a member or a group, or --on-all for the whole grove`);
+  const levels = values.map((one) => ({
+    ...one,
+    on: one.member?.fingerprint ?? one.group,
+    text: levelText(one),
+  }));
+  const place = defaultPlace(levels, (places) =>
+    places.length === 0
+      ? `${param} is not set anywhere yet`
+      : `${param} is set for ${labelList(places.map(({ text }) => text))}`,
+  );
+  if (!place.ok) throw usageError(place.reason.message);
+  return place.value;
 }
 
 /** A wrong node or a key that only reads is refused before anything is signed. The preview of an empty change judges the options. */

@@ -10,7 +10,7 @@ import { example, type Run } from '../help.ts';
 import { count, safe, short, showCommand, showNotes } from '../output.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
-import { allValues } from './params.ts';
+import { allValues } from './read-params.ts';
 import { addRecoveryKeyCommands, type RecoveryOption, recoveryFor } from './recovery-key.ts';
 import { addNextLeaderCommands } from './standbys.ts';
 

@@ -3,7 +3,7 @@
  * colleague's release is replaced, that the members will refuse the key, or that some members keep another release.
  */
 import { keptValueNotes, membersGetting } from '../../operator/index.ts';
-import { paramOfApp, type SignedApp } from '../../protocol/index.ts';
+import { paramOfApp, refusesSigner, type SignedApp } from '../../protocol/index.ts';
 import { releaseOrigin, releaseTitle } from '../../text/index.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { labelList } from '../output.ts';
@@ -62,14 +62,7 @@ async function replacedRelease(
 function keyWarnings({ grove, app, on, trust }: Target, { signer }: Candidate): readonly string[] {
   const getting = new Set(membersGetting(grove, paramOfApp(app), on));
   const members = trust.filter(({ fingerprint }) => getting.has(fingerprint));
-  // A member reports only its first few signers, each by the start of its fingerprint.
-  const mayTrust = members.some(
-    ({ signers }) =>
-      signers === null ||
-      signers.keys_count > signers.keys.length ||
-      signers.keys.some((start) => signer.startsWith(start)),
-  );
-  if (members.length === 0 || mayTrust) return [];
+  if (members.length === 0 || !members.every(({ signers }) => refusesSigner(signers, signer))) return [];
   const labels = labelList(
     members.map(({ label }) => label),
     3,

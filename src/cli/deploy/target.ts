@@ -1,6 +1,6 @@
 /** The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have megabytes. */
 import { type AnswerOf, type Assignments, Names } from '../../operator/index.ts';
-import { readSignedApp, type SignedApp } from '../../protocol/index.ts';
+import { readSignedApp, type SignedApp, valuesOf } from '../../protocol/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
 import { refusedError } from '../exit.ts';
@@ -39,17 +39,15 @@ export async function findTarget(
     members: members.map(({ fingerprint, label }) => ({ fp: fingerprint, label })),
     groups: groups.map((group) => ({
       name: group.name,
-      members: group.members.map((one) => one.fingerprint),
+      members: group.members.map((one) => one.fingerprint).sort(),
     })),
     values: values.filter(({ on }) => on !== undefined),
   };
   const level = new Names(grove).level(place);
   if (!level.ok) throw refusedError(level);
   const { on } = level.value;
-  const itsGroups = grove.groups.filter((group) => group.members.includes(on ?? '')).map(({ name }) => name);
-  const [nearest] = [on, ...itsGroups, undefined].flatMap((one) =>
-    values.filter((value) => value.on === one),
-  );
+  const params = values.filter((value) => value.on === undefined);
+  const [nearest] = on === undefined ? params : valuesOf({ ...grove, params, secrets: [] }, on);
   const read = readSignedApp(nearest?.value ?? '');
   return { app, on, grove, inForce: read.ok ? read.value : null, trust: signers?.members ?? [] };
 }

@@ -8,16 +8,19 @@ import {
   capacityOf,
   describeRetry,
   diffPayloads,
+  historyVersionsMax,
   listChanges,
   payloadView,
   retryOf,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
 import { entryReader, setAsideEntry } from './history-cache.ts';
 import { turnsOn } from './turns.ts';
 
 const limitDefault = 20;
-const limitMax = 200;
+/** Versions that `entriesDown` reads at a time. */
+const versionsAtOnce = 10;
 
 export interface HistoryWanted {
   readonly limit?: number;
@@ -30,7 +33,7 @@ export async function readHistory(
   { store, clock }: { readonly store: GroveStore; readonly clock: Clock },
   { limit = limitDefault, beforeSeq }: HistoryWanted,
 ): Promise<readonly HistoryEntry[]> {
-  const most = Math.min(limit, limitMax);
+  const most = Math.min(limit, historyVersionsMax);
   const entries: Omit<HistoryEntry, 'actor'>[] = [];
   const entryBefore = entryReader(store, (stored, before) => {
     const message = store.messageOf(stored.version.hash);
@@ -121,4 +124,15 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
 /** In order. Rank 0 is the member that the grove is handed to. */
 function standbysOf({ standby = [] }: Payload): readonly string[] {
   return standby.filter(({ rank }) => rank > 0).map(({ leader_fp }) => leader_fp);
+}
+
+/** The versions in force, from `fromSeq` down. */
+export async function* entriesDown(parts: ControlSources, fromSeq: number): AsyncGenerator<HistoryEntry> {
+  let beforeSeq = fromSeq + 1;
+  for (let read = 0; read < historyVersionsMax; read += versionsAtOnce) {
+    const entries = await readHistory(parts, { limit: versionsAtOnce, beforeSeq });
+    if (entries.length === 0) return;
+    yield* entries.filter(({ set_aside_by }) => set_aside_by === undefined);
+    beforeSeq = Math.min(...entries.map(({ seq }) => seq));
+  }
 }

@@ -11,6 +11,7 @@ import type { GroveStore, VersionHead } from '../../ports/index.ts';
 import {
   appValues,
   definitionIn,
+  historyVersionsMax,
   paramOfApp,
   payloadView,
   sha256Hex,
@@ -39,7 +40,6 @@ interface VersionSummary {
 
 const summaries = new StoreCache<VersionSummary>();
 const indexes = new WeakMap<GroveStore, { readonly key: string; readonly index: ReleaseIndex }>();
-const headsPerPage = 200;
 
 // i[impl release.list]
 /** Newest first. */
@@ -107,8 +107,8 @@ async function readSummaries({ store, clock }: ControlSources): Promise<Readonly
 
 /** Newest first. With its daily versions, the history is longer than one page. */
 function allHeads(store: GroveStore, beforeSeq = Number.MAX_SAFE_INTEGER): readonly VersionHead[] {
-  const heads = store.historyHeads({ limit: headsPerPage, beforeSeq });
-  return heads.length < headsPerPage ? heads : [...heads, ...allHeads(store, heads.at(-1)?.seq)];
+  const heads = store.historyHeads({ limit: historyVersionsMax, beforeSeq });
+  return heads.length < historyVersionsMax ? heads : [...heads, ...allHeads(store, heads.at(-1)?.seq)];
 }
 
 /** `read` has the values that were hashed already, because most versions repeat the definitions of the version before. */

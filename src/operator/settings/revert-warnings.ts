@@ -7,16 +7,17 @@ import {
   arrivingApps,
   assignedApps,
   byPlace,
+  historyVersionsMax,
   inPlaceOrder,
   readSignedApp,
+  refusesSigner,
   someOf,
   withoutTrial,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Param, Payload, Place, Trial } from '../../protocol/types.ts';
 import type { CompleteControl } from '../control.ts';
 
-/** A node keeps 200 versions, and most trials end within the first page. */
-const versionsMax = 200;
+/** Most trials end within the first page. */
 const versionsPerPage = 10;
 /** As in every finding. */
 const membersNamedMax = 20;
@@ -29,7 +30,7 @@ export async function promotionAfter(
   held: Payload,
 ): Promise<number | null> {
   if (trial === undefined) return null;
-  for (let from = seq; from < Math.min(held.seq, seq + versionsMax); from += versionsPerPage) {
+  for (let from = seq; from < Math.min(held.seq, seq + historyVersionsMax); from += versionsPerPage) {
     const page = await control.history({ limit: versionsPerPage, beforeSeq: from + versionsPerPage + 1 });
     const promotion = (page.ok ? page.value : []).find(
       ({ changes, set_aside_by }) => set_aside_by === undefined && promotes(changes, trial),
@@ -56,7 +57,7 @@ export function promotionNote(seq: number, promotion: number): string {
 }
 
 // i[impl settings.revert-signers]
-/** The restored definitions that members would refuse. A report names only the first keys of a long list, which then proves nothing. */
+/** The restored definitions that members would refuse. */
 export function untrustedDefinitions(
   control: CompleteControl,
   held: Payload,
@@ -71,12 +72,7 @@ export function untrustedDefinitions(
     if (!read.ok) return [];
     const { signer } = read.value;
     const labels = known.value.members
-      .filter(
-        ({ signers }) =>
-          signers !== null &&
-          signers.keys.length === signers.keys_count &&
-          !signers.keys.some((key) => signer.startsWith(key)),
-      )
+      .filter(({ signers }) => refusesSigner(signers, signer))
       .filter(({ fingerprint }) => assignedApps(after, fingerprint).get(name) === value)
       .map(({ label }) => label);
     if (labels.length === 0) return [];

@@ -34,6 +34,7 @@ import type { RolledBack } from '../contract/results.ts';
 import type { CompleteControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { Release } from '../fleet-control.ts';
+import { defaultPlace } from './default-place.ts';
 import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import type { TryOptions } from './plan-trial.ts';
@@ -120,20 +121,14 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
   return { ok: true, value: { control, held, app, place, releases } };
 }
 
-/** By default, the one level on which the app is set. An empty value only exempts its members. */
 function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pick<Place, 'on'>, Refusal> {
   if (on !== undefined && on_all) return refuseField('on_all', 'not together with on');
   if (on !== undefined || on_all) return new Names(held).level(on);
-  const values = allValues(held).filter(({ name, value }) => name === paramOfApp(app) && value !== '');
-  const [only] = values;
-  if (only !== undefined && values.length === 1) return { ok: true, value: only };
-  const where = only
-    ? `is set for ${someOf(values.map((one) => levelText(held, one)))}`
-    : 'is not set anywhere';
-  return refuse(
-    'invalid_request',
-    `${app} ${where}: add --on with a member or a group, or --on-all for the whole grove`,
-    { needs_place: true },
+  const values = allValues(held).filter(({ name }) => name === paramOfApp(app));
+  return defaultPlace(values, (places) =>
+    places.length === 0
+      ? `${app} is not set anywhere`
+      : `${app} is set for ${someOf(places.map((one) => levelText(held, one)))}`,
   );
 }
 

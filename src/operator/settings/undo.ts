@@ -9,6 +9,7 @@
 import {
   byPlace,
   describePlace,
+  historyVersionsMax,
   parseTimestamp,
   placeKey,
   placeOf,
@@ -42,8 +43,6 @@ interface ThreeVersions {
   readonly held: Payload;
 }
 
-/** All the versions that a node keeps. */
-const versionsMax = 200;
 /** Versions that are searched first. */
 const recentMax = 20;
 
@@ -82,7 +81,7 @@ async function meantVersion(
     if (seq !== undefined) return { ok: true, value: seq };
     const newest =
       (await entriesOf(control, recentMax)).find(mayBeMeant) ??
-      (await entriesOf(control, versionsMax)).find(mayBeMeant);
+      (await entriesOf(control, historyVersionsMax)).find(mayBeMeant);
     return { ok: true, value: newest?.seq ?? held.seq };
   }
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
@@ -183,7 +182,7 @@ function changesSettings({ changes }: HistoryEntry): boolean {
 async function undoTrial(call: Caller, held: Payload, id: number, options: UndoRequest): Outcome {
   if (held.trial?.id === id || held.displaced?.id === id)
     return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
-  const promotion = (await entriesOf(call.control, versionsMax)).find(
+  const promotion = (await entriesOf(call.control, historyVersionsMax)).find(
     (entry) =>
       changesSettings(entry) &&
       entry.changes.some((change) => change.change === 'trial-promoted' && change.trial === id),

@@ -53,10 +53,7 @@ export function readersShown(payload: Payload, value: Value): SecretReaders {
 
 /** What a member has, or a group's values over the grove's. Ascending by name. */
 export function valuesOn(payload: Payload, on: string): readonly (Value & MaybeTried)[] {
-  if (isFingerprint(on)) return valuesOf(payload, on);
-  const values = allValues(payload);
-  const levels = [undefined, on].flatMap((level) => values.filter((value) => value.on === level));
-  return [...new Map(levels.map((value) => [value.name, value])).values()].sort(byName);
+  return valuesOf(payload, on);
 }
 
 // i[impl settings.groups]

@@ -5,17 +5,21 @@ import type { Group, Levels, Payload, Secret, Value } from '../types.ts';
 import { afterTrial, isSameValue, isSealed, onLevels, usesLevels } from './places.ts';
 
 export type MemberValue = Value & { readonly isTried: boolean };
+type AllLevels = Levels & Pick<Payload, 'params' | 'secrets'>;
 
 // g[impl levels.member-values] g[impl levels.trial-values]
-/** One value for each param that the member has, ascending by name. A secret is chosen whether or not the member can open it. */
-export function valuesOf(payload: Payload, fingerprint: string): readonly MemberValue[] {
+/**
+ * One value for each param that the member has, ascending by name. A secret is chosen whether or not the member can open it.
+ * The name of a group in place of the fingerprint gives that group's values over the grove's.
+ */
+export function valuesOf(payload: AllLevels, fingerprint: string): readonly MemberValue[] {
   const isTried = (value: Value) => onLevels(payload.trial?.set, [value.on]).includes(value);
   return [...valuesByName(payload, fingerprint).values()]
     .map((value) => ({ ...value, isTried: isTried(value) }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 
-function valuesByName(payload: Payload, fingerprint: string): Map<string, Value> {
+function valuesByName(payload: AllLevels, fingerprint: string): Map<string, Value> {
   const { trial } = payload;
   const levels = [undefined, ...groupsOf(payload, fingerprint), fingerprint];
   const inForce = [...payload.params, ...secretsOf(payload), ...onLevels(payload.values, levels)];

@@ -55,6 +55,12 @@ export function shownSigners({ serial, keys, count }: ReportedSigners): ShownSig
   return { serial, keys: keys.map((key) => prefix + key), keys_count: count };
 }
 
+/** Whether a member's report proves that it refuses this key. A missing list, or the first keys of a long one, prove nothing. */
+export function refusesSigner(list: ShownSigners | null, signer: string): boolean {
+  if (list === null || list.keys_count > list.keys.length) return false;
+  return !list.keys.some((start) => signer.startsWith(start));
+}
+
 /** "list 2: SHA256:…, SHA256:…". */
 export function signersText({ serial, keys, keys_count }: ShownSigners): string {
   if (keys_count === 0) return 'no key';

@@ -1,12 +1,13 @@
 /** The view of all versions that this node keeps. A search covers all of them, shown or not. */
 import { useState } from 'preact/hooks';
+import { historyVersionsMax } from '../../../protocol/index.ts';
 import type { History } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { Find, isFinding, isFound } from '../grove/find.tsx';
 import { authorOf } from '../grove/history-words.ts';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
-import { Timeline, versionsMax } from './timeline.tsx';
+import { Timeline } from './timeline.tsx';
 
 const versionsAtFirst = 25;
 const versionsMore = 100;
@@ -18,7 +19,7 @@ export function HistoryView() {
 
 function Versions() {
   const [wanted, setWanted] = useState(versionsAtFirst);
-  const limit = isFinding() ? versionsMax : wanted;
+  const limit = isFinding() ? historyVersionsMax : wanted;
   const reading = query('/grove/history', { limit });
   const isLoading = reading.value.value === null;
   return (
@@ -29,7 +30,7 @@ function Versions() {
           const found = entries.filter(isMatch);
           const stored = entries.filter(({ hash }) => hash === undefined);
           const oldest = stored.at(-1)?.seq ?? 1;
-          const hasOlder = isLoading || (stored.length >= limit && limit < versionsMax && oldest > 1);
+          const hasOlder = isLoading || (stored.length >= limit && limit < historyVersionsMax && oldest > 1);
           return (
             <>
               {found.length === 0 && !isLoading && <p class="empty">No version matches.</p>}
@@ -38,7 +39,7 @@ function Versions() {
                 <button
                   type="button"
                   class="show-more"
-                  onClick={() => setWanted(Math.min(versionsMax, wanted + versionsMore))}
+                  onClick={() => setWanted(Math.min(historyVersionsMax, wanted + versionsMore))}
                 >
                   {isLoading ? 'Loading older versions…' : 'Show older versions'}
                 </button>

@@ -1,0 +1,197 @@
+/** `params` and `get`, and the lookups of values that other commands share. */
+
+import { findNamed } from '../../operator/index.ts';
+import { isSealed, listedValue, payloadView, valuesOf } from '../../protocol/index.ts';
+import type { Json, Payload } from '../../protocol/types.ts';
+import { plainLabel } from '../../text/index.ts';
+import type { SourceAnswer, ValueAnswer } from '../answer-types.ts';
+import { isOfGrove, sourceText } from '../change-lines.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { count, labelList, table, terminalText } from '../output.ts';
+import { type VersionName, versionParams } from '../version-name.ts';
+
+export interface LevelOption {
+  readonly on?: string;
+}
+
+// i[impl ctl.levels]
+export async function listParams(
+  context: CommandContext,
+  { on, all }: LevelOption & { readonly all?: true },
+): Promise<void> {
+  const { request, output } = context;
+  if (all === true) return listValues(context);
+  const known = await request('/grove/params', { on });
+  output.result(known);
+  if (output.json) return;
+  const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
+  // i[impl ctl.followers]
+  const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
+  const ifLevels = (cell: string) =>
+    on !== undefined || others > 0 || !known.every(isOfGrove) ? [cell] : [];
+  const rows = known.map((param) => {
+    const { name, kind, version_seq, followers = 0, followers_unknown: unknown = 0 } = param;
+    return [
+      name,
+      kind,
+      String(version_seq ?? '-'),
+      ...ifCounted(unknown === 0 ? String(followers) : `${followers} to ${followers + unknown}`),
+      ...ifLevels(sourceCell(param)),
+      valueCell(param),
+    ];
+  });
+  output.line(
+    table(
+      output.style,
+      ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), ...ifLevels('FROM'), 'VALUE'],
+      rows,
+    ),
+  );
+  if (others > 0)
+    output.note(
+      `the grove has ${count(others, 'more value')} that this node does not get: see seedling-ctl params --all`,
+    );
+}
+
+async function listValues({ request, output }: CommandContext): Promise<void> {
+  const answer = await request('/grove/values');
+  output.result(answer);
+  if (output.json) return;
+  const rows = answer.map((value) => [
+    value.name,
+    value.kind,
+    sourceCell(value),
+    String(value.members_count ?? '-'),
+    value.unset === true ? '(unset)' : valueCell(value),
+  ]);
+  output.line(table(output.style, ['NAME', 'KIND', 'FROM', 'MEMBERS', 'VALUE'], rows));
+}
+
+/** The values of all levels. Null from a released node, which has the grove's level only. */
+export function allValues(
+  request: CommandContext['request'],
+  name?: string,
+): Promise<readonly ValueAnswer[] | null> {
+  return unlessRefused(request('/grove/values', { name }));
+}
+
+/** Values that show the kind of a param. Those of all levels may be thousands, so the level `on` is asked first. */
+export async function someValues(
+  request: CommandContext['request'],
+  name: string,
+  on: string | undefined,
+): Promise<readonly ValueAnswer[]> {
+  // Without `name` the answer lists the readers of every secret. Older nodes refuse that field.
+  const ofLevel = await unlessRefused(request('/grove/params', { on, name }));
+  const value = ofLevel?.find((param) => param.name === name);
+  if (on !== undefined && value !== undefined) return [value];
+  const listed = on === undefined && ofLevel !== null ? ofLevel : await request('/grove/params');
+  const own = listed.filter((param) => param.name === name);
+  return [...own, ...((await allValues(request, name)) ?? [])];
+}
+
+async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
+  try {
+    return await asked;
+  } catch (error) {
+    // The request that follows reports a bad name in the words of a change.
+    if (error instanceof CtlError && ['unknown_method', 'invalid_request', 'not_found'].includes(error.code))
+      return null;
+    throw error;
+  }
+}
+
+function sourceCell(source: SourceAnswer): string {
+  return sourceText(source, '');
+}
+
+function valueCell(param: ValueAnswer): string {
+  const { readers } = param;
+  if (readers === undefined) return listedValue(param);
+  if (readers.length === 0) return 'secret that no member can read';
+  return `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
+}
+
+function readersEnding({ for_all, reader_labels }: ValueAnswer): string {
+  if (for_all === true) return ', open to all';
+  return reader_labels === undefined ? '' : `: ${labelList(reader_labels)}`;
+}
+
+// i[impl ctl.param-get]
+export async function getParam(
+  { request, output, io }: CommandContext,
+  name: string,
+  { seq, on }: LevelOption & { readonly seq?: VersionName },
+): Promise<void> {
+  const param = (await valuesAt(request, seq, on)).find((known) => known.name === name);
+  if (param === undefined) {
+    const when = seq === undefined ? '' : ` at version ${seq}`;
+    const isOnOthers = seq === undefined && ((await allValues(request, name)) ?? []).length > 0;
+    const message =
+      on === undefined && !isOnOthers
+        ? `the grove has no param ${name}${when}: see seedling-ctl params`
+        : `${on ?? 'this node'} has no value for ${name}${when}: see seedling-ctl params --all`;
+    throw new CtlError(exitCodes.refused, 'not_found', message, { details: { name } });
+  }
+  const { readers, ...shown } = param;
+  if (readers !== undefined) {
+    const message = `${name} is a secret: its value goes to apps that follow it, and is not shown`;
+    throw new CtlError(exitCodes.refused, 'requirements_invalid', message, { details: { name } });
+  }
+  output.result(shown as Json);
+  if (output.json) return;
+  const { kind, value } = param;
+  // Of a value of one line the line end is no part; a multiline value has to come back byte for byte from a file.
+  const end = value.endsWith('\n') || (kind === 'multiline' && io.stdout.isTTY !== true) ? '' : '\n';
+  io.stdout.write(io.stdout.isTTY === true ? `${terminalText(value)}${end}` : `${value}${end}`);
+  // Standard output is the value alone, for scripts.
+  if (on !== undefined || !isOfGrove(param)) output.note(`from ${sourceText(param)}`);
+}
+
+/** The values of a member or a group, by default of this node. */
+async function valuesAt(
+  request: CommandContext['request'],
+  seq: VersionName | undefined,
+  on: string | undefined,
+): Promise<readonly ValueAnswer[]> {
+  if (seq === undefined) return request('/grove/params', { on });
+  const stored = await request('/grove/payload', versionParams(seq));
+  const payload = payloadView(stored.payload as { readonly [field: string]: Json });
+  const level = on === undefined ? await ownFingerprint(request) : levelNamed(payload, on);
+  return valuesOf(payload, level).map((value) => {
+    const member = payload.members.find(({ fp }) => fp === value.on);
+    const source =
+      member !== undefined
+        ? { source: 'member', member: { fingerprint: member.fp, label: member.label } }
+        : value.on === undefined
+          ? { source: 'grove' }
+          : { source: 'group', group: value.on };
+    const content = isSealed(value) ? { value: '', readers: [] } : { value: value.value };
+    return {
+      name: value.name,
+      kind: value.kind,
+      ...content,
+      ...source,
+      ...(value.isTried ? { tried: true } : {}),
+    };
+  });
+}
+
+async function ownFingerprint(request: CommandContext['request']): Promise<string> {
+  const status = await request('/grove/status');
+  return status.is_member ? status.own_fp : '';
+}
+
+/** A group's name or a member's fingerprint, by the names of that version. */
+function levelNamed({ groups = [], members }: Payload, text: string): string {
+  const group = groups.find(({ name }) => name.toLowerCase() === plainLabel(text).toLowerCase());
+  if (group !== undefined) return group.name;
+  const found = findNamed(
+    text,
+    members.map(({ fp, label }) => ({ fingerprint: fp, label })),
+    '`history`',
+  );
+  if (found.ok) return found.value.fingerprint;
+  throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
+}

@@ -1,0 +1,207 @@
+/** `set` and `unset`: one value is published, with its warnings. */
+
+import type { RequestOf } from '../../operator/index.ts';
+import { isParamKind, isSecretKind, kindOfValue } from '../../protocol/index.ts';
+import type { ParamKind } from '../../protocol/types.ts';
+import { fitColumns, secretIn, secretWarnings } from '../../text/index.ts';
+import type { ParamAnswer, PublishedAnswer, ValueAnswer } from '../answer-types.ts';
+import { inTense, isOfGrove, showChanges, showConcerned } from '../change-lines.ts';
+import type { CommandContext } from '../context.ts';
+import { showBakeTime } from '../durations.ts';
+import { CtlError, exitCodes, usageError } from '../exit.ts';
+import {
+  count,
+  labelList,
+  named,
+  outcomeLine,
+  safe,
+  showNotes,
+  showWarnings,
+  withMoreWarnings,
+} from '../output.ts';
+import { type PublishOptions, publishParams } from '../publish-options.ts';
+import { readsYes, readValue } from '../read-input.ts';
+import {
+  isSignedFile,
+  type ReadDefinitions,
+  readSignedFile,
+  sourcesIn,
+  withSourceDoubts,
+} from '../signed-files.ts';
+import { uploadBeforePublish } from '../sources/send-sources.ts';
+import { type LevelOption, someValues } from './read-params.ts';
+import { answerWarnings, finishPublish } from './rollout.ts';
+
+/** Enough for 256 labels. */
+const readersCharactersMax = 20_000;
+
+interface UnsetOptions extends PublishOptions, LevelOption {
+  readonly dryRun?: true;
+}
+
+interface SetOptions extends UnsetOptions {
+  readonly kind?: string;
+  readonly file?: string;
+  readonly for?: readonly string[];
+  readonly forAll?: true;
+}
+
+/** `definitions`: those that the command has read already, whose sources are not hashed again. */
+export async function setParam(
+  context: CommandContext,
+  name: string,
+  given: string | undefined,
+  options: SetOptions & { readonly definitions?: ReadDefinitions },
+): Promise<void> {
+  const { request, output, io } = context;
+  const { on, dryRun, file } = options;
+  const publishing = await publishParams(context, options);
+  const read = await readValue(io, given, file);
+  // The kind of any level counts: a new value of another member's secret must not be published as text.
+  const known = await someValues(request, name, on);
+  const kind = options.kind ?? known[0]?.kind ?? (isSignedFile(io, name, file) ? 'app' : kindOfValue(read));
+  const definitions: ReadDefinitions = options.definitions ?? new Map();
+  const value =
+    kind === 'app' && file !== undefined && file !== '-'
+      ? await readSignedFile(context, name, file, definitions)
+      : read;
+  const isSecret = isParamKind(kind) && isSecretKind(kind);
+  if (!isSecret) refuseReaders(options);
+  if (!isSecret && options.kind === undefined && dryRun !== true)
+    await confirmPlainText(context, name, value);
+  const uploads = await uploadBeforePublish(context, sourcesIn(definitions), options);
+  const published = await request('/grove/params/set', {
+    name,
+    // A kind that only a newer node knows goes back to that node unchanged.
+    kind: kind as ParamKind,
+    value,
+    on,
+    ...(isSecret && on === undefined ? wantedReaders(options, known) : {}),
+    dry_run: dryRun,
+    ...uploads,
+    ...publishing,
+  });
+  const answer = withSourceDoubts(published, definitions);
+  // i[impl window.echoed]
+  if (answer.hours !== undefined && output.style.terminal !== undefined)
+    output.line(`read as a window: ${safe(answer.hours)}`);
+  const warnings = [
+    ...(isSecret ? emptyWarnings(name, value) : secretWarnings(name, value)),
+    ...answerWarnings(answer),
+  ];
+  if (dryRun === true) return showPreview(context, answer, warnings);
+  const { seq, overridden = 0 } = answer;
+  const label =
+    output.style.terminal && known.find(({ member }) => member?.fingerprint === on)?.member?.label;
+  const showOutcome = outcomeLine(output, `set ${safe(name)}${onLevel(label ?? on)}, version ${seq}`);
+  if (overridden > 0)
+    output.line(
+      `${count(overridden, 'member')} will not get it, because of a value of a group or their own: see seedling-ctl params --all`,
+    );
+  const readers = readersText(answer);
+  if (readers !== null) output.line(`it can be read by ${safe(readers, readersCharactersMax)}`);
+  showWarnings(output, warnings);
+  await finishPublish(context, answer, seq, { ...options, values: [{ name, on }], showOutcome }, warnings);
+}
+
+function refuseReaders(options: SetOptions): void {
+  const flag = options.for !== undefined ? '--for' : options.forAll === true ? '--for-all' : null;
+  if (flag !== null)
+    throw usageError(`${flag} is for secrets: add --kind password, since every member can read other params`);
+}
+
+// i[impl ctl.secret-warning]
+/** Asks at a terminal, because no later command takes a password out of the members' histories. */
+async function confirmPlainText({ io, output }: CommandContext, name: string, value: string): Promise<void> {
+  const what = io.stdin.isTTY === true && !output.json ? secretIn(name, value) : null;
+  if (what === null) return;
+  const question = `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read? [y/N]`;
+  io.stderr.write(`${fitColumns(question, io.columns)} `);
+  if (await readsYes(io)) return;
+  const message = `nothing was published: add --kind password for a secret, or --kind ${kindOfValue(value)} for plain text`;
+  throw new CtlError(exitCodes.refused, 'cancelled', message);
+}
+
+function onLevel(on: string | undefined): string {
+  return on === undefined ? '' : ` for ${named(on)}`;
+}
+
+function showPreview(context: CommandContext, answer: PublishedAnswer, warnings: readonly string[]): void {
+  const { output } = context;
+  const { changes = [], notes = [] } = answer;
+  output.result(withMoreWarnings(answer, warnings));
+  showChanges(output, inTense(changes, { dryRun: true }));
+  if (changes.length === 0) output.line('nothing differs');
+  showConcerned(output, answer);
+  showBakeTime(context);
+  showNotes(output, notes);
+  showWarnings(output, warnings);
+}
+
+// g[impl secret.keeps-readers]
+/** A node of an earlier release, whose list has no labels, opens a secret to all unless its readers are named again. */
+function wantedReaders(
+  options: SetOptions,
+  known: readonly ValueAnswer[],
+): Pick<RequestOf<'/grove/params/set'>, 'for' | 'for_all'> {
+  if (options.for !== undefined) return { for: [...options.for] };
+  // A node with values of groups or members knows `for_all`, and warns without it.
+  if (options.forAll === true && !known.every(isOfGrove)) return { for_all: true };
+  const present = known.find(isOfGrove);
+  if (present?.for_all !== false) return {};
+  if (present.reader_labels !== undefined) return options.forAll === true ? { for_all: true } : {};
+  return options.forAll === true ? {} : { for: present.readers ?? [] };
+}
+
+// g[impl secret.readers-named]
+/** Null for a param that is no secret. */
+function readersText({
+  readers,
+  for_all,
+  reader_labels,
+}: Pick<ParamAnswer, 'readers' | 'for_all' | 'reader_labels'>): string | null {
+  if (readers === undefined) return null;
+  if (for_all === true) return 'every member';
+  return reader_labels === undefined
+    ? count(readers.length, 'member')
+    : labelList(reader_labels, reader_labels.length);
+}
+
+/** An empty secret usually comes from a file that was never written. No command shows the value later. */
+function emptyWarnings(name: string, value: string): readonly string[] {
+  return value === '' ? [`the value of ${name} is empty`] : [];
+}
+
+export async function unsetParam(
+  context: CommandContext,
+  name: string,
+  options: UnsetOptions,
+): Promise<void> {
+  const { request, output } = context;
+  const { on, dryRun } = options;
+  const publishing = await publishParams(context, options);
+  const own = on === undefined ? await request('/grove/params') : [];
+  const warnings = followerWarnings(own.find((param) => param.name === name));
+  if (dryRun !== true) showWarnings(output, warnings);
+  const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
+  const all = [...warnings, ...answerWarnings(answer)];
+  if (dryRun === true) return showPreview(context, answer, all);
+  const { seq } = answer;
+  const showOutcome = outcomeLine(output, `unset ${safe(name)}${onLevel(on)}, version ${seq}`);
+  showWarnings(output, answerWarnings(answer));
+  await finishPublish(context, answer, seq, { ...options, showOutcome }, all);
+}
+
+// i[impl ctl.followers]
+/** For a param that is about to be unset. Only the leader knows who follows it. */
+export function followerWarnings(param: ParamAnswer | undefined): readonly string[] {
+  const { name, followers = 0, followers_unknown: unknown = 0 } = param ?? {};
+  if (followers + unknown === 0) return [];
+  const known = `${count(followers, 'member')} ${followers === 1 ? 'follows' : 'follow'} ${name}`;
+  const others = unknown === 0 ? '' : `, and ${count(unknown, 'member')} cannot say`;
+  const outcome =
+    param?.kind === 'app'
+      ? 'the app ends, and its files and services stay'
+      : 'their apps run on a default, or not at all';
+  return [`${known}${others}: without it ${outcome}`];
+}

@@ -1,0 +1,94 @@
+/** Which members follow a changed param, and which params no app follows, by the members' reports. */
+import { verdictsOf } from '../../../actors/index.ts';
+import { followedBy } from '../../apps/index.ts';
+import { appObstacle, type Concern, concernsOf } from '../../fleet/index.ts';
+import type { UnfollowedName } from '../../operator/change-control.ts';
+import {
+  allValues,
+  arrivingApps,
+  countFollowers,
+  detailsOf,
+  listsName,
+  paramsOfApps,
+  type RelayState,
+} from '../../protocol/index.ts';
+import type { HistoryChange, Payload } from '../../protocol/types.ts';
+import { editDistance, oneEditAway } from '../../text/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { currentPayload, knownReports } from './grove-view.ts';
+
+const unfollowedMax = 10;
+
+export function concerns(
+  parts: ControlSources,
+  before: Payload,
+  after: Payload,
+  changes: readonly HistoryChange[],
+): readonly Concern[] {
+  const { known } = knownReports(parts);
+  if (
+    !(followsAnything(known) || changes.some((one) => 'kind' in one && one.kind === 'app')) ||
+    after.leader_fp !== parts.ownFingerprint
+  )
+    return [];
+  const own = parts.store.apps.followedParams();
+  // A plain value brings no member an app.
+  const hasNewApps = changes.some((one) => !('kind' in one) || one.kind === 'app');
+  // Most members run the same apps, so each different list is searched once for a name.
+  const found = new Map<string, Map<string, boolean>>();
+  return concernsOf({ before, after }, changes, (fingerprint, name) => {
+    const report = known.get(fingerprint)?.report;
+    if (
+      hasNewApps &&
+      appObstacle(report) === null &&
+      paramsOfApps(arrivingApps(before, after, fingerprint), followedBy).includes(name)
+    )
+      return true;
+    if (fingerprint === parts.ownFingerprint) return own.includes(name);
+    if (report === undefined) return null;
+    const { follows, hasAllFollows } = detailsOf(report);
+    const byName = found.get(follows) ?? new Map<string, boolean>();
+    const isListed = byName.get(name) ?? listsName(follows, name);
+    found.set(follows, byName.set(name, isListed));
+    return isListed || (hasAllFollows ? false : null);
+  });
+}
+
+/** Cached until a report arrives, so that a publish in a grove without apps walks over no members. */
+const following = new WeakMap<RelayState['known'], boolean>();
+
+export function followsAnything(known: RelayState['known']): boolean {
+  const follows =
+    following.get(known) ?? [...known].some(([, { report }]) => detailsOf(report).follows !== '');
+  following.set(known, follows);
+  return follows;
+}
+
+// i[impl settings.unfollowed]
+export function unfollowed(parts: ControlSources, names: readonly string[]): readonly UnfollowedName[] {
+  const payload = currentPayload(parts);
+  if (names.length === 0 || payload === null || parts.system.standing?.role !== 'leader') return [];
+  const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
+  const reports = members.flatMap(({ evidence }) => evidence.heard?.report ?? []).map(detailsOf);
+  if (reports.every(({ follows }) => follows === '')) return [];
+  // A report that is cut may follow any name.
+  if (reports.some(({ features, hasAllFollows }) => features !== null && !hasAllFollows)) return [];
+  const followersOf = countFollowers(reports);
+  const isFollowed = (name: string) => followersOf(name) > 0;
+  const spelt = new Set([
+    ...allValues(payload).map(({ name }) => name),
+    ...parts.store.apps.followedParams(),
+    ...reports.flatMap(({ troubles }) => troubles.flatMap(({ params = [] }) => params)),
+  ]);
+  const followed = [...spelt].filter(isFollowed);
+  const nearestTo = (name: string) =>
+    // Reports have only digests of names, so a name that the grove has no value for yet is found by trying.
+    oneEditAway(name).find(isFollowed) ??
+    followed
+      .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
+      .sort((left, right) => left.edits - right.edits)[0]?.other;
+  return names
+    .filter((name) => !isFollowed(name))
+    .slice(0, unfollowedMax)
+    .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
+}
