@@ -19,9 +19,12 @@ export { keyPlaceInHistory, storedKeyOrigin } from './payloads/leader-notes.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';
+export { completeRecord, originOf } from './payloads/release-record.ts';
+export { witnessesOf } from './payloads/release-witnesses.ts';
 export { reportedDefinitions } from './payloads/reported-definitions.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
+export { allHeads } from './payloads/stored-history.ts';
 export { completeStore } from './released.ts';
 export { whenStoreFails } from './store-failure.ts';
 export {

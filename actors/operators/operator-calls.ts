@@ -17,6 +17,7 @@ import { carryGrove, carryWork } from '../payloads/carry-grove.ts';
 import { guardDraft } from '../payloads/guard-draft.ts';
 import { keysForOverride, keysForPreview } from '../payloads/prepare-keys.ts';
 import { previewChange } from '../payloads/preview-change.ts';
+import { completeRecord } from '../payloads/release-record.ts';
 import { storedGrove } from '../payloads/stored-grove.ts';
 import type { GroveSystem, NodeParts, NodeSystem, OperatorRequest } from '../system-types.ts';
 import { delay, nextTurn } from '../timers.ts';
@@ -38,6 +39,8 @@ export function groveRequests(node: NodeParts) {
   /** The history is needed for a request's preview and again for its publish. One scan serves both. */
   const scanned = new WeakSet<Payload>();
   function* scanBefore(change: Change): Generator<void> {
+    if (held()?.leader_fp === ports.signer.fingerprint)
+      yield* completeRecord(ports.store, () => heldEntry(node)?.hash);
     const current = held();
     // A wave of enrolments would push the unread versions out of the history.
     if (

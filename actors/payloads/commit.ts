@@ -48,6 +48,7 @@ export interface CommitOptions {
   readonly replacesSameSeq: boolean;
   readonly audit?: AuditEntry;
   readonly notes?: GroveNotes;
+  readonly releases?: PayloadCommit['releases'];
   readonly message?: string | undefined;
 }
 
@@ -99,6 +100,7 @@ function prepare(
     ...own.rows,
   };
   if (audit !== undefined) commit.audit = audit;
+  if (options.releases !== undefined) commit.releases = options.releases;
   if (message !== undefined) commit.message = message;
   if (standing.role === 'leader' && before !== null && shared === undefined && !replacesSameSeq) {
     const previous = { seq: before.payload.seq, signature: before.signed.signature };

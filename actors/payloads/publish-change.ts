@@ -34,6 +34,7 @@ import { releaseNotesAfter } from './failed-releases.ts';
 import { type GuardedDraft, guardDraft } from './guard-draft.ts';
 import type { CachedPayload } from './payload-cache.ts';
 import { keysForDraft } from './prepare-keys.ts';
+import { recordStepOf } from './release-record.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
@@ -177,6 +178,8 @@ function storeSigned(
     summary: summaryOf(request.change),
   };
   return whenStoreFails<PublishDone>(() => {
+    const sources = { store: ports.store, reportOf: needs.reportOf };
+    const message = messageOf(ports, request);
     const committed = commitPayload(needs, {
       version,
       previous: current,
@@ -186,9 +189,16 @@ function storeSigned(
       notes: {
         ...notes,
         ...trialNotesAfter(ports, request, base.inForce?.payload ?? null, payload, needs.reportOf),
-        ...releaseNotesAfter({ store: ports.store, reportOf: needs.reportOf }, base.payload, payload),
+        ...releaseNotesAfter(sources, base.payload, payload),
       },
-      message: messageOf(ports, request),
+      releases: recordStepOf(sources, {
+        request,
+        before: base.inForce,
+        after: payload,
+        hash: version.hash,
+        message,
+      }),
+      message,
     });
     return {
       type: 'publish.stored',

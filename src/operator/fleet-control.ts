@@ -1,5 +1,6 @@
 /** What the members' reports say about their apps. The daemon implements it. */
 
+import type { AppRecord } from '../fleet/index.ts';
 import type { FetchProgress, NextSteps } from '../protocol/index.ts';
 import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
@@ -36,14 +37,23 @@ export interface SignedDefinition {
 }
 
 export interface JudgedRelease extends SignedDefinition {
+  /** It has failed, and no member has succeeded with it. */
   readonly failed?: true;
+  /** The places at which it has failed. Only the leader knows them. */
+  readonly failed_at?: readonly ValueSource[];
 }
 
 export interface Release extends JudgedRelease {
-  /** The oldest stored version that has the definition. */
+  /** The oldest known version that has the definition. */
   readonly since_seq: number;
   /** Where it is set now. */
   readonly places: readonly ValueSource[];
+}
+
+export interface RecordedReleases {
+  readonly record: AppRecord;
+  /** The signed text of a release, if possible the one with this `valueDigest`. */
+  textOf(digest: string, valueDigest?: string): string | undefined;
 }
 
 export interface RunningRelease extends SignedDefinition {

@@ -11,6 +11,7 @@ export type * from './grove-notes.ts';
 export type * from './hook-runner.ts';
 export type * from './host.ts';
 export type * from './random.ts';
+export type * from './release-store.ts';
 export type * from './replaced-store.ts';
 export type * from './secret-box.ts';
 export type * from './signed-apps.ts';

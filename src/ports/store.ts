@@ -18,6 +18,7 @@ import type {
 } from '../protocol/types.ts';
 import type { AppStore, CompleteAppStore } from './app-store.ts';
 import type { GroveNotes, NotesStore } from './grove-notes.ts';
+import type { RecordStep, ReleaseStore } from './release-store.ts';
 import type { ReplacedStore } from './replaced-store.ts';
 import type { StoreCare } from './store-care.ts';
 
@@ -91,6 +92,7 @@ export interface PayloadCommit extends FollowedRows {
   readonly restartedApps?: readonly string[];
   /** The notes that change with this payload. */
   readonly notes?: GroveNotes;
+  readonly releases?: RecordStep;
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
   /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
@@ -277,6 +279,7 @@ export interface GroveStore extends ReplacedStore, Partial<NotesStore> {
   messageOf(hash: string): string | null;
   /** Null for a version that was committed without a scope, with a very large one, or long ago. */
   scopeAt?(seq: number, signature: string): StoredScope | null;
+  readonly releases?: ReleaseStore;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group or lost a role. */

@@ -441,6 +441,8 @@ export interface SettingsEdit {
    * readers of secrets. Absent: the operator named each part.
    */
   readonly derivedFrom?: 'file' | 'history';
+  /** The releases that the edit replaces are unwanted, so no later rollback returns to them. */
+  readonly isRollback?: true;
   /** Tried params that hold the hours of windows. The edit may override them for members of the trial. */
   readonly triedHours?: readonly string[];
   readonly groups?: readonly GroupEdit[];

@@ -25,6 +25,7 @@ import type {
   GroveStore,
   HelperState,
   OfferRefusal,
+  RecordStep,
   SelfDiagnosis,
 } from '../ports/index.ts';
 import { appOfParam, payloadView } from '../protocol/index.ts';
@@ -114,6 +115,22 @@ const withoutCare: CompleteStore['care'] = {
   reopen: nothing,
 };
 
+/** The record is then always behind, and is completed from the history. */
+function releasesInMemory(): CompleteStore['releases'] {
+  const apps = new Map<string, RecordStep['apps'][number]>();
+  let progress: RecordStep['progress'] | null = null;
+  return {
+    progress: () => progress,
+    apps: () => [...apps.keys()],
+    record: (app) => apps.get(app)?.record ?? null,
+    text: () => null,
+    keep: (step) => {
+      progress = step.progress;
+      for (const one of step.apps) apps.set(one.app, one);
+    },
+  };
+}
+
 export function completeStore(store: GroveStore): CompleteStore {
   const inForce = () => {
     const membership = store.membership();
@@ -127,6 +144,7 @@ export function completeStore(store: GroveStore): CompleteStore {
       formerLabels: () => [],
       labelChosenFor: () => null,
       chooseLabel: nothing,
+      releases: releasesInMemory(),
       scopeAt: () => null,
       care: withoutCare,
       inForce,

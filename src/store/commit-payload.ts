@@ -19,6 +19,7 @@ import type { ParamsTable } from './params.ts';
 import type { ParkedPayloadsTable } from './parked-payloads.ts';
 import type { PeersTable } from './peers.ts';
 import type { RefusedPayloadsTable } from './refused-payloads.ts';
+import type { ReleasesTable } from './release-records.ts';
 import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
 import type { MessagesTable } from './version-messages.ts';
@@ -36,6 +37,7 @@ export interface GroveTables {
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
   readonly notes?: NotesTable;
+  readonly releases?: ReleasesTable;
   readonly peers: PeersTable;
   readonly reports: ReportsTable;
   readonly parked: ParkedPayloadsTable;
@@ -79,6 +81,7 @@ export function writePayload(
     followMembers(tables, commit);
     if (commit.retriedApps !== undefined) tables.markRetries(commit.retriedApps, commit.restartedApps);
     if (commit.notes !== undefined) tables.notes?.put(commit.notes);
+    if (commit.releases !== undefined) tables.releases?.put(commit.releases);
     if (commit.formerLabels !== undefined) tables.notes?.putLabels(commit.formerLabels);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
@@ -189,6 +192,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
   tables.notes?.clear();
+  tables.releases?.clear();
   tables.peers.clear();
   tables.reports.clear();
   tables.parked.clear();

@@ -34,6 +34,7 @@ import { paramsTable } from './params.ts';
 import { parkedPayloadsTable } from './parked-payloads.ts';
 import { peersTable } from './peers.ts';
 import { refusedPayloadsTable } from './refused-payloads.ts';
+import { releasesTable } from './release-records.ts';
 import { repairGrove } from './repair-grove.ts';
 import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
@@ -196,6 +197,7 @@ function createTables({ durable, relaxed }: Connections, reading: HistoryReading
     formerMembers: formerMembersTable(durable),
     leadingKeys: leadingKeysTable(durable),
     notes: notesTable(durable, damage),
+    releases: releasesTable(durable, damage),
     peers: peersTable({ durable, relaxed }),
     reports: reportsTable({ durable, relaxed }, damage),
     parked: parkedPayloadsTable(durable, damage),
@@ -253,6 +255,7 @@ function assemble(
     params: tables.params.params,
     projectParams: (rows, seq) => projectParams(durable, tables, rows, seq),
     messageOf: tables.messages.messageOf,
+    releases: tables.releases,
     scopeAt: tables.scopes.scopeAt,
     formerMembers: tables.formerMembers.formerMembers,
     exposures: tables.formerMembers.exposures,

@@ -161,7 +161,7 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
 }
 
 /** The daemon's control of a node. Calls that wait for actors let the time pass. */
-function controlOf(
+export function controlOf(
   node: TestNode,
   { loopbackOnly = false }: NodeOptions,
   subscriptions: Set<unknown>,

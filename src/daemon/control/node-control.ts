@@ -61,7 +61,7 @@ import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';
 import { ownParams } from './own-values.ts';
 import { readHistory } from './read-history.ts';
-import { releasesOf } from './releases.ts';
+import { recordedReleases, releasesOf } from './releases.ts';
 import { membersMarkedOlder, rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
 import { createTrialControl } from './trial-control.ts';
 
@@ -108,6 +108,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
       system.events.flush();
       return { ok: true, value: await readHistory(parts, options) };
     },
+    recordedReleases: (app) => recordedReleases(parts, app),
     releases: (app) => releasesOf(parts, app),
     undone: () => inGrove(() => undoneVersions(parts)),
     payload: (seq) => {

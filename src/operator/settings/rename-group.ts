@@ -1,5 +1,5 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
-import { allValues, describePlace, guarded, isSealed, placeOf } from '../../protocol/index.ts';
+import { describePlace, guarded, isSealed, placeOf } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
@@ -67,35 +67,6 @@ function refuseExposed({ control }: Caller, places: readonly string[]) {
     ? status.advice?.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
     : undefined;
   return advice === undefined ? null : guarded('exposed-secret', { advice: advice.message });
-}
-
-/** The rename that leads from one version to the next, if nothing else differs. */
-export function renameBetween(
-  before: Payload,
-  after: Payload,
-): { readonly from: string; readonly to: string } | null {
-  const only = (one: Payload, other: Payload) =>
-    one.groups?.find(({ name }) => !other.groups?.some((group) => group.name === name));
-  const [gone, made] = [only(before, after), only(after, before)];
-  if (gone === undefined || made === undefined) return null;
-  // A secret that stays in its place has its number. One that moves is sealed anew.
-  const contentOf = (payload: Payload, renamed: string) => {
-    const level = (name = '') => (name === renamed ? ' ' : name);
-    const groups = (payload.groups ?? []).map(({ name, members }) => [level(name), ...members]);
-    const values = allValues(payload).map((value) => [
-      level(value.on),
-      value.name,
-      value.kind,
-      isSealed(value) ? value.on === renamed || value.seq : value.value,
-    ]);
-    return [...groups, ...values]
-      .map((entry) => JSON.stringify(entry))
-      .sort()
-      .join();
-  };
-  return contentOf(before, gone.name) === contentOf(after, made.name)
-    ? { from: gone.name, to: made.name }
-    : null;
 }
 
 function valuesOn({ values = [] }: Payload, group: string) {

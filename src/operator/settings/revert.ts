@@ -1,5 +1,6 @@
 /** Puts the values of an earlier version back, as a new version. The members stay, and so do the groups unless they are asked for. */
 
+import { successorsIn } from '../../fleet/index.ts';
 import {
   allValues,
   isFingerprint,
@@ -141,21 +142,8 @@ function undoNote(seq: number): string {
   return `A revert goes back to version ${seq}. To take back what version ${seq} changed, run \`seedling-ctl undo ${seq}\`; to go back before it, \`revert ${seq - 1}\`.`;
 }
 
-/** A new machine with the label of a member that is gone has replaced that member. */
 export function versionsOf(earlier: Payload, held: Payload): Versions {
-  const listed = new Set(earlier.members.map(({ fp }) => fp));
-  const staying = new Set(held.members.map(({ fp }) => fp));
-  const added = new Map(
-    held.members.filter(({ fp }) => !listed.has(fp)).map(({ fp, label }) => [label.toLowerCase(), fp]),
-  );
-  const newcomers = new Set([...staying].filter((fp) => !listed.has(fp)));
-  const successors = new Map<string, string>();
-  for (const { fp, label } of earlier.members) {
-    const replacement = added.get(label.toLowerCase());
-    if (staying.has(fp)) successors.set(fp, fp);
-    else if (replacement !== undefined && newcomers.delete(replacement)) successors.set(fp, replacement);
-  }
-  return { earlier, held, successors, newcomers };
+  return { earlier, held, ...successorsIn(earlier, held) };
 }
 
 export function differencesOf(control: NodeControl, versions: Versions): readonly Difference[] {

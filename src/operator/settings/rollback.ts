@@ -1,11 +1,13 @@
-/**
- * Takes one app at one place back to an earlier release: a revert of one value, to a version that the leader chooses.
- *
- * The choice needs no record of earlier rollbacks. Walking back through the history, a release counts only if it is older than every
- * release that followed it at that place. This skips each release that a rollback, an undo or a revert has replaced.
- */
+/** Takes one app at one place back to an earlier release, which the leader's record chooses or the operator names. */
 
-import { setImmediate } from 'node:timers/promises';
+import type { Finding } from '../../apps/rules/index.ts';
+import {
+  type PassedOver,
+  type PlaceRecord,
+  placeRecordAt,
+  type ReleaseEntry,
+  wayBack,
+} from '../../fleet/index.ts';
 import {
   allValues,
   appOfParam,
@@ -33,34 +35,32 @@ import type { ParamsOf } from '../contract/methods.ts';
 import type { RolledBack } from '../contract/results.ts';
 import type { CompleteControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
-import type { Release } from '../fleet-control.ts';
+import type { RecordedReleases, Release } from '../fleet-control.ts';
 import { defaultPlace } from './default-place.ts';
 import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import type { TryOptions } from './plan-trial.ts';
 import { publishSettings } from './publish.ts';
-import { renameBetween } from './rename-group.ts';
-import { versionsOf } from './revert.ts';
 import { untrustedDefinitions } from './revert-warnings.ts';
 import { refuseTried } from './trial.ts';
 import { namedMember, sourceOf, valuesOn } from './views.ts';
 
 type RollbackRequest = ParamsOf<'/grove/rollback'>;
 
-interface Search {
+interface Search extends Pick<RecordedReleases, 'textOf'> {
   readonly control: CompleteControl;
   readonly held: Payload;
   readonly app: string;
   readonly place: Place;
   readonly releases: readonly Release[];
+  readonly listed: PlaceRecord;
 }
 
-/** A release with its signed text. */
-interface Target {
+/** A release with its signed text, and its entry at the place if it has one. */
+interface Target extends Partial<ReleaseEntry> {
   readonly release: Release;
   readonly value: string;
-  /** The last version in which the release worked at the place. */
-  readonly workedSeq?: number;
+  readonly passedOver?: RolledBack['passed_over'];
 }
 
 // i[impl release.rollback]
@@ -68,15 +68,16 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
   const search = await searchFor(call, request);
   if (!search.ok) return search;
   const { control, held, app, place } = search.value;
-  const target = await (request.to === undefined ? previous(search.value) : named(search.value, request.to));
+  const target = request.to === undefined ? previous(search.value) : named(search.value, request.to);
   if (!target.ok) return target;
-  const { release, value } = target.value;
+  const { release, value, standing, passedOver = [] } = target.value;
   const set = [{ ...place, kind: 'app' as const, value }];
-  const objections = await refuseFailedReleases(control, held, set, request);
+  // A failure at another place says nothing against a release that has worked here.
+  const objections = standing === 'worked' ? [] : await refuseFailedReleases(control, held, set, request);
   const published = await publishSettings(
     call,
     held,
-    { edit: { set, derivedFrom: 'history' }, secretValues: [], objections },
+    { edit: { set, derivedFrom: 'history', isRollback: true }, secretValues: [], objections },
     {
       ...request,
       // Two colleagues who roll back at the same moment must not go back by two releases.
@@ -85,8 +86,13 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
     },
   );
   if (!published.ok) return published;
-  const findings = [...(published.value.findings ?? []), ...untrustedDefinitions(control, held, set)];
-  const replaced = inForce(search.value, held)?.release;
+  const isUnproven = standing === 'unknown';
+  const findings = [
+    ...(isUnproven ? [unprovenFinding(search.value, release)] : []),
+    ...(published.value.findings ?? []),
+    ...untrustedDefinitions(control, held, set),
+  ];
+  const replaced = inForce(search.value, held);
   return {
     ok: true,
     value: {
@@ -95,6 +101,8 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
       release,
       ...(replaced && { replaced }),
       place: sourceOf(held, place),
+      ...(passedOver.length > 0 && { passed_over: passedOver }),
+      ...(isUnproven && { unproven: true as const }),
     },
   };
 }
@@ -118,7 +126,9 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
   const level = levelOf(held, request);
   if (!level.ok) return level;
   const place = placeOf({ name: paramOfApp(app), on: level.value.on });
-  return { ok: true, value: { control, held, app, place, releases } };
+  const { record, textOf } = await control.recordedReleases(app);
+  const listed = placeRecordAt(record, app, held, place.on);
+  return { ok: true, value: { control, held, app, place, releases, listed, textOf } };
 }
 
 function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pick<Place, 'on'>, Refusal> {
@@ -132,105 +142,76 @@ function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pi
   );
 }
 
-async function previous(search: Search): Promise<Result<Target, Refusal>> {
-  const { held, app, place } = search;
-  let oldest = inForce(search, held)?.release;
-  let reachedSeq = held.seq;
-  const seen = new Set([oldest]);
-  for await (const { seq, target } of walkBack(search)) {
-    reachedSeq = seq;
-    if (target === undefined || seen.has(target.release)) continue;
-    seen.add(target.release);
-    if (oldest !== undefined && !(await isOlder(search, target.release, oldest))) continue;
-    if (!target.release.failed) return { ok: true, value: target };
-    oldest = target.release;
-  }
-  const level = levelText(held, place);
-  return offerChoice(
+const passedWords: { readonly [Reason in PassedOver]: string } = {
+  failed: 'it failed here',
+  'never-ran': 'it never ran here',
+  unpromoted: 'its trial was not promoted',
+  'taken-back': 'it was taken back',
+};
+
+function previous(search: Search): Result<Target, Refusal> {
+  const { held, app, place, releases, listed } = search;
+  const way = wayBack(listed);
+  const passedOver = way.passed.flatMap(({ digest, standing: reason }) => {
+    const release = releases.find((one) => one.digest === digest);
+    if (release === undefined || reason === 'worked' || reason === 'unknown') return [];
+    return [{ release, reason, text: `passes over ${releaseTitle(release)}: ${passedWords[reason]}` }];
+  });
+  const target = targetOf(
     search,
-    reachedSeq === 1
-      ? `the history has no earlier good release of ${app} for ${level}`
-      : `this leader lacks version ${reachedSeq - 1}, so it cannot tell which release of ${app} ${level} had before`,
+    releases.find(({ digest }) => digest === way.target?.digest),
   );
+  if (target !== undefined) return { ok: true, value: { ...target, passedOver } };
+  const reasons = passedOver.map(({ release, reason }) => `${releaseName(release)}: ${passedWords[reason]}`);
+  const none = `the history has no earlier good release of ${app} for ${levelText(held, place)}`;
+  return offerChoice(search, reasons.length === 0 ? none : `${none} (${reasons.join('; ')})`);
 }
 
-/** Two releases can date from one version, as after a gap in the history. Their order in the history of the place then decides. */
-async function isOlder(search: Search, release: Release, other: Release): Promise<boolean> {
-  if (release.since_seq !== other.since_seq) return release.since_seq < other.since_seq;
-  let first = other;
-  for await (const { target } of walkBack(search))
-    if (target?.release === release || target?.release === other) first = target.release;
-  return first === release;
-}
-
-async function named(search: Search, to: number | string): Promise<Result<Target, Refusal>> {
-  const meant = meantBy(search, to);
-  if (meant === undefined) return offerChoice(search, `the history has no release ${to} of ${search.app}`);
-  // A definition may have been signed again since, with the key that this place trusts.
-  for await (const { seq, target } of walkBack(search)) {
-    if (target?.release === meant.release) return { ok: true, value: target };
-    if (seq <= meant.release.since_seq) break;
-  }
-  return { ok: true, value: meant };
+function named(search: Search, to: number | string): Result<Target, Refusal> {
+  const value = targetOf(search, meantBy(search, to));
+  return value
+    ? { ok: true, value }
+    : offerChoice(search, `the history has no release ${to} of ${search.app}`);
 }
 
 /** A version that published no release of the app, or several, stands for the one that it has at the place. */
-function meantBy(search: Search, to: number | string): Target | undefined {
-  const isDigest = typeof to === 'string';
-  const fitting = search.releases.filter(({ seq, digest }) =>
-    isDigest ? digest.startsWith(to) : seq === to,
-  );
-  const seq = isDigest ? fitting[0]?.since_seq : to;
-  const version = seq === undefined ? null : search.control.version(seq);
-  if (!version?.ok) return undefined;
-  const payload = version.value;
-  if (fitting.length === 0) return inForce(search, payload);
-  if (fitting.length > 1) {
-    const tried = payload.trial?.set.find((value) => placeKey(value) === placeKey(search.place));
-    return tried ? targetOf(search, payload, tried) : inForce(search, payload);
-  }
-  return appValues(payload)
-    .map((value) => targetOf(search, payload, value))
-    .find((target) => target?.release === fitting[0]);
-}
-
-/** The release at the place in each version, from the one in force down to a gap or the first version. */
-async function* walkBack(search: Search) {
-  let [payload, { on }] = [search.held, search.place];
-  while (true) {
-    yield { seq: payload.seq, target: inForce(search, payload, on) };
-    // Reading a version of a large grove takes ten milliseconds.
-    await setImmediate();
-    const earlier = search.control.version(payload.seq - 1);
-    if (!earlier.ok) return;
-    on &&= formerLevel(earlier.value, payload, on);
-    payload = earlier.value;
-  }
-}
-
-/** A place keeps its past when its group is renamed, or its machine is replaced. */
-function formerLevel(earlier: Payload, later: Payload, on: string): string {
-  if (isFingerprint(on))
-    return [...versionsOf(earlier, later).successors].find(([, successor]) => successor === on)?.[0] ?? on;
-  const renamed = renameBetween(earlier, later);
-  return renamed?.to === on ? renamed.from : on;
+function meantBy(search: Search, to: number | string): Release | undefined {
+  const { releases, control, place, listed } = search;
+  if (typeof to === 'string') return releases.find(({ digest }) => digest.startsWith(to));
+  const fitting = releases.filter(({ seq }) => seq === to);
+  if (fitting.length === 1) return fitting[0];
+  const version = control.version(to);
+  if (!version.ok)
+    return fitting.find(({ digest }) => listed.entries.some((entry) => entry.digest === digest));
+  const tried = version.value.trial?.set.find((value) => placeKey(value) === placeKey(place));
+  return tried && fitting.length > 1
+    ? releaseIn(releases, version.value, tried)
+    : inForce(search, version.value);
 }
 
 /** A place without a value of its own has the release that it inherits. A tried value is not in force. */
-function inForce(search: Search, payload: Payload, on = search.place.on): Target | undefined {
-  const values = on === undefined ? payload.params : valuesOn(withoutTrial(payload), on);
-  const value = values.find(({ name }) => name === search.place.name);
-  return value && targetOf(search, payload, value);
+function inForce({ releases, place }: Search, payload: Payload): Release | undefined {
+  const values = place.on === undefined ? payload.params : valuesOn(withoutTrial(payload), place.on);
+  const value = values.find(({ name }) => name === place.name);
+  return value && releaseIn(releases, payload, value);
 }
 
-function targetOf(
-  { releases }: Pick<Search, 'releases'>,
-  payload: Payload,
-  { value }: Value,
-): Target | undefined {
-  const digest = definitionIn(payload, value)?.digest;
-  const release = releases.find((one) => one.digest === digest);
-  return release && { release, value };
+function releaseIn(releases: readonly Release[], payload: Payload, { value }: Value): Release | undefined {
+  return releases.find(({ digest }) => digest === definitionIn(payload, value)?.digest);
+}
+
+/** A definition may have been signed again, so the text that this place had comes first. */
+function targetOf({ listed, textOf }: Search, release: Release | undefined): Target | undefined {
+  if (release === undefined) return undefined;
+  const entry = listed.entries.find(({ digest }) => digest === release.digest);
+  const value = textOf(release.digest, entry?.valueDigest);
+  return value === undefined ? undefined : { ...entry, release, value };
+}
+
+// i[impl release.completed]
+function unprovenFinding({ held, app, place }: Search, release: Release): Finding {
+  const message = `this leader does not know whether ${releaseName(release)} of ${app} worked for ${levelText(held, place)}: it has no record of the members' reports from that time`;
+  return { code: 'definition', app, name: place.name, message };
 }
 
 function offerChoice({ held, app, place }: Search, why: string): Refused {
@@ -253,7 +234,7 @@ export async function refuseFailedReleases(
   for (const value of try_on === undefined ? restored : []) {
     const app = value.kind === 'app' ? appOfParam(value.name) : null;
     if (app === null) continue;
-    const release = targetOf({ releases: await control.releases(app) }, held, value)?.release;
+    const release = releaseIn(await control.releases(app), held, value);
     if (!release?.failed) continue;
     const failures = `${releaseTitle(release)} of ${app} has failed before`;
     const wayBack = ctlStep('apps rollback', app, ...levelArguments(held, value));

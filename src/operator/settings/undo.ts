@@ -6,6 +6,7 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
+import { renameBetween } from '../../fleet/index.ts';
 import {
   byPlace,
   describePlace,
@@ -29,7 +30,7 @@ import { type Refused, refuse } from '../errors.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
 import { publishChange, publishSettings } from './publish.ts';
-import { renameBetween, renameGroup } from './rename-group.ts';
+import { renameGroup } from './rename-group.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
 import { refuseFailedReleases } from './rollback.ts';
 import type { Published, Undone } from './types.ts';

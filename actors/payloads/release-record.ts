@@ -1,0 +1,144 @@
+/**
+ * On the leader: keeps the record of releases in step with the grove.
+ *
+ * The record names the last version that it has taken in. Each publish moves it on in the version's transaction, with the members'
+ * reports as evidence. After an upgrade, a handover or a restore the record is behind, and takes in the stored versions that it
+ * has missed, by the same rules but without reports.
+ */
+import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import {
+  isUndecided,
+  nextAppRecord,
+  noAppRecord,
+  type RecordedVersion,
+  type ReleaseEvidence,
+  type ReleaseOrigin,
+  withEvidence,
+} from '../../src/fleet/index.ts';
+import type { CompleteStore, RecordStep } from '../../src/ports/index.ts';
+import { appOfParam, appValues, countedBytes, differenceOf, payloadView } from '../../src/protocol/index.ts';
+import type { Payload, RequestActor } from '../../src/protocol/types.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { type ReportSources, witnessesOf } from './release-witnesses.ts';
+import { allHeads, turnBytesMax } from './stored-history.ts';
+
+interface Published {
+  readonly request: PublishRequest;
+  readonly before: { readonly payload: Payload; readonly version: { readonly hash: string } } | null;
+  readonly after: Payload;
+  readonly hash: string;
+  readonly message: string | undefined;
+}
+
+/** What the transaction of a new version writes. Nothing while the record is behind. */
+export function recordStepOf(sources: ReportSources, published: Published): RecordStep | undefined {
+  const { request, after, hash, message } = published;
+  if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.version.hash)
+    return undefined;
+  const before = published.before?.payload ?? after;
+  const isRollback = request.change.kind === 'settings' && request.change.isRollback === true;
+  const version = { before, after, isRollback, origin: originOf(after, message, request.actor) };
+  return stepOf(sources.store, version, hash, (app) => ({ witnesses: witnessesOf(sources, before, app) }));
+}
+
+// i[impl release.completed]
+/** Takes in the stored versions that the record has missed. Yields when a turn is used up. */
+export function* completeRecord(
+  store: CompleteStore,
+  hashInForce: () => string | undefined,
+): Generator<undefined> {
+  const isBehind = () => hashInForce() !== undefined && store.releases.progress()?.hash !== hashInForce();
+  if (!isBehind()) return;
+  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
+  // After a failed write, the next request goes on from the same version.
+  while (
+    isBehind() &&
+    whenStoreFails(
+      () => takeInMissed(store, publishers),
+      () => false,
+    )
+  )
+    yield;
+}
+
+/** One turn. Returns whether versions are left. */
+function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, RequestActor>): boolean {
+  const seqs = allHeads(store)
+    .map(({ seq }) => seq)
+    .reverse();
+  const { seq: reachedSeq = 0, hash } = store.releases.progress() ?? {};
+  const reached = store.payloadAt(reachedSeq);
+  // A takeover has set the record's last version aside, so the record takes in the whole history again.
+  const isSetAside = reached === null ? reachedSeq > (seqs.at(-1) ?? 0) : reached.version.hash !== hash;
+  let before = reached && !isSetAside ? payloadView(reached.signed.payload) : null;
+  const evidence = { knownFailures: store.notes().failedReleases ?? [] };
+  let bytes = 0;
+  for (const seq of seqs.filter((one) => isSetAside || one > reachedSeq)) {
+    if (bytes > turnBytesMax) return true;
+    const stored = store.payloadAt(seq);
+    if (stored === null) continue;
+    const after = payloadView(stored.signed.payload);
+    const origin =
+      seq === (before?.seq ?? 0) + 1
+        ? originOf(after, store.messageOf(stored.version.hash), publishers.get(seq))
+        : { since_seq: seq };
+    const version = { before: before ?? after, after, isRollback: false, origin };
+    const step = stepOf(store, version, stored.version.hash, () => evidence);
+    // The version's own releases may have run unseen too.
+    const apps = step.apps.map((one) => ({
+      ...one,
+      record: withEvidence(one.record, one.app, after, evidence),
+    }));
+    store.releases.keep({ ...step, apps });
+    before = after;
+    bytes += countedBytes(after) * (1 + apps.length);
+  }
+  return false;
+}
+
+function stepOf(
+  { releases }: CompleteStore,
+  version: RecordedVersion,
+  hash: string,
+  evidenceOf: (app: string) => ReleaseEvidence,
+): RecordStep {
+  const { before, after } = version;
+  const undecided = new Set(releases.progress()?.undecided);
+  const { set, unset } = differenceOf(appValues(before), appValues(after));
+  const isAll = concernsAllApps(version);
+  const concerned = new Set([
+    ...(isAll ? appValues(after) : [...set, ...unset]).flatMap(({ name }) => appOfParam(name) ?? []),
+    ...(isAll ? releases.apps() : []),
+    // A new value may begin a probation, which hides what the members have run. A new member hides nothing.
+    ...(after.members.length > before.members.length ? [] : undecided),
+  ]);
+  const apps = [...concerned].map((app) => {
+    const next = nextAppRecord(releases.record(app) ?? noAppRecord, app, version, evidenceOf(app));
+    if (next.record.places.some(([, place]) => isUndecided(place))) undecided.add(app);
+    else undecided.delete(app);
+    return { app, ...next };
+  });
+  return { progress: { seq: after.seq, hash, undecided: [...undecided] }, apps };
+}
+
+/** True after a gap, when a trial begins or ends, and when members leave the grove or change their groups. */
+function concernsAllApps({ before, after }: RecordedVersion): boolean {
+  if (after.seq !== before.seq + 1 || before.trial?.id !== after.trial?.id) return true;
+  const differs = (field: 'members' | 'groups') =>
+    before[field] !== after[field] && JSON.stringify(before[field]) !== JSON.stringify(after[field]);
+  return after.members.length <= before.members.length && (differs('members') || differs('groups'));
+}
+
+export function originOf(
+  { seq, created_at }: Pick<Payload, 'seq' | 'created_at'>,
+  message: string | null | undefined,
+  actor: RequestActor | undefined,
+): ReleaseOrigin {
+  return {
+    since_seq: seq,
+    seq,
+    published_at: created_at,
+    ...(message && { message }),
+    ...(actor && { author: actor.user ?? actor.display }),
+  };
+}

@@ -1,0 +1,36 @@
+/** On the leader: which release of an app each member runs, or has failed with, by its last report. */
+import { troublesOf, type Witness, witnessOf } from '../../src/fleet/index.ts';
+import type { CompleteStore } from '../../src/ports/index.ts';
+import { type KnownReport, listedApp, listedAppsOf } from '../../src/protocol/index.ts';
+import type { Payload } from '../../src/protocol/types.ts';
+import { reportedDefinitions } from './reported-definitions.ts';
+
+export interface ReportSources {
+  readonly store: CompleteStore;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+}
+
+/** By fingerprint, without the members that do not have the app. */
+export function witnessesOf(
+  { store, reportOf }: ReportSources,
+  held: Payload,
+  app: string,
+): ReadonlyMap<string, Witness> {
+  const definitionsFor = reportedDefinitions(store, held);
+  const reports = held.members.flatMap(({ fp }) => {
+    const report = reportOf(fp)?.report;
+    // A restored leader does not know what a later version has assigned.
+    return report && report.seq <= held.seq ? [{ fp, report }] : [];
+  });
+  const witnesses = new Map<string, Witness>();
+  for (const { fp, report } of reports.sort((left, right) => right.report.seq - left.report.seq)) {
+    const listed = listedApp(report, app);
+    if (listed)
+      witnesses.set(
+        fp,
+        witnessOf(listed, troublesOf(report, app), definitionsFor(fp, report).get(app)?.digest),
+      );
+    else if (listedAppsOf(report)?.cutCount) witnesses.set(fp, { isCut: true });
+  }
+  return witnesses;
+}

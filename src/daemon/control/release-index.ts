@@ -1,0 +1,119 @@
+/**
+ * Names the releases of apps. A release is a signed definition, and its name is the version that first published it.
+ *
+ * No version says so: the names follow from the stored history, and the leader's record keeps them when that is pruned. The page asks
+ * every few seconds, so each stored version is read once, and the names are put together once for each version in force.
+ */
+import { allHeads, originOf } from '../../../actors/index.ts';
+import type { ReleaseName } from '../../fleet/index.ts';
+import type { SignedDefinition } from '../../operator/fleet-control.ts';
+import type { GroveStore, VersionHead } from '../../ports/index.ts';
+import {
+  appValues,
+  definitionIn,
+  paramOfApp,
+  payloadView,
+  sha256Hex,
+  shortDigest,
+  utf8Bytes,
+} from '../../protocol/index.ts';
+import type { ControlSources } from './control-sources.ts';
+import { keyOf, StoreCache } from './history-cache.ts';
+import { turnsOn } from './turns.ts';
+
+interface StoredDefinition {
+  readonly param: string;
+  readonly definition: SignedDefinition;
+  /** The digest of the text with its signature, by which a failed trial is remembered. */
+  readonly valueDigest: string;
+}
+
+interface IndexedRelease extends Omit<StoredDefinition, 'valueDigest'> {
+  readonly sinceSeq: number;
+  /** The oldest stored version with the definition. Absent when only the record knows the release. */
+  readonly stored?: { readonly seq: number; readonly valueDigest: string } | undefined;
+}
+
+/** By short digest. */
+type ReleaseIndex = ReadonlyMap<string, IndexedRelease>;
+
+interface VersionSummary {
+  readonly created_at: string;
+  readonly message: string | null;
+  readonly definitions: readonly StoredDefinition[];
+}
+
+const summaries = new StoreCache<VersionSummary>();
+const indexes = new WeakMap<GroveStore, { readonly key: string; readonly index: ReleaseIndex }>();
+
+// i[impl release.name]
+export async function releaseIndex(parts: ControlSources): Promise<ReleaseIndex> {
+  const { store, system } = parts;
+  const [key, last] = [system.standing?.version.hash ?? '', indexes.get(store)];
+  if (last?.key === key) return last.index;
+  const versions = await readSummaries(parts);
+  // The newest event may still wait to be written with others.
+  system.events.flush();
+  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
+  const index = new Map<string, IndexedRelease>();
+  const add = (param: string, { since_seq, ...name }: ReleaseName, stored?: IndexedRelease['stored']) => {
+    const known = index.get(shortDigest(name.digest));
+    if (known !== undefined && known.sinceSeq < since_seq) return;
+    const definition = { ...(known?.sinceSeq === since_seq && known.definition), ...name };
+    index.set(shortDigest(name.digest), {
+      param,
+      definition,
+      sinceSeq: since_seq,
+      stored: known?.stored ?? stored,
+    });
+  };
+  for (const [seq, { created_at, message, definitions }] of versions) {
+    // After a gap, a missing version may have published the definition first.
+    const isFirst = seq === 1 || versions.has(seq - 1);
+    const origin = isFirst ? originOf({ seq, created_at }, message, publishers.get(seq)) : { since_seq: seq };
+    for (const { param, definition, valueDigest } of definitions)
+      add(param, { ...definition, ...origin }, { seq, valueDigest });
+  }
+  for (const app of store.releases.apps())
+    for (const name of store.releases.record(app)?.names ?? []) add(paramOfApp(app), name);
+  indexes.set(store, { key, index });
+  return index;
+}
+
+/** By version, ascending, without damaged versions. */
+async function readSummaries({ store, clock }: ControlSources): Promise<ReadonlyMap<number, VersionSummary>> {
+  const turns = turnsOn(clock);
+  const versions = new Map<number, VersionSummary>();
+  const read = new Map<string, StoredDefinition | null>();
+  for (const head of allHeads(store).toReversed()) {
+    const summary = summaries.get(store, keyOf([head])) ?? summarize(store, head, read);
+    if (summary !== null) versions.set(head.seq, summary);
+    if (turns.isOver()) await turns.pause();
+  }
+  return versions;
+}
+
+/** `read` has the values that were hashed already, because most versions repeat the definitions of the version before. */
+function summarize(
+  store: GroveStore,
+  head: VersionHead,
+  read: Map<string, StoredDefinition | null>,
+): VersionSummary | null {
+  const stored = store.payloadAt(head.seq);
+  if (stored === null) return null;
+  const payload = payloadView(stored.signed.payload);
+  const definitions = appValues(payload).flatMap(({ name: param, value }) => {
+    if (!read.has(value)) {
+      const definition = definitionIn(payload, value);
+      read.set(value, definition && { param, definition, valueDigest: sha256Hex(utf8Bytes(value)) });
+    }
+    return read.get(value) ?? [];
+  });
+  const summary = {
+    created_at: payload.created_at,
+    message: store.messageOf(stored.version.hash),
+    definitions: [...new Set(definitions)],
+  };
+  summaries.set(store, keyOf([head]), summary);
+  return summary;
+}

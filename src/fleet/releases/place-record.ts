@@ -1,0 +1,222 @@
+/**
+ * The releases that one app has had at one place, and what became of each. A rollback chooses from this list.
+ *
+ * The grove's history says what was published, but only the place's members know what ran. A report tells that only while the
+ * member is at rest: a trial or a new value hides it again. So the record collects the members' outcomes while a release is in force,
+ * and judges the release when a version replaces it.
+ *
+ * What must always hold: only a failure takes a release off the list, or a return to an earlier entry. Silence, waiting and trials never do.
+ */
+import { shortDigest } from '../../protocol/index.ts';
+
+/** Why a rollback does not take a release. */
+export type PassedOver = 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
+
+export interface SignedRelease {
+  readonly digest: string;
+  /** Names the text with its signature, because two keys may have signed one definition. */
+  readonly valueDigest: string;
+}
+
+export interface ReleaseEntry extends SignedRelease {
+  /** `unknown`: the leader could not see the members while the release was in force. */
+  readonly standing: 'worked' | 'unknown' | PassedOver;
+  /** The last version that members ran with the release. Without reports, the last version that had it in force. */
+  readonly workedSeq?: number;
+}
+
+export interface PlaceRecord {
+  /** Oldest first, with the release in force. */
+  readonly entries: readonly ReleaseEntry[];
+  readonly inForce?: Outcomes | undefined;
+  /** The digest of the release to which a rollback on trial leads. */
+  readonly returnsTo?: string | undefined;
+}
+
+/** Members are named by label, so that a replaced machine and its successor count once. */
+interface Outcomes {
+  readonly digest: string;
+  readonly ranOn: readonly string[];
+  readonly failedOn: readonly string[];
+  readonly membersCount: number;
+  /** The standing of the release if no member has an outcome, where the leader has missed reports. */
+  readonly presumed?: 'unknown' | 'failed' | undefined;
+}
+
+/** What a member's last report says about one app. Releases are named by their short digests. */
+export interface Witness {
+  readonly runs?: string | undefined;
+  readonly failedWith?: string | undefined;
+  readonly awaits?: string | undefined;
+  /** The version whose values the app runs. */
+  readonly seq?: number | null;
+  /** The report had no room for the app. */
+  readonly isCut?: boolean;
+}
+
+export type PlaceMember = Witness & { readonly label: string };
+
+/** Of the listed entries, and again of the others. */
+const entriesMax = 10;
+
+function isListedRelease({ standing }: ReleaseEntry): boolean {
+  return standing === 'worked' || standing === 'unknown';
+}
+
+// i[impl release.rollback]
+/** The newest listed entry that is not in force, and the entries after it, newest first. */
+export function wayBack({ entries, inForce }: PlaceRecord) {
+  const others = entries.filter(({ digest }) => digest !== inForce?.digest);
+  const index = others.findLastIndex(isListedRelease);
+  return { target: others[index], passed: others.slice(index + 1).reverse() };
+}
+
+/** Adds what the place's members report now. A member that has run the release keeps that outcome. */
+export function withReports(place: PlaceRecord, members: readonly PlaceMember[]): PlaceRecord {
+  const { inForce } = place;
+  const having = (field: 'runs' | 'failedWith' | 'awaits', digest: string) =>
+    members.filter((member) => member[field] === shortDigest(digest));
+  const entries = place.entries.map((entry): ReleaseEntry => {
+    const seqs = having('runs', entry.digest).map(({ seq }) => seq ?? 0);
+    if (seqs.length === 0) return entry;
+    // The report of a release's success can arrive after the next release.
+    const isLate = entry.standing === 'never-ran' && entry.digest !== inForce?.digest;
+    if (!isLate && entry.digest !== inForce?.digest) return entry;
+    return {
+      ...entry,
+      workedSeq: Math.max(entry.workedSeq ?? 0, ...seqs),
+      ...(isLate && { standing: 'worked' }),
+    };
+  });
+  if (inForce === undefined) return { ...place, entries };
+  const labels = (field: 'runs' | 'failedWith') => having(field, inForce.digest).map(({ label }) => label);
+  const ranOn = new Set([...inForce.ranOn, ...labels('runs')]);
+  const failedOn = new Set(
+    [...inForce.failedOn, ...labels('failedWith')].filter((label) => !ranOn.has(label)),
+  );
+  const isAwaited = members.length > 0 && having('awaits', inForce.digest).length === members.length;
+  const presumed = members.some(({ isCut }) => isCut) ? 'unknown' : isAwaited ? undefined : inForce.presumed;
+  return {
+    ...place,
+    entries,
+    inForce: {
+      ...inForce,
+      ranOn: [...ranOn],
+      failedOn: [...failedOn],
+      membersCount: members.length,
+      presumed,
+    },
+  };
+}
+
+// i[impl release.completed]
+/** Notes that the release was in force in the version `seq`, whose reports this leader has not seen. */
+export function withoutReports(
+  place: PlaceRecord,
+  seq: number,
+  knownFailures: readonly string[],
+): PlaceRecord {
+  const { inForce } = place;
+  if (inForce === undefined) return place;
+  return {
+    ...place,
+    entries: place.entries.map((entry) =>
+      entry.digest === inForce.digest ? { ...entry, workedSeq: seq } : entry,
+    ),
+    inForce: { ...inForce, presumed: knownFailures.includes(inForce.digest) ? 'failed' : 'unknown' },
+  };
+}
+
+/** The part of the record that a lower level begins with. A failure here need not have been a failure there. */
+export function inherited({ entries, inForce }: PlaceRecord): PlaceRecord {
+  return {
+    entries: entries.filter((entry) => isListedRelease(entry) || entry.digest === inForce?.digest),
+    inForce,
+  };
+}
+
+/** Forgets the outcomes of all other members. */
+export function withOutcomesOf(place: PlaceRecord, labels: ReadonlySet<string>): PlaceRecord {
+  const { inForce } = place;
+  if (inForce === undefined) return place;
+  const kept = (some: readonly string[]) => some.filter((label) => labels.has(label));
+  return { ...place, inForce: { ...inForce, ranOn: kept(inForce.ranOn), failedOn: kept(inForce.failedOn) } };
+}
+
+/** Further reports can still change the standing of the release in force. */
+export function isUndecided({ inForce }: PlaceRecord): boolean {
+  return (
+    inForce !== undefined && inForce.membersCount > 0 && 2 * inForce.ranOn.length <= inForce.membersCount
+  );
+}
+
+// i[impl release.record]
+/** The standing that an entry has, or would get if a version replaced it now. */
+export function standingAt({ inForce }: PlaceRecord, entry: ReleaseEntry): ReleaseEntry['standing'] {
+  if (inForce?.digest !== entry.digest) return entry.standing;
+  const { ranOn, failedOn, membersCount, presumed } = inForce;
+  if (ranOn.length > failedOn.length) return 'worked';
+  const isJudged = entry.standing === 'worked' || entry.standing === 'failed';
+  if (failedOn.length === 0) return isJudged ? entry.standing : (presumed ?? entry.standing);
+  // For a release that has worked here before, members without an outcome still count in its favour.
+  return entry.standing === 'worked' && 2 * failedOn.length < membersCount ? 'worked' : 'failed';
+}
+
+interface PlaceVersion {
+  readonly release: SignedRelease | undefined;
+  readonly tried: SignedRelease | undefined;
+  readonly membersCount: number;
+  readonly isRollback: boolean;
+}
+
+// i[impl release.record]
+/** The record after a version. */
+export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRecord {
+  const { release, tried, membersCount, isRollback } = version;
+  const stays = release?.digest === place.inForce?.digest;
+  const isReturn = isRollback || (release !== undefined && release.digest === place.returnsTo);
+  const entries = stays
+    ? place.entries.map((entry) => (entry.digest === release?.digest ? { ...entry, ...release } : entry))
+    : replacedBy(place, release, isReturn);
+  if (tried !== undefined && !entries.some(({ digest }) => digest === tried.digest))
+    entries.push({ ...tried, standing: 'unpromoted' });
+  const earlier = entries.filter(({ digest }) => digest !== release?.digest);
+  const tooOld = [true, false].flatMap((isListed) =>
+    earlier.filter((entry) => isListedRelease(entry) === isListed).slice(0, -entriesMax),
+  );
+  return {
+    entries: entries.filter((entry) => !tooOld.includes(entry)),
+    inForce: release && {
+      digest: release.digest,
+      ranOn: [],
+      failedOn: [],
+      ...(stays && place.inForce),
+      membersCount,
+    },
+    returnsTo: isRollback || tried?.digest === place.returnsTo ? tried?.digest : undefined,
+  };
+}
+
+/** Judges the release in force, and puts the next one at the end. */
+function replacedBy(
+  place: PlaceRecord,
+  next: SignedRelease | undefined,
+  isRollback: boolean,
+): ReleaseEntry[] {
+  const known = place.entries.find(({ digest }) => digest === next?.digest);
+  const dropped = known && isListedRelease(known) ? place.entries.slice(place.entries.indexOf(known)) : [];
+  const others = place.entries
+    .filter((entry) => entry !== known)
+    .map((entry): ReleaseEntry => {
+      const standing = standingAt(place, entry);
+      const isLeft = isRollback && entry.digest === place.inForce?.digest && !isListedRelease(entry);
+      const keepsReason = standing === 'failed' || standing === 'unpromoted';
+      return {
+        ...entry,
+        standing: (isLeft || dropped.includes(entry)) && !keepsReason ? 'taken-back' : standing,
+      };
+    });
+  if (next === undefined) return others;
+  const standing = known === undefined || known.standing === 'unpromoted' ? 'never-ran' : known.standing;
+  return [...others, { ...known, ...next, standing }];
+}

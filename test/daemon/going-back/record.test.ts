@@ -1,0 +1,127 @@
+/** The leader's record of releases, in the situations that random histories lack or seldom reach. */
+import { beforeEach, expect, it } from 'vitest';
+import { places, ReleaseGrove } from './release-grove.ts';
+
+let sites: ReleaseGrove;
+const served = () => places.sites.map((number) => sites.served.get(number)).join();
+const own = (number: number) => sites.node(number).fingerprint;
+
+beforeEach(async () => {
+  sites = await ReleaseGrove.formed();
+  await sites.deploy('A');
+});
+
+it('a rollback takes a hotfix, although staging had the next release before it', async () => {
+  sites.brokenOn.set('B', places.sites);
+  await sites.deploy('B', 'staging');
+  await sites.deploy('H');
+  await sites.deploy('B');
+  expect(await sites.wayBack()).toEqual(['H']);
+});
+
+it('a rollback names the releases that it passes over, and the history says where one failed', async () => {
+  sites.brokenOn.set('X', [3, 4]);
+  await sites.deploy('T', 'sites', [3]);
+  await sites.endTrial('abort');
+  await sites.deploy('X', 'staging');
+  await sites.deploy('X');
+  await sites.setHours('never');
+  await sites.deploy('W');
+  await sites.deploy('B');
+  await sites.setHours('always');
+  expect(await sites.wayBack()).toEqual(['A', 'W never-ran', 'X failed', 'T unpromoted']);
+  const failed = (await sites.control.releases('shop')).filter(({ failed_at }) => failed_at);
+  expect(failed).toMatchObject([{ message: 'X', failed_at: [{ group: 'sites' }] }]);
+});
+
+it('a release that most members run has worked, also when those members try the next one', async () => {
+  sites.brokenOn.set('B', [5]);
+  await sites.deploy('B');
+  await sites.deploy('C', 'sites', [3, 4]);
+  await sites.endTrial('promote');
+  expect(await sites.wayBack()).toEqual(['B']);
+  expect((await sites.control.releases('shop')).filter(({ failed }) => failed)).toEqual([]);
+});
+
+it('a later failure on staging does not stop a rollback to a release that worked on the sites', async () => {
+  await sites.deploy('B');
+  sites.brokenOn.set('A', places.staging);
+  await sites.deploy('A', 'staging');
+  await sites.rollBack();
+  expect(served()).toBe('A,A,A');
+});
+
+it('a listed release that fails on its return leaves the list', async () => {
+  for (const title of 'BC') await sites.deploy(title);
+  sites.brokenOn.set('B', places.sites);
+  await sites.rollBack();
+  await sites.deploy('D');
+  expect(await sites.wayBack()).toEqual(['A', 'B failed', 'C taken-back']);
+});
+
+it('a release that a rollback leaves for an unlisted one does not enter the list', async () => {
+  await sites.deploy('S', 'staging');
+  const to = sites.leader.system.standing?.version.seq ?? 0;
+  await sites.deploy('B');
+  await sites.rollBack({ to });
+  expect([served(), await sites.wayBack()]).toEqual(['S,S,S', ['A', 'B taken-back']]);
+});
+
+it('two colleagues who roll back at the same moment publish one version, and the second is told so', async () => {
+  for (const title of 'BC') await sites.deploy(title);
+  const answers = await Promise.all([sites.rollBack(), sites.rollBack()]);
+  expect([answers.map(({ ok }) => ok).sort(), served()]).toEqual([[false, true], 'B,B,B']);
+});
+
+// i[verify release.name]
+it('the last ten releases keep their texts and names when the history is pruned', async () => {
+  for (const title of 'BCDEFGHIJKL') await sites.deploy(title);
+  for (let count = 0; count < 205; count += 1) await sites.leader.set('count', String(count));
+  for (const message of 'KJIHGFEDCB') {
+    expect(await sites.rollBack()).toMatchObject({
+      value: { release: { message, author: 'ada', seq: expect.any(Number) } },
+    });
+    expect(sites.served.get(3)).toBe(message);
+  }
+  expect(await sites.wayBack()).toEqual(['not_found']);
+});
+
+it("a member's first own release inherits the group's list, which then passes to its replacement", async () => {
+  sites.brokenOn.set('B', [3]);
+  await sites.deploy('B');
+  for (const number of [3, 4]) await sites.deploy('own', own(number));
+  expect([await sites.wayBack('node-3'), await sites.wayBack('node-4')]).toEqual([['A', 'B failed'], ['B']]);
+  await sites.node(4).stop();
+  await sites.deploy('later');
+  await sites.add(6, 'sites', 'node-4');
+  await sites.rollBack({ on: 'node-4' });
+  expect(sites.served.get(6)).toBe('B');
+});
+
+// i[verify release.completed]
+it('after a handover the list comes from the history, and a rollback says that it is unproven', async () => {
+  const handOver = async (number: number) => {
+    await sites.publish({ kind: 'hand-over', fp: own(number) });
+    sites.leaderNumber = number;
+  };
+  const goBack = async () => {
+    const answer = await sites.rollBack();
+    return answer.ok ? [served(), answer.value.unproven] : answer;
+  };
+  for (const title of 'BC') await sites.deploy(title);
+  await handOver(2);
+  await sites.deploy('D');
+  expect(await goBack()).toEqual(['C,C,C', undefined]);
+  expect(await goBack()).toEqual(['B,B,B', true]);
+  for (const title of 'EF') await sites.deploy(title);
+  await handOver(1);
+  expect(await goBack()).toEqual(['E,E,E', true]);
+  expect(await goBack()).toEqual(['B,B,B', undefined]);
+});
+
+it('the fleet says whether an app has a release to go back to', async () => {
+  const fleet = () => sites.control.fleet.apps({ members_limit: 0, members_offset: 0 }, false);
+  expect(await fleet()).toMatchObject({ value: { apps: [{ can_roll_back: false }] } });
+  await sites.deploy('B');
+  expect(await fleet()).toMatchObject({ value: { apps: [{ can_roll_back: true }] } });
+});
