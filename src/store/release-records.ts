@@ -1,5 +1,5 @@
 /** `grove_release_records` and `grove_release_texts`: the releases to which a rollback can return. */
-import { type AppRecord, entriesOf } from '../fleet/index.ts';
+import { type AppRecord, recordedEntries } from '../fleet/index.ts';
 import type { RecordProgress, RecordStep, ReleaseStore } from '../ports/release-store.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
@@ -48,7 +48,7 @@ export function releasesTable(connection: Connection, damage: DamageReport): Rel
     for (const { app, record, texts } of apps) {
       replace.run(app, texts.size === 0 ? progress.seq : null, JSON.stringify(record));
       for (const [digest, text] of texts) insertText.run(app, digest, text);
-      pruneTexts.run(app, JSON.stringify(entriesOf(record).map(({ valueDigest }) => valueDigest)));
+      pruneTexts.run(app, JSON.stringify(recordedEntries(record).map(({ valueDigest }) => valueDigest)));
     }
     if (apps.length > 0) for (const { app } of pruneEnded.all()) pruneTexts.run(app, '[]');
   };

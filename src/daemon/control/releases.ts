@@ -2,8 +2,8 @@
 import { completeRecord, failedReleases, witnessesOf } from '../../../actors/index.ts';
 import {
   type AppRecord,
-  entriesOf,
   noAppRecord,
+  recordedEntries,
   standingAt,
   wayBack,
   withEvidence,
@@ -86,7 +86,7 @@ export async function recordedReleases(parts: ControlSources, app: string): Prom
     textOf: (digest, valueDigest) =>
       inRecord(valueDigest) ??
       inHistory(digest) ??
-      inRecord(entriesOf(record).find((one) => one.digest === digest)?.valueDigest),
+      inRecord(recordedEntries(record).find((one) => one.digest === digest)?.valueDigest),
   };
 }
 

@@ -128,7 +128,7 @@ export function nextAppRecord(
   const names = new Map(stored.names.map((name) => [name.digest, name]));
   for (const definition of values.flatMap(({ value }) => definitionIn(after, value) ?? []))
     if (!names.has(definition.digest)) names.set(definition.digest, { ...definition, ...origin });
-  const entered = new Set(entriesOf({ places }).map(({ digest }) => digest));
+  const entered = new Set(recordedEntries({ places }).map(({ digest }) => digest));
   const kept = [...names.values()].filter(
     ({ digest }, index) => entered.has(digest) || index >= names.size - namesMax,
   );
@@ -136,7 +136,7 @@ export function nextAppRecord(
   return { record: { places, names: kept }, texts };
 }
 
-export function entriesOf({ places }: Pick<AppRecord, 'places'>) {
+export function recordedEntries({ places }: Pick<AppRecord, 'places'>) {
   return places.flatMap(([, { entries }]) => entries);
 }
 
