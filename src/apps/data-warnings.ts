@@ -9,8 +9,18 @@ import {
   sparingChownPrepare,
 } from './rules/index.ts';
 
+/** Everything that the step from `earlier` to `next` risks. Signing and going back share this list. */
+export function dataWarnings(earlier: AppDefinition, next: AppDefinition): readonly string[] {
+  return [keepDoubts, droppedKeepWarnings, ownerWarnings].flatMap((find) => find(earlier, next));
+}
+
+/** Those of `dataWarnings` after which the service no longer has its data. */
+export function dataLosses(earlier: AppDefinition, next: AppDefinition): readonly string[] {
+  return [...movedTargets(earlier, next), ...droppedKeepWarnings(earlier, next)];
+}
+
 /** A sentence for each target that `next` still writes, without a pattern of its earlier `keep`. */
-export function droppedKeepWarnings(earlier: AppDefinition, next: AppDefinition): readonly string[] {
+function droppedKeepWarnings(earlier: AppDefinition, next: AppDefinition): readonly string[] {
   return earlier.render.flatMap(({ target, keep = [] }) => {
     const dropped = keep.filter((pattern) => {
       if (pattern.startsWith('!') || isAbsolute(pattern, target)) return false;
@@ -34,14 +44,17 @@ export function keepDoubts(earlier: AppDefinition | null, next: AppDefinition): 
         return `\`keep\` has ${pattern}, but its patterns begin below the target ${target}: write ${meant}`;
       }),
   );
+  return [...absolute, ...movedTargets(earlier, next)];
+}
+
+function movedTargets(earlier: AppDefinition | null, next: AppDefinition): readonly string[] {
   const added = next.render.filter(({ source, target }) => source && !entryAt(earlier, target));
-  const moved = (earlier?.render ?? []).flatMap(({ source, target, keep }) => {
+  return (earlier?.render ?? []).flatMap(({ source, target, keep }) => {
     const heir = added.find((one) => one.source === source) ?? added.find((one) => one.keep && keep);
     const kept = keep ?? heir?.keep;
     if (heir === undefined || kept === undefined || entryAt(next, target)) return [];
     return `the target has moved to ${heir.target}, and the data under \`keep\` (${kept.join(', ')}) would stay in ${target}: copy the data in \`prepare\`, or keep the earlier target`;
   });
-  return [...absolute, ...moved];
 }
 
 /** A member gives a new owner only the files that it places, so a service could still not write its data. */

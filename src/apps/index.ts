@@ -24,7 +24,7 @@ export {
 export { pathsOfCommand } from './command-paths.ts';
 export { withoutLinks } from './copies-directory.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
-export { droppedKeepWarnings, keepDoubts, ownerWarnings } from './data-warnings.ts';
+export { dataLosses, dataWarnings, keepDoubts, ownerWarnings } from './data-warnings.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
 export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';

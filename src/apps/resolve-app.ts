@@ -88,10 +88,11 @@ function resolveParam(
 }
 
 /** What happens to an app whose param has no default, and follows a name without a value. */
-export function withoutValue({ name, required }: AppParam): string {
+export function withoutValue({ name, required, secret }: AppParam): string {
+  const set = secret ? 'Set a value with --kind password' : 'Set a value';
   return required
-    ? 'the app cannot run. Set a value'
-    : `the member is never up to date. Set a value, or give ${name} \`default_value: ""\``;
+    ? `the app cannot run. ${set}`
+    : `the member is never up to date. ${set}, or give ${name} \`default_value: ""\``;
 }
 
 // g[impl capacity.bounds]

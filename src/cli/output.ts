@@ -177,6 +177,21 @@ export function showNotes({ note }: Output, notes: readonly string[]): void {
   for (const text of notes) note(`note: ${safe(text, messageCharactersMax)}`);
 }
 
+/** An output that drops the notes and warnings of a preview, which the answer to the real change repeats. */
+export function withoutShown(
+  output: Output,
+  {
+    notes = [],
+    warnings = [],
+  }: { readonly notes?: readonly string[]; readonly warnings?: readonly string[] },
+): Output {
+  const shown = new Set<string>();
+  const collecting: Output = { ...output, note: (line) => shown.add(line) };
+  showNotes(collecting, notes);
+  showWarnings(collecting, warnings);
+  return { ...output, note: (line) => shown.has(line) || output.note(line) };
+}
+
 /** Adds the warnings to the node's answer for `--json`, if there are any. */
 export function withWarnings(answer: Json, warnings: readonly string[]): Json {
   const isObject = typeof answer === 'object' && answer !== null && !Array.isArray(answer);

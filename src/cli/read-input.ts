@@ -2,12 +2,13 @@
 
 import { expandHome, readTextFile } from '../files/index.ts';
 import { capacityBytesMax, sourceAdvice } from '../protocol/index.ts';
-import { decodeText } from '../text/index.ts';
-import type { CtlIo } from './context.ts';
-import { usageError } from './exit.ts';
+import { decodeText, fitColumns } from '../text/index.ts';
+import type { CommandContext, CtlIo } from './context.ts';
+import { CtlError, exitCodes, usageError } from './exit.ts';
 
 /** Larger than the longest valid value, so that the node can report by how many bytes a value is too long. */
 const inputBytesMax = 1_048_576;
+const answerCharactersMax = 1_024;
 
 // i[impl app.template-binary]
 /** Follows the refusal of a file as a value. */
@@ -68,12 +69,33 @@ async function readStdin(stdin: CtlIo['stdin'], remedy: string, bytesMax: number
   return decoded.text;
 }
 
+/** A script is never asked, and neither is a dry run. */
+export function mayAsk(
+  { io, output }: CommandContext,
+  { yes, dryRun }: { readonly yes?: true; readonly dryRun?: true },
+): boolean {
+  return io.stdin.isTTY === true && !output.json && !yes && !dryRun;
+}
+
+/** Ends the command with the message `declined`, unless the user agrees. */
+export async function askToGoOn(
+  io: CtlIo,
+  question: string,
+  declined = 'nothing was published',
+): Promise<void> {
+  io.stderr.write(`${fitColumns(`${question} [y/N]`, io.columns)} `);
+  if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', declined);
+}
+
 /** Reads one line at a terminal. Every answer other than yes declines. */
 export async function readsYes(io: CtlIo): Promise<boolean> {
   let text = '';
-  for await (const chunk of io.stdin) {
-    text += Buffer.from(chunk).toString('utf8');
-    if (text.includes('\n') || text.length > 1_024) break;
+  // Leaving a `for await` would close the input, and a command may ask a second question.
+  const chunks = io.stdin[Symbol.asyncIterator]();
+  while (!text.includes('\n') && text.length <= answerCharactersMax) {
+    const { done, value } = await chunks.next();
+    if (done) break;
+    text += Buffer.from(value).toString('utf8');
   }
   return /^y(es)?$/i.test((text.split('\n')[0] ?? '').trim());
 }

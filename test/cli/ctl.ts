@@ -1,6 +1,7 @@
 /** Runs `seedling-ctl` in this process and captures its output. */
 
 import { rmSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { runCtl } from '../../src/cli/index.ts';
 import { quickDirectory } from '../support/quick-directory.ts';
 
@@ -11,7 +12,7 @@ export interface CtlRun {
 }
 
 export interface CtlOptions {
-  readonly stdin?: string;
+  readonly stdin?: string | Readable;
   /** Absent: lines are not broken. */
   readonly columns?: number;
   /** Whether the streams are a terminal. */
@@ -43,9 +44,11 @@ export async function ctl(argv: readonly string[], options: CtlOptions = {}): Pr
       },
     },
     stdin: Object.assign(
-      (async function* () {
-        if (options.stdin !== undefined) yield options.stdin;
-      })(),
+      options.stdin instanceof Readable
+        ? options.stdin
+        : (async function* () {
+            if (typeof options.stdin === 'string') yield options.stdin;
+          })(),
       { isTTY },
     ),
     env: options.env ?? {},

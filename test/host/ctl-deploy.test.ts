@@ -1,13 +1,14 @@
 /** What `apps deploy` and `apply` say about releases, with the real git and ssh-keygen, and a leader in memory. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { historyVersionsMax } from '../../src/protocol/limits.ts';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
-import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { type CtlOptions, ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 
 const definition = `app: shop
@@ -27,6 +28,13 @@ async function ask(...words: string[]) {
 const deployOn = (place: string, ...more: string[]) =>
   ask('apps', 'deploy', at('shop.yaml'), '--key', at('../key'), '--on', place, '--timeout', '0.01', ...more);
 const deploy = (...more: string[]) => deployOn('sites', ...more);
+const atTerminal = (place: string, options: CtlOptions) =>
+  ctl(
+    `--data-dir ${node.directory} apps deploy ${at('shop.yaml')} --key ${at('../key')} --on ${place} --timeout 0.01 --message mine`.split(
+      ' ',
+    ),
+    { terminal: true, env: { NO_COLOR: '1' }, ...options },
+  );
 
 beforeEach(async () => {
   laptop = temporaryDirectory();
@@ -63,7 +71,10 @@ it('names a release by its commit, and marks uncommitted changes of its own file
   git('commit', '-m', 'Add\treceipts');
   const commit = `${git('rev-parse', '--short', 'HEAD').trim()} Add receipts`;
   for (const path of ['README', 'shop/notes']) write(path, 'not carried');
+  utimesSync(at('conf'), 1, 1);
+  const index = readFileSync(at('../.git/index'));
   expect(await message()).toBe(commit);
+  expect(readFileSync(at('../.git/index'))).toEqual(index);
   for (const edit of [
     () => write('shop.yaml', `${definition}diagnose: true\n`),
     () => write('conf', 'three'),
@@ -107,6 +118,75 @@ it('warns a stale clone whose release the history no longer has', async () => {
   expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('more may change')]);
 });
 
+it('warns of a newer release at another place without asking, and later names it as the replaced one', async () => {
+  await fallBehind();
+  write('conf', 'three');
+  await ask('invite', createEphemeralIdentity().fingerprint, 'staging');
+  expect((await deployOn('staging', '--dry-run')).warnings).toEqual([
+    expect.stringMatching(/^release 5 "second" .* set for the group sites/),
+  ]);
+  const { stderr } = await atTerminal('staging', { stdin: 'y\n' });
+  expect(stderr).toMatch(/warning: release 5 .*\nSign 1 definition\? /);
+  const { warnings, notes } = await deploy();
+  expect([warnings, notes]).toEqual([
+    undefined,
+    [expect.stringMatching(/^this replaces release 5 "second" \(.+, .+ ago\)$/)],
+  ]);
+  write('conf', 'four');
+  expect(await deployOn('staging')).not.toHaveProperty('warnings');
+});
+
+// i[verify deploy.overtaken]
+it.each([
+  ['n', 'first'],
+  ['y', 'mine'],
+])(
+  'asks again after a colleague has changed the release, and %s leaves the release %s',
+  async (answer, left) => {
+    await deploy('--message', 'first');
+    write('conf', 'two');
+    await deploy('--message', 'second');
+    write('conf', 'three');
+    const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
+    const stdin = new PassThrough();
+    const onStderr = async (text: string) => {
+      if (text.endsWith('warning? [y/N] ')) stdin.write(`${answer}\n`);
+      if (!text.endsWith('definition? [y/N] ')) return;
+      await ask('undo');
+      stdin.write('y\n');
+    };
+    expect((await atTerminal('sites', { stdin, onStderr })).stderr).toContain(
+      'now replaces release 4 "first"',
+    );
+    expect((await node.control.releases?.('shop'))?.find(({ places }) => places.length > 0)?.message).toBe(
+      left,
+    );
+    expect(readFileSync(at('shop.yaml.signed'), 'utf8') === signed).toBe(answer === 'n');
+  },
+);
+
+// i[verify sources.doubts]
+it('stops at a new directory of ./ that git does not track, and only warns without an earlier list', async () => {
+  const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: at('') });
+  const project = (exclude = '') =>
+    write(
+      'shop.yaml',
+      `app: shop\nuser: root\nconfirm: false\nrender: [{source: ./, target: /srv/shop/${exclude}}]\n`,
+    );
+  project();
+  shell('git init -q; mkdir secrets; touch secrets/.gitkeep; echo secrets > .gitignore; git add -f .');
+  expect((await deploy()).signing.warnings).toBeUndefined();
+  shell(
+    'for name in secrets backups dist node_modules added; do mkdir -p $name/a; touch $name/a/b; done; git add added',
+  );
+  await expect(deploy()).rejects.toThrow(/has backups\/, secrets\/, which .*doubtful-source/);
+  rmSync(at('shop.yaml.signed.files'));
+  const [warning] = (await deploy('--dry-run')).signing.warnings;
+  project(`, ${/`(exclude.*)`/.exec(warning)?.[1]}`);
+  expect((await deploy()).signing.warnings).toBeUndefined();
+  expect(readFileSync(at('shop.yaml.signed.files'), 'utf8')).not.toMatch(/secrets|backups/);
+});
+
 it('compares with the release that a member inherits, without fetching the whole version', async () => {
   const payload = vi.spyOn(node.control, 'payload');
   await fallBehind();
@@ -127,7 +207,7 @@ it('names a member that keeps its own release once in the warnings of JSON', asy
     await ask('set', 'app-shop', '--file', at('shop.yaml'), '--on', 'sites'),
     await ask('apps', 'rollback', 'shop', '--on', 'sites', '--dry-run'),
   ])
-    expect(answer).toMatchObject({ warnings: kept, notes: kept });
+    expect(answer).toMatchObject({ warnings: kept, notes: expect.arrayContaining(kept) });
 });
 
 // i[verify ctl.apply-apps]

@@ -3,7 +3,7 @@ export interface Finding {
   /**
    * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: an app param lacks its line in `follow`.
    * `unfollowed`: only from the `check` of 0.5.0. `doubt`: in the text of a definition. `unchecked`: the check took too long.
-   * `split-secret`: two apps of a member take one secret at different hours.
+   * `split-secret`: two apps of a member take one secret at different hours. `plain-secret`: an app's password is set as plain text.
    */
   readonly code:
     | 'unknown-name'
@@ -14,6 +14,7 @@ export interface Finding {
     | 'template'
     | 'window'
     | 'split-secret'
+    | 'plain-secret'
     | 'false-section'
     | 'shared-file'
     | 'definition'
@@ -26,6 +27,8 @@ export interface Finding {
   /** The labels of the first 20 members concerned. */
   readonly members?: readonly string[];
   readonly members_count?: number;
+  /** A risk of going back, about which a terminal asks. `kept-data` is also the guard that stops a rollback. */
+  readonly risk?: 'kept-data' | 'other';
   /** A sentence to show unchanged. It never holds a value. */
   readonly message: string;
 }

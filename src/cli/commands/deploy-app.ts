@@ -10,7 +10,7 @@ import type { PublishedAnswer, ValueAnswer } from '../answer-types.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { commitMessage } from '../deploy/commit-message.ts';
-import { type Candidate, type Forecast, forecast } from '../deploy/forecast.ts';
+import { type Candidate, type Forecast, forecast, overtakenWarning } from '../deploy/forecast.ts';
 import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { findTarget, type Target } from '../deploy/target.ts';
 import { CtlError, refusedError, usageError } from '../exit.ts';
@@ -24,9 +24,10 @@ import {
   showNotes,
   showWarnings,
   withMoreWarnings,
+  withoutShown,
 } from '../output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
-import { readInput } from '../read-input.ts';
+import { askToGoOn, mayAsk, readInput } from '../read-input.ts';
 import { refusal, refusing, signedSuffix, sourceOf } from '../signed-files.ts';
 import { listSuffix } from '../sources/file-list.ts';
 import { withSignedPins } from '../sources/local-sources.ts';
@@ -70,7 +71,8 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   const unsign = await refusing(() => rememberFiles([file + signedSuffix, file + listSuffix]));
   const { signed, signing, foreseen } = await sign(context, file, { target, held }, options);
   const sources = withSignedPins(signed.sources, signed.definition);
-  const deploying = { ...context, output: afterSigning(output, signing, foreseen) };
+  const warnings = [...foreseen.warnings, ...foreseen.elsewhere, ...foreseen.kept];
+  const deploying = { ...context, output: afterSigning(output, signing, { ...foreseen, warnings }) };
   // The leader previews only a signed definition.
   if (options.dryRun === true && signed.changed) {
     const uploads = await uploadBeforePublish(context, sources, options);
@@ -89,6 +91,9 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
         file,
         definitions: new Map([[file, { app, sources, warnings: signed.warnings }]]),
         wait: true,
+        afterUpload: async () => {
+          warnings.push(...(await checkPlace(context, target, signed.digest, options)));
+        },
       }),
     );
   } catch (error) {
@@ -100,17 +105,32 @@ async function deploy(context: CommandContext, given: string, options: DeployOpt
   }
 }
 
+// i[impl deploy.overtaken]
+/** Warns if the place no longer has the release of `seen`. A question takes time too, so each answer is followed by another look. */
+async function checkPlace(
+  context: CommandContext,
+  seen: Target,
+  digest: string,
+  options: DeployOptions,
+): Promise<readonly string[]> {
+  const listed = (await allValues(context.request, paramOfApp(seen.app))) ?? [];
+  const now = await findTarget(context, seen.app, seen.on, listed);
+  if ([seen.inForce?.digest, digest].includes(now.inForce?.digest)) return [];
+  const warning = await overtakenWarning(context, now);
+  showWarnings(context.output, [warning]);
+  if (!mayAsk(context, options)) return [warning];
+  await askToGoOn(context.io, 'Deploy despite the warning?');
+  return [warning, ...(await checkPlace(context, now, digest, options))];
+}
+
 /** Adds the signing and the forecast to the result, and drops the leader's notes that the forecast has printed. */
 function afterSigning(output: Output, signing: Json, foreseen: Forecast): Output {
-  const printed = new Set<string>();
-  showNotes({ ...output, note: (line) => printed.add(line) }, foreseen.notes);
   return {
-    ...output,
-    note: (line) => printed.has(line) || output.note(line),
+    ...withoutShown(output, { notes: foreseen.notes }),
     result: (answer) => {
       const notes = [...new Set([...foreseen.notes, ...((answer as PublishedAnswer).notes ?? [])])];
       const whole = { ...(answer as object), ...(notes.length > 0 && { notes }), signing };
-      output.result(withMoreWarnings(whole, [...foreseen.warnings, ...foreseen.kept]));
+      output.result(withMoreWarnings(whole, foreseen.warnings));
     },
   };
 }
@@ -180,11 +200,11 @@ async function sign(
     const refused = unacceptedGuards(options, [guarded('doubtful-source', { lines: doubts.join('\n') })]);
     if (refused !== null) throw refusedError(refused);
   };
-  let foreseen: Forecast = { warnings: [], notes: [], kept: [] };
+  let foreseen: Forecast = { warnings: [], elsewhere: [], notes: [], kept: [] };
   const warnsOf = async (candidate: Candidate) => {
     foreseen = await forecast(context, target, candidate);
     showNotes(context.output, foreseen.notes);
-    showWarnings(context.output, foreseen.warnings);
+    showWarnings(context.output, [...foreseen.warnings, ...foreseen.elsewhere]);
     return foreseen.warnings.length > 0;
   };
   const { apps, result } = await refusing(() =>
@@ -197,10 +217,11 @@ async function sign(
   return { signed, signing: result, foreseen };
 }
 
-/** Whether the leader refused because of a guard or its older release. Both refusals arrive only after signing. */
+/** Whether the user declined, or the leader refused because of a guard or its older release. All of these come after signing. */
 function isStop(error: unknown): boolean {
   return (
-    error instanceof CtlError && (error.details?.guards !== undefined || error.code === 'unknown_method')
+    error instanceof CtlError &&
+    (error.details?.guards !== undefined || ['unknown_method', 'cancelled'].includes(error.code))
   );
 }
 

@@ -1,6 +1,7 @@
 /** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { AnswerOf } from '../../operator/index.ts';
 import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';
@@ -8,16 +9,15 @@ import type { CommandContext } from '../context.ts';
 import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { CtlError, usageError } from '../exit.ts';
 import { finishChange } from '../finish-change.ts';
+import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
 import { type Run, withExamples } from '../help.ts';
-import { safe, sentenceCharactersMax } from '../output.ts';
-import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
+import { type Output, safe, sentenceCharactersMax, showNotes } from '../output.ts';
 import { levelOption } from './params.ts';
 
-interface RollbackOptions extends PublishOptions {
+interface RollbackOptions extends GoingBackOptions {
   readonly to?: number | string;
   readonly on?: string;
   readonly onAll?: true;
-  readonly dryRun?: true;
 }
 
 export function addRollbackCommand(apps: Command, run: Run): void {
@@ -29,32 +29,36 @@ export function addRollbackCommand(apps: Command, run: Run): void {
     .addOption(levelOption('for this member or group (default: where the app is set)'))
     .addOption(new Option('--on-all', 'for the whole grove').conflicts('on'))
     .option('--dry-run', 'name the release, and publish nothing');
-  withExamples(addPublishOptions(command), 'shop', 'shop --to 14 --on sites').action(run(rollBack));
+  withExamples(addGoingBackOptions(command), 'shop', 'shop --to 14 --on sites').action(run(rollBack));
 }
 
 // i[impl release.rollback]
-async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {
-  const { to, on, onAll, dryRun } = options;
-  const answer = await context
-    .request('/grove/rollback', {
-      app,
-      to,
-      on,
-      on_all: onAll,
-      dry_run: dryRun,
-      ...(await publishParams(context, options)),
-    })
-    .catch((error: unknown) => {
-      // The exit code is that of `apps deploy`.
-      throw error instanceof CtlError && error.details?.needs_place ? usageError(error.message) : error;
-    });
-  const { release, replaced, place } = answer;
-  const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
-  const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
-  context.output.line(safe(heading, sentenceCharactersMax));
+async function rollBack(given: CommandContext, app: string, options: RollbackOptions): Promise<void> {
+  const { to, on, onAll } = options;
+  const { answer, context } = await goBack(
+    given,
+    options,
+    (publishing) => given.request('/grove/rollback', { app, to, on, on_all: onAll, ...publishing }),
+    (chosen) => showChoice(given.output, app, chosen),
+  ).catch((error: unknown) => {
+    // The exit code is that of `apps deploy`.
+    throw error instanceof CtlError && error.details?.needs_place ? usageError(error.message) : error;
+  });
+  const { release, place } = answer;
   const values = [{ name: paramOfApp(app), on: place.member?.fingerprint ?? place.group }];
   await withReleaseOutcome(context, { app, digest: release.digest }, (watched) =>
     finishChange(watched, answer, { ...options, wait: true, values }),
+  );
+}
+
+function showChoice(output: Output, app: string, chosen: AnswerOf<'/grove/rollback'>): void {
+  const { release, replaced, place, passed_over = [] } = chosen;
+  const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
+  const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
+  output.line(safe(heading, sentenceCharactersMax));
+  showNotes(
+    output,
+    passed_over.map(({ text }) => text),
   );
 }
 

@@ -3,12 +3,12 @@
 import type { RequestOf } from '../../operator/index.ts';
 import { isParamKind, isSecretKind, kindOfValue } from '../../protocol/index.ts';
 import type { ParamKind } from '../../protocol/types.ts';
-import { fitColumns, secretIn, secretWarnings } from '../../text/index.ts';
+import { secretIn, secretWarnings } from '../../text/index.ts';
 import type { ParamAnswer, PublishedAnswer, ValueAnswer } from '../answer-types.ts';
 import { inTense, isOfGrove, showChanges, showConcerned } from '../change-lines.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifAnswered } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
-import { CtlError, exitCodes, usageError } from '../exit.ts';
+import { usageError } from '../exit.ts';
 import {
   count,
   labelList,
@@ -20,7 +20,7 @@ import {
   withMoreWarnings,
 } from '../output.ts';
 import { type PublishOptions, publishParams } from '../publish-options.ts';
-import { readsYes, readValue } from '../read-input.ts';
+import { askToGoOn, mayAsk, readValue } from '../read-input.ts';
 import {
   isSignedFile,
   type ReadDefinitions,
@@ -46,12 +46,18 @@ interface SetOptions extends UnsetOptions {
   readonly forAll?: true;
 }
 
-/** `definitions`: those that the command has read already, whose sources are not hashed again. */
+interface Deploying {
+  /** Those that the command has read already, whose sources are not hashed again. */
+  readonly definitions?: ReadDefinitions;
+  /** The last step before the publish. Throws to stop it. */
+  readonly afterUpload?: () => Promise<void>;
+}
+
 export async function setParam(
   context: CommandContext,
   name: string,
   given: string | undefined,
-  options: SetOptions & { readonly definitions?: ReadDefinitions },
+  options: SetOptions & Deploying,
 ): Promise<void> {
   const { request, output, io } = context;
   const { on, dryRun, file } = options;
@@ -67,19 +73,17 @@ export async function setParam(
       : read;
   const isSecret = isParamKind(kind) && isSecretKind(kind);
   if (!isSecret) refuseReaders(options);
-  if (!isSecret && options.kind === undefined && dryRun !== true)
-    await confirmPlainText(context, name, value);
+  // A kind that only a newer node knows goes back to that node unchanged.
+  const wanted = { name, kind: kind as ParamKind, value, on, ...publishing };
+  if (!isSecret && options.kind === undefined && mayAsk(context, options))
+    await confirmPlainText(context, wanted);
   const uploads = await uploadBeforePublish(context, sourcesIn(definitions), options);
+  await options.afterUpload?.();
   const published = await request('/grove/params/set', {
-    name,
-    // A kind that only a newer node knows goes back to that node unchanged.
-    kind: kind as ParamKind,
-    value,
-    on,
+    ...wanted,
     ...(isSecret && on === undefined ? wantedReaders(options, known) : {}),
     dry_run: dryRun,
     ...uploads,
-    ...publishing,
   });
   const answer = withSourceDoubts(published, definitions);
   // i[impl window.echoed]
@@ -112,14 +116,31 @@ function refuseReaders(options: SetOptions): void {
 
 // i[impl ctl.secret-warning]
 /** Asks at a terminal, because no later command takes a password out of the members' histories. */
-async function confirmPlainText({ io, output }: CommandContext, name: string, value: string): Promise<void> {
-  const what = io.stdin.isTTY === true && !output.json ? secretIn(name, value) : null;
+async function confirmPlainText(
+  context: CommandContext,
+  wanted: RequestOf<'/grove/params/set'>,
+): Promise<void> {
+  const { name, value } = wanted;
+  const what = secretIn(name, value) ?? (await passwordOfApp(context, wanted));
   if (what === null) return;
-  const question = `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read? [y/N]`;
-  io.stderr.write(`${fitColumns(question, io.columns)} `);
-  if (await readsYes(io)) return;
-  const message = `nothing was published: add --kind password for a secret, or --kind ${kindOfValue(value)} for plain text`;
-  throw new CtlError(exitCodes.refused, 'cancelled', message);
+  await askToGoOn(
+    context.io,
+    `${safe(name)} looks like ${safe(what)}. Publish it as plain text, which every member can read?`,
+    `nothing was published: add --kind password for a secret, or --kind ${kindOfValue(value)} for plain text`,
+  );
+}
+
+/** Null also after a refused preview: the change itself then gets the refusal. */
+async function passwordOfApp(
+  { request }: CommandContext,
+  wanted: RequestOf<'/grove/params/set'>,
+): Promise<string | null> {
+  if (wanted.kind === 'app') return null;
+  const preview = await ifAnswered(
+    request('/grove/params/set', { ...wanted, request_id: undefined, dry_run: true }),
+  );
+  const app = preview?.findings?.find(({ code }) => code === 'plain-secret')?.app;
+  return app === undefined ? null : `a secret, because ${app} takes it as a password`;
 }
 
 function onLevel(on: string | undefined): string {

@@ -8,9 +8,9 @@ import { inTense, levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
 import { finishChange } from '../finish-change.ts';
+import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
 import { example, type Run, withExamples } from '../help.ts';
 import { count, type Output, safe, showNotes, showWarnings, withWarnings } from '../output.ts';
-import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 import { answerWarnings, finishPublish } from './rollout.ts';
@@ -25,7 +25,7 @@ export function addUndoCommand(parent: Command, run: Run): void {
       advisingRollback(wholeNumber),
     )
     .option('--dry-run', 'show what would change and publish nothing');
-  addPublishOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
+  addGoingBackOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
 }
 
 // i[impl ctl.working-line]
@@ -42,16 +42,16 @@ function advisingRollback<Version>(parse: (text: string) => Version): (text: str
 }
 
 async function undoVersion(
-  context: CommandContext,
+  given: CommandContext,
   seq: number | undefined,
-  options: PublishOptions & { readonly dryRun?: true },
+  options: GoingBackOptions,
 ): Promise<void> {
-  const answer = await context.request('/grove/undo', {
-    seq,
-    dry_run: options.dryRun,
-    ...(await publishParams(context, options)),
-  });
-  context.output.line(`undo of version ${answer.undone}:`);
+  const { answer, context } = await goBack(
+    given,
+    options,
+    (publishing) => given.request('/grove/undo', { seq, ...publishing }),
+    ({ undone }) => given.output.line(`undo of version ${undone}:`),
+  );
   await finishChange(context, answer, options);
 }
 
@@ -77,7 +77,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
         'seedling-ctl revert 12 --secrets --wait',
       ),
     );
-  addPublishOptions(revert).action(run(revertParams));
+  addGoingBackOptions(revert).action(run(revertParams));
   grove
     .command('undone')
     .description('changes that members had, and that were lost in a takeover or a restore (leader only)')
@@ -93,28 +93,28 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .action(run(dismiss));
 }
 
-interface RevertOptions extends PublishOptions {
+interface RevertOptions extends GoingBackOptions {
   readonly groups?: true;
   readonly secrets?: true;
-  readonly dryRun?: true;
 }
 
 async function revertParams(
-  context: CommandContext,
+  given: CommandContext,
   version: VersionName,
   names: readonly string[],
   options: RevertOptions,
 ): Promise<void> {
-  const { request, output } = context;
-  const current = output.json ? [] : await request('/grove/params');
-  const reverted = await request('/grove/revert', {
-    ...versionParams(version),
-    names: names.length === 0 ? undefined : names,
-    dry_run: options.dryRun,
-    secrets: options.secrets,
-    groups: options.groups,
-    ...(await publishParams(context, options)),
-  });
+  const current = given.output.json ? [] : await given.request('/grove/params');
+  const { answer: reverted, context } = await goBack(given, options, (publishing) =>
+    given.request('/grove/revert', {
+      ...versionParams(version),
+      names: names.length === 0 ? undefined : names,
+      secrets: options.secrets,
+      groups: options.groups,
+      ...publishing,
+    }),
+  );
+  const { output } = context;
   const answer = showPromotionFirst(output, reverted);
   const { seq, set, unset, changes } = answer;
   // A released node answers without `changes`.

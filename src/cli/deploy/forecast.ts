@@ -2,23 +2,33 @@
  * What a deploy will really do in the grove. The signing review compares only with `FILE.signed`, so it cannot show that a
  * colleague's release is replaced, that the members will refuse the key, or that some members keep another release.
  */
-import { keptValueNotes, membersGetting } from '../../operator/index.ts';
+import { type AnswerOf, keptValueNotes, membersGetting } from '../../operator/index.ts';
 import { paramOfApp, refusesSigner, type SignedApp } from '../../protocol/index.ts';
 import { releaseOrigin, releaseTitle } from '../../text/index.ts';
+import { levelText } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { labelList } from '../output.ts';
 import { readUnverified } from '../signed-files.ts';
 import type { Target } from './target.ts';
 
+type Release = AnswerOf<'/grove/releases'>['releases'][number];
+
+/** Each member may have a release of its own. */
+const elsewhereMax = 5;
+
 /** A definition that is about to be signed and deployed. */
 export interface Candidate extends Pick<SignedApp, 'digest' | 'signer'> {
   /** The path of the signed file, which still has the release that this clone knows. */
   readonly file: string;
+  /** The deploy signs anew, and so overwrites that file. */
+  readonly changed: boolean;
 }
 
 /** What a deploy prints before it publishes. On a terminal, a warning needs the user's confirmation. */
 export interface Forecast {
   readonly warnings: readonly string[];
+  /** Warnings about other places, which need no confirmation. */
+  readonly elsewhere: readonly string[];
   readonly notes: readonly string[];
   /** The notes about members that keep their own release, which JSON repeats in `warnings`. */
   readonly kept: readonly string[];
@@ -29,33 +39,72 @@ export async function forecast(
   target: Target,
   candidate: Candidate,
 ): Promise<Forecast> {
-  const { warnings = [], notes = [] } = await replacedRelease(context, target, candidate);
+  const { warnings, elsewhere, notes } = await compareReleases(context, target, candidate);
   const kept = keptValueNotes(target.grove, paramOfApp(target.app), target.on);
-  return { warnings: [...warnings, ...keyWarnings(target, candidate)], notes: [...notes, ...kept], kept };
+  return {
+    warnings: [...warnings, ...keyWarnings(target, candidate)],
+    elsewhere,
+    notes: [...notes, ...kept],
+    kept,
+  };
 }
 
 // i[impl deploy.stale]
-async function replacedRelease(
-  { request, io }: CommandContext,
-  target: Target,
-  { digest, file }: Candidate,
-): Promise<Partial<Forecast>> {
-  const held = target.inForce;
-  const earlierDigest = (await readUnverified(io, file))?.digest;
-  if (held === null || held.digest === digest || held.digest === earlierDigest) return {};
-  const releases = (await ifKnown(request('/grove/releases', { app: target.app })))?.releases ?? [];
-  const replaced = releases.find((release) => release.digest === held.digest);
+async function compareReleases(
+  context: CommandContext,
+  { app, inForce }: Target,
+  { digest, file, changed }: Candidate,
+): Promise<Omit<Forecast, 'kept'>> {
+  const releases = await releasesOf(context, app);
+  const earlierDigest = (await readUnverified(context.io, file))?.digest;
   const earlier = releases.find((release) => release.digest === earlierDigest);
-  const origin = replaced && releaseOrigin(replaced, Date.now());
-  const replaces = `this replaces ${releaseTitle(replaced ?? held)}${origin ? ` (${origin})` : ''}`;
-  const warnings = [
-    `${replaces}, which is newer than the release in ${file}, so more may change than is listed: pull first, unless you mean to take that release back`,
-  ];
-  if (replaced && earlier) return replaced.since_seq > earlier.since_seq ? { warnings } : {};
   // The history lacks a release that is very old, and also one that `apps sign` has just made for this deploy.
   const isPruned =
-    earlierDigest !== undefined && earlierDigest !== digest && releases.some(({ seq }) => seq === undefined);
-  return isPruned ? { warnings } : { notes: [replaces] };
+    !earlier && earlierDigest !== undefined && earlierDigest !== digest && (await hasGap(context, releases));
+  const newer = releases.filter(
+    (release) => release.digest !== digest && (earlier ? release.since_seq > earlier.since_seq : isPruned),
+  );
+  // Once the file is signed anew, it no longer shows that this clone lacks those releases.
+  const elsewhere = newer
+    .filter((release) => changed && release.places.length > 0 && release.digest !== inForce?.digest)
+    .slice(0, elsewhereMax)
+    .map(
+      (release) =>
+        `${described(release, releases)}, which is set for ${labelList(release.places.map((place) => levelText(place)))}, is newer than the release in ${file}: pull before you deploy there`,
+    );
+  if (inForce === null || inForce.digest === digest) return { warnings: [], elsewhere, notes: [] };
+  const replaces = `this replaces ${described(inForce, releases)}`;
+  const stale = `${replaces}, which is newer than the release in ${file}, so more may change than is listed: pull first, unless you mean to take that release back`;
+  return newer.some((release) => release.digest === inForce.digest)
+    ? { warnings: [stale], elsewhere, notes: [] }
+    : { warnings: [], elsewhere, notes: [replaces] };
+}
+
+// i[impl deploy.overtaken]
+/** For a place whose release has changed since the forecast. */
+export async function overtakenWarning(context: CommandContext, { app, inForce }: Target): Promise<string> {
+  if (inForce === null) return `${app} was removed from this place during this deploy, which brings it back`;
+  const release = described(inForce, await releasesOf(context, app));
+  return `the release at this place has changed during this deploy, which now replaces ${release}: pull first, unless you mean to take that release back`;
+}
+
+async function releasesOf({ request }: CommandContext, app: string): Promise<readonly Release[]> {
+  return (await ifKnown(request('/grove/releases', { app })))?.releases ?? [];
+}
+
+/** Whether the history may have lost releases. A listed release can keep its name after its version is gone. */
+async function hasGap({ request }: CommandContext, releases: readonly Release[]): Promise<boolean> {
+  const oldest = releases.at(-1);
+  if (oldest === undefined) return false;
+  const [before] = await request('/grove/history', { limit: 1, before_seq: oldest.since_seq });
+  return before?.seq !== oldest.since_seq - 1 || releases.some(({ seq }) => seq === undefined);
+}
+
+/** With its name, message, author and age, as far as the leader knows them. */
+function described({ digest }: Pick<Release, 'digest'>, releases: readonly Release[]): string {
+  const release = releases.find((one) => one.digest === digest) ?? { digest };
+  const origin = releaseOrigin(release, Date.now());
+  return `${releaseTitle(release)}${origin ? ` (${origin})` : ''}`;
 }
 
 // i[impl deploy.untrusted]

@@ -19,6 +19,23 @@ export function untrackedAtTop(root: string, paths: readonly string[], env: CtlI
   return paths.filter((path) => untracked.has(path));
 }
 
+/** The top directories of these files, each with its slash. Placeholders do not count. */
+export function topDirectories(paths: readonly string[]): ReadonlySet<string> {
+  return new Set(paths.flatMap((path) => (!isPlaceholder(path) && /^[^/]+\//.exec(path)?.[0]) || []));
+}
+
+/** As `ignoredBesideTracked`, for those of the `topDirectories` in which git tracks nothing, whether or not it ignores them. */
+export function untrackedDirectories(
+  root: string,
+  names: readonly string[],
+  env: CtlIo['env'],
+): readonly string[] {
+  if (names.length === 0 || git(root, env, ['rev-parse', '--git-dir']).length === 0) return [];
+  // Git lists a submodule like a file.
+  const tracked = topDirectories(git(root, env, ['ls-files', '-z']).map((path) => `${path}/`));
+  return names.filter((name) => !tracked.has(name));
+}
+
 /** Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails otherwise. */
 export function ignoredBesideTracked(
   root: string,
@@ -38,7 +55,8 @@ export function ignoredBesideTracked(
 export function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = ''): readonly string[] {
   // A source may look like a bare repository, whose configuration could name a program to run.
   const settings = ['-c', 'core.fsmonitor=', '-c', 'safe.bareRepository=explicit'];
-  const { error, status, stdout, stderr } = spawnSync('git', [...settings, ...words], {
+  // Without this flag, `status` writes the index.
+  const { error, status, stdout, stderr } = spawnSync('git', ['--no-optional-locks', ...settings, ...words], {
     cwd,
     // Inside a hook of git, these variables are meant for another working directory.
     env: { ...env, LC_ALL: 'C', GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined },

@@ -1,10 +1,11 @@
 /** Which members follow a changed param, and which params no app follows, by the members' reports. */
 import { verdictsOf } from '../../../actors/index.ts';
-import { followedBy } from '../../apps/index.ts';
+import { assignedDefinition, followedBy } from '../../apps/index.ts';
 import { appObstacle, type Concern, concernsOf } from '../../fleet/index.ts';
-import type { UnfollowedName } from '../../operator/change-control.ts';
+import type { ParamTaker, UnfollowedName } from '../../operator/change-control.ts';
 import {
   allValues,
+  appValues,
   arrivingApps,
   countFollowers,
   detailsOf,
@@ -13,7 +14,7 @@ import {
   type RelayState,
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload } from '../../protocol/types.ts';
-import { editDistance, oneEditAway } from '../../text/index.ts';
+import { editDistance, oneEditAway, secretIn } from '../../text/index.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload, knownReports } from './grove-view.ts';
 
@@ -91,4 +92,33 @@ export function unfollowed(parts: ControlSources, names: readonly string[]): rea
     .filter((name) => !isFollowed(name))
     .slice(0, unfollowedMax)
     .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
+}
+
+/** The apps that follow these params, as far as this node has their definitions: the signed apps of `payload`, and its own. */
+export function takersOf(
+  { store }: ControlSources,
+  payload: Payload | null,
+  names: ReadonlySet<string>,
+): readonly ParamTaker[] {
+  const signed = [...new Set(payload && appValues(payload).map(({ value }) => value))].flatMap((value) => {
+    const file = assignedDefinition(value);
+    if (!file.ok) return [];
+    const { name: app, params, follow = {} } = file.definition;
+    return params.map(({ name, secret }) => ({ app, follows: follow[name] ?? '', secret }));
+  });
+  const own = store.apps
+    .mappings()
+    .filter(({ groveParam }) => names.has(groveParam))
+    .map(({ app, appParam, groveParam }) => {
+      const param = store.apps.app(app)?.definition.params.find(({ name }) => name === appParam);
+      return { app, follows: groveParam, secret: param?.secret === true };
+    });
+  return [...signed.filter(({ follows }) => names.has(follows)), ...own];
+}
+
+// i[impl settings.plain-secret]
+/** Whether a missing param should be set as a secret. Of a member's local app, the leader knows only the param's name. */
+export function wantsSecret(parts: ControlSources, name: string): boolean {
+  const takers = takersOf(parts, currentPayload(parts), new Set([name]));
+  return takers.length === 0 ? secretIn(name, 'unknown') !== null : takers.some(({ secret }) => secret);
 }

@@ -69,6 +69,7 @@ export async function findingsOf(
     ...(wanted.kind === 'trial' && wanted.step === 'abort'
       ? droppedByGoingBack(changed.before, changed.after)
       : []),
+    ...(edit.derivedFrom === 'history' ? [] : plainSecrets(call, edit, changed)),
     ...doubtsOf(edit),
     ...call.control.changes.windowFindings(
       changed.after,
@@ -98,6 +99,23 @@ function emptyGroups(call: Caller, { before, after, changes }: Changed): readonl
     const message = `the group ${name} is new, and has no member and no token, so its values reach nobody${hint === null ? '' : `: ${hint}`}`;
     return [{ code: 'empty-group', name, message }];
   });
+}
+
+// i[impl settings.plain-secret]
+function plainSecrets(
+  { control }: Caller,
+  { set = [] }: SettingsEdit,
+  { after, changes }: Changed,
+): readonly Finding[] {
+  const changed = new Set(changes.flatMap((one) => ('name' in one ? one.name : [])));
+  const names = new Set(set.flatMap(({ name, value }) => (value !== '' && changed.has(name) ? name : [])));
+  const takers = control.changes.takers(after, names).filter(({ secret }) => secret);
+  return [...new Map(takers.map(({ follows, app }) => [follows, app]))].map(([name, app]) => ({
+    code: 'plain-secret',
+    app,
+    name,
+    message: `${app} takes ${name} as a password, but every member can read plain text, and it stays in the history: set a new value with the kind password`,
+  }));
 }
 
 function doubtsOf({ set = [] }: SettingsEdit): readonly Finding[] {

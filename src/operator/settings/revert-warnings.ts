@@ -1,5 +1,5 @@
 /** The ways in which a revert, an undo or a rollback does not bring back what its operator expects. */
-import { assignedDefinition, droppedKeepWarnings } from '../../apps/index.ts';
+import { assignedDefinition, dataLosses, dataWarnings } from '../../apps/index.ts';
 import { type AppDefinition, type Finding, isCarriedPackage, readPackage } from '../../apps/rules/index.ts';
 import {
   allValues,
@@ -7,8 +7,10 @@ import {
   arrivingApps,
   assignedApps,
   byPlace,
+  guarded,
   historyVersionsMax,
   inPlaceOrder,
+  type Objections,
   readSignedApp,
   refusesSigner,
   someOf,
@@ -101,6 +103,14 @@ function withValues(held: Payload, restored: readonly (Param & Place)[]): Payloa
   };
 }
 
+// i[impl release.kept-data]
+/** Also for a trial, because the members of a trial have data too. */
+export function refuseDataLoss(held: Payload, restored: readonly (Param & Place)[]): Objections {
+  return droppedByGoingBack(withoutTrial(held), withValues(held, restored))
+    .filter(({ risk }) => risk === 'kept-data')
+    .map(({ message }) => guarded('kept-data', { loss: message }));
+}
+
 // i[impl release.dropped]
 /** What members do not get back, or no longer protect, when `after` gives them earlier definitions. */
 export function droppedByGoingBack(before: Payload, after: Payload): readonly Finding[] {
@@ -112,9 +122,20 @@ export function droppedByGoingBack(before: Payload, after: Payload): readonly Fi
       const restored = assignedDefinition(value);
       if (!left.ok || !restored.ok) return [];
       const app = restored.definition.name;
-      return [droppedKeepWarnings, stayingPackages]
-        .flatMap((warningsOf) => warningsOf(left.definition, restored.definition))
-        .map((text) => ({ code: 'definition', app, name, message: `${app}: ${text}` }));
+      const step = [left.definition, restored.definition] as const;
+      const finding = (text: string): Finding => ({
+        code: 'definition',
+        app,
+        name,
+        message: `${app}: ${text}`,
+      });
+      const losses = dataLosses(...step);
+      return [
+        ...dataWarnings(...step).map(
+          (text): Finding => ({ ...finding(text), risk: losses.includes(text) ? 'kept-data' : 'other' }),
+        ),
+        ...stayingPackages(...step).map(finding),
+      ];
     }),
   );
   return [...new Map(findings.map((one) => [one.message, one])).values()];

@@ -41,7 +41,7 @@ import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import type { TryOptions } from './plan-trial.ts';
 import { publishSettings } from './publish.ts';
-import { untrustedDefinitions } from './revert-warnings.ts';
+import { refuseDataLoss, untrustedDefinitions } from './revert-warnings.ts';
 import { refuseTried } from './trial.ts';
 import { namedMember, sourceOf, valuesOn } from './views.ts';
 
@@ -77,7 +77,11 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
   const published = await publishSettings(
     call,
     held,
-    { edit: { set, derivedFrom: 'history', isRollback: true }, secretValues: [], objections },
+    {
+      edit: { set, derivedFrom: 'history', isRollback: true },
+      secretValues: [],
+      objections: [...objections, ...refuseDataLoss(held, set)],
+    },
     {
       ...request,
       // Two colleagues who roll back at the same moment must not go back by two releases.

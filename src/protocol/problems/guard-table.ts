@@ -30,6 +30,13 @@ export const guardTable = {
     // A job previews its file without `--try-on` before it tries the file.
     isNoteInPreview: true,
   },
+  'kept-data': {
+    words: ({ loss }: { loss: string }) =>
+      say`${loss}. To go back safely, deploy the earlier files with the present target and \`keep\``,
+    risk: 'the service may lose its data',
+    button: 'Roll back anyway',
+    isNoteInPreview: true,
+  },
   untried: {
     words: ({ lacking, isNamed }: { lacking: string; isNamed: boolean }) =>
       isNamed

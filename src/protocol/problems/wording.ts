@@ -157,3 +157,6 @@ export interface NextSteps {
 export function nextSteps(wording: Wording | null): NextSteps {
   return wording === null ? { next: null } : { next: wording.text, actions: wording.actions };
 }
+
+/** What follows the name when advice sets a secret. A value on the command line would stay in the shell's history. */
+export const secretArguments = ['--kind', 'password', '--file', 'FILE'] as const;

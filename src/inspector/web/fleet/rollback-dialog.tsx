@@ -9,6 +9,7 @@ import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { sentence } from '../parts/sentence.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
 type Opened = Extract<OpenDialog, { kind: 'rollback' }>;
@@ -63,6 +64,11 @@ function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advis
               are, and no migration is undone.
             </p>
           )}
+          {preview?.passed_over?.map(({ release, text }) => (
+            <p key={release.digest} class="note">
+              {sentence(text)}
+            </p>
+          ))}
         </>
       )}
     </GoingBack>

@@ -32,7 +32,11 @@ export function GoingBack<Name extends Method>(props: GoingBackProps<Name>) {
   const { method, wanted, message = '' } = props;
   const [options, setOptions] = useState({ ...plainPublish, message });
   const { preview, refusal, isStale } = useDryRun(method, wanted);
-  const { seq = 0, changes = [], notes = [] }: Partial<Published> = preview ?? {};
+  const { seq = 0, changes = [], notes = [], findings = [] }: Partial<Published> = preview ?? {};
+  // The note of a guard repeats its finding.
+  const risks = findings
+    .map(({ message }) => message)
+    .filter((text) => !notes.some((note) => note.includes(text)));
   return (
     <ActionForm
       method={method}
@@ -52,7 +56,7 @@ export function GoingBack<Name extends Method>(props: GoingBackProps<Name>) {
         {refusal !== null && <Refusal refusal={refusal} />}
         {preview !== null && <h3>{changes.length === 0 ? 'Nothing would change.' : 'This would change'}</h3>}
         <ChangeList changes={changes} />
-        {notes.map((note) => (
+        {[...risks, ...notes].map((note) => (
           <p key={note} class="warning">
             <Sentence text={note} />
           </p>
