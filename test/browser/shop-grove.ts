@@ -54,5 +54,5 @@ export async function shopGrove(place: Place, sites: readonly string[]) {
     );
     expect(exitCode, stderr).toBe(isBroken ? 4 : 0);
   }
-  return { leader, release, lastStarted: (app: string) => readFileSync(place.directory(app), 'utf8') };
+  return { leader, key, release, lastStarted: (app: string) => readFileSync(place.directory(app), 'utf8') };
 }

@@ -1,4 +1,6 @@
 /** Signed apps on the page. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { expect } from 'vitest';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { goTo } from './browser.ts';
@@ -81,4 +83,31 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   await goTo(page, 'history');
   expect(await page.locator('[data-version="7"] .becomes').textContent()).toBe('release 4 Fix <b>totals</b>');
   expect(await page.locator('[data-version="5"] .chip.bad').textContent()).toBe('failed');
+});
+
+// i[verify release.kept-data]
+it('shows the risks of a rollback, and drops a `keep` only past its guard', async ({ place, browser }) => {
+  const { leader, key } = await shopGrove(place, ['site-1']);
+  const file = place.directory('shop.yaml');
+  mkdirSync(place.directory('shop'));
+  writeFileSync(place.directory('shop/page'), 'one');
+  for (const more of ['', ', keep: [/data/]']) {
+    writeFileSync(
+      file,
+      `app: shop\nuser: ${userInfo().username}\nconfirm: false\nrender: [{source: shop/, target: ${place.directory('srv')}/${more}}]\n`,
+    );
+    await leader.ask('apps', 'deploy', file, '--key', key.file, '--on', 'sites');
+  }
+  const page = await browser.open(leader, { view: 'apps' });
+  await page.getByRole('button', { name: 'Roll back shop' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('no longer has /data/').waitFor();
+  await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await dialog.getByRole('button', { name: 'Publish anyway' }).click();
+  const accept = dialog.getByRole('button', { name: 'Roll back anyway' });
+  await accept.waitFor();
+  expect((await leader.ctl('get', 'app-shop', '--on', 'sites')).stdout).toContain('keep');
+  await accept.click();
+  await dialog.waitFor({ state: 'detached' });
+  expect((await leader.ctl('get', 'app-shop', '--on', 'sites')).stdout).not.toContain('keep');
 });

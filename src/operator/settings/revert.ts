@@ -25,8 +25,8 @@ import type { Caller } from '../change.ts';
 import type { RevertRequest } from '../contract/params.ts';
 import type { NodeControl } from '../control.ts';
 import { refuse } from '../errors.ts';
+import { publishWayBack } from './followed-values.ts';
 import { editGroups } from './groups.ts';
-import { publishSettings } from './publish.ts';
 import { promotionAfter, promotionNote, untrustedDefinitions } from './revert-warnings.ts';
 import { refuseTried, trialNotes } from './trial.ts';
 import type { Reverted } from './types.ts';
@@ -99,7 +99,7 @@ export async function revertSettings(
     expect_seq: request.expect_seq ?? held.value.seq,
     ...(isEmpty ? { dry_run: true } : {}),
   };
-  const published = await publishSettings(
+  const published = await publishWayBack(
     call,
     held.value,
     { edit: { ...edit, derivedFrom: 'history' }, secretValues },

@@ -26,6 +26,7 @@ import {
   refuseWithSteps,
   say,
   someOf,
+  valuesOf,
   withoutTrial,
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, Value } from '../../protocol/types.ts';
@@ -37,13 +38,13 @@ import type { CompleteControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import type { RecordedReleases, Release } from '../fleet-control.ts';
 import { defaultPlace } from './default-place.ts';
+import { publishWayBack } from './followed-values.ts';
 import { withKeptValues } from './kept-values.ts';
 import { Names } from './names.ts';
 import type { TryOptions } from './plan-trial.ts';
-import { publishSettings } from './publish.ts';
 import { refuseDataLoss, untrustedDefinitions } from './revert-warnings.ts';
 import { refuseTried } from './trial.ts';
-import { namedMember, sourceOf, valuesOn } from './views.ts';
+import { namedMember, sourceOf } from './views.ts';
 
 type RollbackRequest = ParamsOf<'/grove/rollback'>;
 
@@ -74,7 +75,7 @@ export async function rollBack(call: Caller, request: RollbackRequest): Promise<
   const set = [{ ...place, kind: 'app' as const, value }];
   // A failure at another place says nothing against a release that has worked here.
   const objections = standing === 'worked' ? [] : await refuseFailedReleases(control, held, set, request);
-  const published = await publishSettings(
+  const published = await publishWayBack(
     call,
     held,
     {
@@ -195,7 +196,7 @@ function meantBy(search: Search, to: number | string): Release | undefined {
 
 /** A place without a value of its own has the release that it inherits. A tried value is not in force. */
 function inForce({ releases, place }: Search, payload: Payload): Release | undefined {
-  const values = place.on === undefined ? payload.params : valuesOn(withoutTrial(payload), place.on);
+  const values = place.on === undefined ? payload.params : valuesOf(withoutTrial(payload), place.on);
   const value = values.find(({ name }) => name === place.name);
   return value && releaseIn(releases, payload, value);
 }

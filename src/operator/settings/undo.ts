@@ -27,9 +27,10 @@ import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { CompleteControl, HistoryEntry } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
+import { publishWayBack } from './followed-values.ts';
 import { editGroups } from './groups.ts';
 import { Names } from './names.ts';
-import { publishChange, publishSettings } from './publish.ts';
+import { publishChange } from './publish.ts';
 import { renameGroup } from './rename-group.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
 import { refuseFailedReleases } from './rollback.ts';
@@ -242,7 +243,7 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     );
   const objections = await refuseFailedReleases(control, held, values.set, options);
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
-  const published = await publishSettings(
+  const published = await publishWayBack(
     call,
     held,
     planned,

@@ -51,11 +51,6 @@ export function readersShown(payload: Payload, value: Value): SecretReaders {
   return { readers, for_all: false, reader_labels: readers.map((fp) => namedMember(payload, fp).label) };
 }
 
-/** What a member has, or a group's values over the grove's. Ascending by name. */
-export function valuesOn(payload: Payload, on: string): readonly (Value & MaybeTried)[] {
-  return valuesOf(payload, on);
-}
-
 // i[impl settings.groups]
 export function listGroups(payload: Payload): readonly GroupStatus[] {
   const params = new Map((payload.groups ?? []).map(({ name }) => [name, [] as string[]]));

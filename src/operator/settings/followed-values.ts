@@ -1,0 +1,100 @@
+/** An earlier release gets today's values, with which it may never have run. Going back names those values. */
+import { followedBy, windowOfApp } from '../../apps/index.ts';
+import type { Finding } from '../../apps/rules/index.ts';
+import { placeRecordAt } from '../../fleet/index.ts';
+import {
+  appOfParam,
+  arrivingApps,
+  ctlStep,
+  definitionIn,
+  isSameValue,
+  isSealed,
+  readableValues,
+  someOf,
+  usesApps,
+  withoutTrial,
+} from '../../protocol/index.ts';
+import type { Member, Payload, Value } from '../../protocol/types.ts';
+import type { CompleteControl } from '../control.ts';
+import { changeOf, type PlannedEdit } from './planned-edit.ts';
+import { publishSettings } from './publish.ts';
+
+// i[impl release.dropped]
+/** `publishSettings` with those findings. They are made first, because the reports of the new version change the record. */
+export const publishWayBack: typeof publishSettings = async (call, held, planned, options) => {
+  const found = usesApps(held) ? await followedFindings(call.control, withoutTrial(held), planned) : [];
+  const published = await publishSettings(call, held, planned, options);
+  if (!published.ok || found.length === 0) return published;
+  return {
+    ok: true,
+    value: { ...published.value, findings: [...(published.value.findings ?? []), ...found] },
+  };
+};
+
+async function followedFindings(
+  control: CompleteControl,
+  held: Payload,
+  planned: PlannedEdit,
+): Promise<readonly Finding[]> {
+  await control.prepare(changeOf(planned), planned.secretValues);
+  const preview = control.preview(changeOf(planned), planned.secretValues);
+  if (!preview.ok || preview.value === null) return [];
+  const after = withoutTrial(preview.value);
+  const findings = new Map<string, Finding>();
+  for (const [{ name, on, value }, members] of returningApps(held, after)) {
+    const app = appOfParam(name) ?? name;
+    const { entries } = placeRecordAt((await control.recordedReleases(app)).record, app, held, on);
+    const seq = entries.find(({ digest }) => digest === definitionIn(after, value)?.digest)?.workedSeq;
+    const worked = seq ? control.version(seq) : null;
+    if (!worked?.ok) continue;
+    const followed = followedBy(value).filter((one) => one !== windowOfApp(value));
+    const changed = changedValues(control, { worked: worked.value, held, after }, members, followed);
+    if (changed.length === 0) continue;
+    const revert = ctlStep('grove revert', String(seq), ...changed).text;
+    const message = `${app}: ${someOf(changed)} changed since this release last worked, in version ${seq}: ${revert} takes that back, on all levels`;
+    findings.set(message, { code: 'definition', app, name, risk: 'other', message });
+  }
+  return [...findings.values()];
+}
+
+/** The values of the kind `app` that members newly get, each with those members. */
+function returningApps(held: Payload, after: Payload): ReadonlyMap<Value, readonly Member[]> {
+  const returning = new Map<Value, Member[]>();
+  for (const member of after.members)
+    for (const name of arrivingApps(held, after, member.fp).keys()) {
+      const value = readableValues(after, member.fp).get(name);
+      if (value && returning.get(value)?.push(member) === undefined) returning.set(value, [member]);
+    }
+  return returning;
+}
+
+/** Those of `names` that have changed for a member, and that do not go back together with the release. */
+function changedValues(
+  control: CompleteControl,
+  { worked, held, after }: Readonly<Record<'worked' | 'held' | 'after', Payload>>,
+  members: readonly Member[],
+  names: readonly string[],
+): readonly string[] {
+  // A replaced machine is found by its label.
+  const formers = new Map(
+    worked.members.flatMap(({ fp, label }) => [
+      [fp, fp],
+      [label, fp],
+    ]),
+  );
+  // A secret may have been sealed anew with the same text.
+  const textOf = (payload: Payload, value?: Value) =>
+    value && isSealed(value) ? control.openSecret(payload, value) : value?.value;
+  const changed = new Set<string>();
+  for (const { fp, label } of members) {
+    const former = formers.get(fp) ?? formers.get(label);
+    if (former === undefined) continue;
+    const values = [readableValues(worked, former), readableValues(held, fp), readableValues(after, fp)];
+    for (const name of names.filter((one) => !changed.has(one))) {
+      const [was, is, next] = values.map((all) => all.get(name));
+      if (isSameValue(is, next) && !isSameValue(was, is) && textOf(worked, was) !== textOf(held, is))
+        changed.add(name);
+    }
+  }
+  return [...changed].sort();
+}
