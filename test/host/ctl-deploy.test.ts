@@ -112,8 +112,16 @@ it('warns a stale clone of the release that it replaces, and only names that wit
 
 it('warns a stale clone whose release the history no longer has', async () => {
   await fallBehind();
-  for (let count = 0; count <= historyVersionsMax; count += 1) await ask('set', 'motd', String(count));
-  expect(await node.control.releases?.('shop')).toHaveLength(1);
+  const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
+  for (let count = 0; count < 11; count += 1) {
+    write('conf', String(count));
+    await deploy();
+  }
+  write('shop.yaml.signed', signed);
+  for (let count = 0; count <= historyVersionsMax; count += 1) await node.own.set('motd', String(count));
+  expect(await node.control.releases?.('shop')).not.toContainEqual(
+    expect.objectContaining({ message: 'first' }),
+  );
   write('conf', 'three');
   expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('more may change')]);
 });
@@ -205,7 +213,7 @@ it('names a member that keeps its own release once in the warnings of JSON', asy
     await deploy('--dry-run'),
     await deploy(),
     await ask('set', 'app-shop', '--file', at('shop.yaml'), '--on', 'sites'),
-    await ask('apps', 'rollback', 'shop', '--on', 'sites', '--dry-run'),
+    await ask('apps', 'rollback', 'shop', '--to', '4', '--on', 'sites', '--dry-run'),
   ])
     expect(answer).toMatchObject({ warnings: kept, notes: expect.arrayContaining(kept) });
 });
