@@ -144,7 +144,7 @@ it('runs on every site the release that apps fleet names, after each step of the
     .poll(async () => (await deploy('ben', '', '--dry-run')).stderr)
     .not.toContain('no member there');
   await sites[2]?.stop();
-  expect(await type('ben', page.take("on Ben's computer"))).not.toContain('replaces');
+  expect(await type('ben', page.take("on Ben's computer"))).not.toContain('is newer');
   await expectRunning('Open', 'Add receipts', 'Open');
 
   // Ana has not pulled.
@@ -159,14 +159,14 @@ it('runs on every site the release that apps fleet names, after each step of the
   expect(await deploy('ana', 'y')).toMatchObject({
     exitCode: 0,
     stdout: expect.stringMatching(/\n1 of 3 members with shop runs release \d+\.\n$/),
-    stderr: expect.not.stringContaining('replaces'),
+    stderr: expect.not.stringContaining('is newer'),
   });
   await expectRunning('Open', 'Fix totals', 'Open');
 
   // Going back, from a computer without a clone
   await type('job', page.take('on any computer'));
   await expectRunning('Open', 'Add receipts', 'Open');
-  expect((await deploy('ana', '', '--dry-run')).stderr).not.toContain('replaces');
+  expect((await deploy('ana', '', '--dry-run')).stderr).not.toContain('is newer');
   await startSite('site-2');
   // While a member applies a release, `apps fleet` names that release already.
   await leader.ask('rollout', '--wait', '--all');
