@@ -120,6 +120,8 @@ export interface GroveSystem {
   resumeGrove(actor: RequestActor): void;
   /** Tells the members that an undone version was dismissed in the store. */
   tellDismissed(): void;
+  /** Stores the members' newest reports now, and not with the next batch. */
+  saveReports?(): void;
   /** Sends an operator's request; `answer` is called once, when it is settled. */
   ask(event: OperatorRequest, answer: (result: SettledRequest) => void, secret?: SecretInput): void;
   /**

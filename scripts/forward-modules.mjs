@@ -5,6 +5,7 @@
  *
  * A module that stayed then imports the one that has its former exports. So that this closes no wide circle of imports, each file of
  * `src/released/exports` serves one module, imports no more than that module does, and uses none of its values while it loads.
+ * The protocol's index forwards all of `src/fleet`, so no module there may use another one's values while it loads.
  */
 import { appendFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';

@@ -7,6 +7,7 @@ import {
   isAnyAppOperating,
   overridesMembers,
   replacedName,
+  reportsName,
   sendFrom,
 } from '../../machines/index.ts';
 import type { DiagnosisAsked } from '../../machines/peer/peer-events.ts';
@@ -79,6 +80,7 @@ export function groveRequests(node: NodeParts) {
       if (supervisor.getSnapshot().status !== 'active') return;
       supervisor.send({ type: 'grove.resume', actor, ...storedGrove(resources) });
     },
+    saveReports: () => supervisor.system.get(reportsName)?.send({ type: 'save.due' }),
     tellDismissed: () => supervisor.system.get(replacedName)?.send({ type: 'replaced.dismissed' }),
   } satisfies Partial<NodeSystem>;
 }

@@ -16,8 +16,15 @@ import {
   withEvidence,
 } from '../../src/fleet/index.ts';
 import type { CompleteStore, RecordStep } from '../../src/ports/index.ts';
-import { appOfParam, appValues, countedBytes, differenceOf, payloadView } from '../../src/protocol/index.ts';
-import type { Payload, RequestActor } from '../../src/protocol/types.ts';
+import {
+  appOfParam,
+  appValues,
+  countedBytes,
+  differenceOf,
+  payloadView,
+  withoutTrial,
+} from '../../src/protocol/index.ts';
+import type { Payload, Place, RequestActor } from '../../src/protocol/types.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type ReportSources, witnessesOf } from './release-witnesses.ts';
 import { allHeads, turnBytesMax } from './stored-history.ts';
@@ -38,7 +45,7 @@ export function recordStepOf(sources: ReportSources, published: Published): Reco
   const before = published.before?.payload ?? after;
   const isRollback = request.change.kind === 'settings' && request.change.isRollback === true;
   const version = { before, after, isRollback, origin: originOf(after, message, request.actor) };
-  return stepOf(sources.store, version, hash, (app) => ({ witnesses: witnessesOf(sources, before, app) }));
+  return stepOf(sources.store, version, hash, (app) => witnessesOf(sources, before, app));
 }
 
 // i[impl release.completed]
@@ -71,7 +78,6 @@ function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, Requ
   // A takeover has set the record's last version aside, so the record takes in the whole history again.
   const isSetAside = reached === null ? reachedSeq > (seqs.at(-1) ?? 0) : reached.version.hash !== hash;
   let before = reached && !isSetAside ? payloadView(reached.signed.payload) : null;
-  const evidence = { knownFailures: store.notes().failedReleases ?? [] };
   let bytes = 0;
   for (const seq of seqs.filter((one) => isSetAside || one > reachedSeq)) {
     if (bytes > turnBytesMax) return true;
@@ -83,11 +89,11 @@ function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, Requ
         ? originOf(after, store.messageOf(stored.version.hash), publishers.get(seq))
         : { since_seq: seq };
     const version = { before: before ?? after, after, isRollback: false, origin };
-    const step = stepOf(store, version, stored.version.hash, () => evidence);
-    // The version's own releases may have run unseen too.
+    const step = stepOf(store, version, stored.version.hash, () => null);
+    // The leader has also missed the reports about the releases that this version puts in force.
     const apps = step.apps.map((one) => ({
       ...one,
-      record: withEvidence(one.record, one.app, after, evidence),
+      record: withEvidence(one.record, one.app, after, null),
     }));
     store.releases.keep({ ...step, apps });
     before = after;
@@ -102,31 +108,36 @@ function stepOf(
   hash: string,
   evidenceOf: (app: string) => ReleaseEvidence,
 ): RecordStep {
-  const { before, after } = version;
   const undecided = new Set(releases.progress()?.undecided);
-  const { set, unset } = differenceOf(appValues(before), appValues(after));
-  const isAll = concernsAllApps(version);
-  const concerned = new Set([
-    ...(isAll ? appValues(after) : [...set, ...unset]).flatMap(({ name }) => appOfParam(name) ?? []),
-    ...(isAll ? releases.apps() : []),
-    // A new value may begin a probation, which hides what the members have run. A new member hides nothing.
-    ...(after.members.length > before.members.length ? [] : undecided),
-  ]);
-  const apps = [...concerned].map((app) => {
+  const apps = [...new Set(concernedApps(releases, version, [...undecided]))].map((app) => {
     const next = nextAppRecord(releases.record(app) ?? noAppRecord, app, version, evidenceOf(app));
     if (next.record.places.some(([, place]) => isUndecided(place))) undecided.add(app);
     else undecided.delete(app);
     return { app, ...next };
   });
-  return { progress: { seq: after.seq, hash, undecided: [...undecided] }, apps };
+  return { progress: { seq: version.after.seq, hash, undecided: [...undecided] }, apps };
 }
 
-/** True after a gap, when a trial begins or ends, and when members leave the grove or change their groups. */
-function concernsAllApps({ before, after }: RecordedVersion): boolean {
-  if (after.seq !== before.seq + 1 || before.trial?.id !== after.trial?.id) return true;
+/**
+ * The apps whose records a version can change. Reading all reports for all apps at each version would be too slow for a large grove.
+ *
+ * An undecided app is read at nearly every version, because a trial or a new value would hide what its members have run.
+ * A version that adds members hides nothing, and such versions come by the hundred.
+ */
+function concernedApps(
+  releases: CompleteStore['releases'],
+  { before, after }: RecordedVersion,
+  undecided: readonly string[],
+): readonly string[] {
+  const appsOf = (places: readonly Place[]) => places.flatMap(({ name }) => appOfParam(name) ?? []);
   const differs = (field: 'members' | 'groups') =>
     before[field] !== after[field] && JSON.stringify(before[field]) !== JSON.stringify(after[field]);
-  return after.members.length <= before.members.length && (differs('members') || differs('groups'));
+  const grows = after.members.length > before.members.length;
+  if (after.seq !== before.seq + 1 || (!grows && (differs('members') || differs('groups'))))
+    return [...appsOf(appValues(after)), ...releases.apps()];
+  const { set, unset } = differenceOf(appValues(withoutTrial(before)), appValues(withoutTrial(after)));
+  const tried = [before, after].flatMap(({ trial }) => trial?.set.filter(({ kind }) => kind === 'app') ?? []);
+  return [...appsOf([...set, ...unset]), ...(grows ? [] : [...appsOf(tried), ...undecided])];
 }
 
 export function originOf(

@@ -30,7 +30,7 @@ export function witnessesOf(
         fp,
         witnessOf(listed, troublesOf(report, app), definitionsFor(fp, report).get(app)?.digest),
       );
-    else if (listedAppsOf(report)?.cutCount) witnesses.set(fp, { isCut: true });
+    else if (listedAppsOf(report)?.cutCount) witnesses.set(fp, { isUnclear: true });
   }
   return witnesses;
 }

@@ -115,7 +115,7 @@ const withoutCare: CompleteStore['care'] = {
   reopen: nothing,
 };
 
-/** The record is then always behind, and is completed from the history. */
+/** A released store does not commit the record with a version, so the leader always completes it from the history. */
 function releasesInMemory(): CompleteStore['releases'] {
   const apps = new Map<string, RecordStep['apps'][number]>();
   let progress: RecordStep['progress'] | null = null;

@@ -114,6 +114,13 @@ describe('the modules of the releases', () => {
     1_200_000,
   );
 
+  it.each(Object.keys(movedModules).filter((path) => movedModules[path]?.startsWith('src/fleet/')))(
+    'load as the first import of a program: %s',
+    async (path) => {
+      expect(await node(join(dist, `${path}.js`))).toBe('');
+    },
+  );
+
   it('share their classes with a node', async () => {
     const program = `
       import { mkdtempSync, rmSync } from 'node:fs';

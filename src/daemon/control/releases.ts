@@ -93,7 +93,10 @@ export async function recordedReleases(parts: ControlSources, app: string): Prom
 /** Whether a place for which the app is set has a release to go back to. */
 export async function canRollBack(parts: ControlSources, held: Payload, app: string): Promise<boolean> {
   const { places } = await storedRecord(parts, app);
-  return places.some(([level, place]) => valueAt(held, placeAt(app, level))?.value && wayBack(place).target);
+  const failed = parts.store.notes().failedReleases;
+  return places.some(
+    ([level, place]) => valueAt(held, placeAt(app, level))?.value && wayBack(place, failed).target,
+  );
 }
 
 /** With what the reports say now. */
@@ -101,7 +104,7 @@ async function judgedRecord(parts: ControlSources, app: string): Promise<AppReco
   const record = await storedRecord(parts, app);
   const held = currentPayload(parts);
   if (held === null || record === noAppRecord) return record;
-  return withEvidence(record, app, held, { witnesses: witnessesOf(reportSources(parts), held, app) });
+  return withEvidence(record, app, held, witnessesOf(reportSources(parts), held, app));
 }
 
 async function storedRecord({ store, system, clock }: ControlSources, app: string): Promise<AppRecord> {

@@ -3,7 +3,7 @@ import { verdictsOf } from '../../../actors/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import { type GroveNow, judgeChange, judgeRetry } from '../../fleet/index.ts';
 import type { ChangeControl } from '../../operator/change-control.ts';
-import { payloadView, placeKey, placeOf, retryOf } from '../../protocol/index.ts';
+import { payloadView, placeKey, placeOf, retryOf, usesApps } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { currentPayload } from './grove-view.ts';
@@ -53,6 +53,8 @@ export async function progressOf(
   const repeated = places !== undefined && { repeated: { payload: meant, places } };
   const progress =
     retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now, meant);
+  // The record of releases is made from reports, so a killed leader must still know what it has told the operator.
+  if (progress.state !== 'waiting' && usesApps(payload)) system.saveReports?.();
   // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
   const life = system.supervisor.getSnapshot();
   const isStopping = life.matches('stopping') || life.status === 'done';

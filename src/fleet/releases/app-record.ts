@@ -8,7 +8,8 @@ import {
   appValues,
   definitionIn,
   groupsOf,
-  isFingerprint,
+  likenessIn,
+  memoized,
   paramOfApp,
   sha256Hex,
   utf8Bytes,
@@ -47,10 +48,8 @@ export interface ReleaseOrigin {
 
 export type ReleaseName = ReleaseOrigin & { readonly digest: string; readonly signer: string };
 
-/** The members' reports by fingerprint. For versions that the record has missed, only the digests of failed releases are known. */
-export type ReleaseEvidence =
-  | { readonly witnesses: ReadonlyMap<string, Witness> }
-  | { readonly knownFailures: readonly string[] };
+/** The members' reports by fingerprint. Null for a version that the record has missed. */
+export type ReleaseEvidence = ReadonlyMap<string, Witness> | null;
 
 export interface RecordedVersion {
   readonly before: Payload;
@@ -60,7 +59,7 @@ export interface RecordedVersion {
 }
 
 export const noAppRecord: AppRecord = { places: [], names: [] };
-/** Beside the names of the entries, because a member that is off or held may still run an older release. */
+/** The newest names stay without an entry too, because a member that is off or held may still run an older release. */
 const namesMax = 100;
 
 /** The record with the evidence about the releases that `held` has in force. */
@@ -72,12 +71,12 @@ export function withEvidence(
 ): AppRecord {
   const levels = new AppLevels(held, app);
   const judged = (level: string, place: PlaceRecord) =>
-    'witnesses' in evidence
+    evidence
       ? withReports(
           place,
-          levels.members(level).map(({ fp, label }) => ({ label, ...evidence.witnesses.get(fp) })),
+          levels.members(level).map(({ fp, label }) => ({ label, ...evidence.get(fp) })),
         )
-      : withoutReports(place, held.seq, evidence.knownFailures);
+      : withoutReports(place, held.seq);
   return { ...record, places: record.places.map(([level, place]) => [level, judged(level, place)]) };
 }
 
@@ -107,9 +106,9 @@ export function nextAppRecord(
   for (const { on = '' } of values) {
     if (lists.has(on)) continue;
     const [above, members] = [inherited(was.nearest(earlier, on)), is.members(on)];
-    // Members that have never had the app go by the outcomes of the level above.
-    const hasOwn = 'witnesses' in evidence && members.some(({ fp }) => evidence.witnesses.has(fp));
-    lists.set(on, hasOwn ? withOutcomesOf(above, new Set(members.map(({ label }) => label))) : above);
+    // The level's own members judge the inherited release, unless none of them has ever had the app.
+    const canJudge = members.some(({ fp }) => evidence?.has(fp));
+    lists.set(on, canJudge ? withOutcomesOf(above, new Set(members.map(({ label }) => label))) : above);
   }
 
   const releases = releasesIn(after, values);
@@ -122,7 +121,8 @@ export function nextAppRecord(
       membersCount: is.members(level).length,
       isRollback,
     });
-    return [level, withOutcomesOf(next, labels)] as const;
+    // Removed members stop counting, unless the place has no others.
+    return [level, next.inForce?.membersCount ? withOutcomesOf(next, labels) : next] as const;
   });
 
   const names = new Map(stored.names.map((name) => [name.digest, name]));
@@ -152,25 +152,33 @@ function releasesIn(payload: Payload, values: readonly Value[]) {
   );
 }
 
+const byFingerprint = memoized((members: Payload['members']) => new Map(members.map((one) => [one.fp, one])));
+
 /** Where one version sets one app, and for which members. */
 class AppLevels {
   readonly tried: readonly Value[];
   readonly #name: string;
   readonly #payload: Payload;
   readonly #members: ReadonlyMap<string, Payload['members'][number]>;
+  readonly #likenessOf: (fingerprint: string) => string;
+  readonly #values = new Map<string, Value | undefined>();
 
   constructor(payload: Payload, app: string) {
     this.#name = paramOfApp(app);
     const narrowed = withOnly(payload, new Set([this.#name]));
     this.tried = narrowed.trial?.set ?? [];
     this.#payload = withoutTrial(narrowed);
-    this.#members = new Map(payload.members.map((member) => [member.fp, member]));
+    this.#likenessOf = likenessIn(this.#payload);
+    this.#members = byFingerprint(payload.members);
   }
 
   /** The level's own value, or the one that it inherits. */
   value(level: string): Value | undefined {
-    if (isFingerprint(level)) return valuesOf(this.#payload, level)[0];
-    return valueAt(this.#payload, { name: this.#name, on: level }) ?? this.#payload.params[0];
+    if (!this.#members.has(level))
+      return valueAt(this.#payload, { name: this.#name, on: level }) ?? this.#payload.params[0];
+    const likeness = this.#likenessOf(level);
+    if (!this.#values.has(likeness)) this.#values.set(likeness, valuesOf(this.#payload, level)[0]);
+    return this.#values.get(likeness);
   }
 
   /** The level's members, without those for which a lower level has a value. */

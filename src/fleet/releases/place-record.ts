@@ -5,9 +5,11 @@
  * member is at rest: a trial or a new value hides it again. So the record collects the members' outcomes while a release is in force,
  * and judges the release when a version replaces it.
  *
- * What must always hold: only a failure takes a release off the list, or a return to an earlier entry. Silence, waiting and trials never do.
+ * An entry is "listed" if its release has worked, or may have. The other entries only say why a rollback passes over them.
+ *
+ * What must always hold: silence, waiting and trials never take a release off the list.
  */
-import { shortDigest } from '../../protocol/index.ts';
+import { groupedBy, shortDigest } from '../../protocol/index.ts';
 
 /** Why a rollback does not take a release. */
 export type PassedOver = 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
@@ -39,8 +41,8 @@ interface Outcomes {
   readonly ranOn: readonly string[];
   readonly failedOn: readonly string[];
   readonly membersCount: number;
-  /** The standing of the release if no member has an outcome, where the leader has missed reports. */
-  readonly presumed?: 'unknown' | 'failed' | undefined;
+  /** Members may have run the release without the leader's knowledge. */
+  readonly isUnclear?: boolean | undefined;
 }
 
 /** What a member's last report says about one app. Releases are named by their short digests. */
@@ -50,13 +52,13 @@ export interface Witness {
   readonly awaits?: string | undefined;
   /** The version whose values the app runs. */
   readonly seq?: number | null;
-  /** The report had no room for the app. */
-  readonly isCut?: boolean;
+  /** The report cannot tell, because it had no room for the app, or the app is held. */
+  readonly isUnclear?: boolean;
 }
 
 export type PlaceMember = Witness & { readonly label: string };
 
-/** Of the listed entries, and again of the others. */
+/** A place keeps this many listed entries, and as many unlisted ones. */
 const entriesMax = 10;
 
 function isListedRelease({ standing }: ReleaseEntry): boolean {
@@ -64,67 +66,51 @@ function isListedRelease({ standing }: ReleaseEntry): boolean {
 }
 
 // i[impl release.rollback]
-/** The newest listed entry that is not in force, and the entries after it, newest first. */
-export function wayBack({ entries, inForce }: PlaceRecord) {
+/** The newest listed entry that is not in force, and the entries after it, newest first. A known failure rules out an unknown entry. */
+export function wayBack({ entries, inForce }: PlaceRecord, knownFailures: readonly string[] = []) {
   const others = entries.filter(({ digest }) => digest !== inForce?.digest);
-  const index = others.findLastIndex(isListedRelease);
+  const index = others.findLastIndex(
+    ({ standing, digest }) =>
+      standing === 'worked' || (standing === 'unknown' && !knownFailures.includes(digest)),
+  );
   return { target: others[index], passed: others.slice(index + 1).reverse() };
 }
 
 /** Adds what the place's members report now. A member that has run the release keeps that outcome. */
 export function withReports(place: PlaceRecord, members: readonly PlaceMember[]): PlaceRecord {
-  const { inForce } = place;
-  const having = (field: 'runs' | 'failedWith' | 'awaits', digest: string) =>
-    members.filter((member) => member[field] === shortDigest(digest));
+  const running = groupedBy(members, ({ runs }) => runs);
   const entries = place.entries.map((entry): ReleaseEntry => {
-    const seqs = having('runs', entry.digest).map(({ seq }) => seq ?? 0);
-    if (seqs.length === 0) return entry;
-    // The report of a release's success can arrive after the next release.
-    const isLate = entry.standing === 'never-ran' && entry.digest !== inForce?.digest;
-    if (!isLate && entry.digest !== inForce?.digest) return entry;
-    return {
-      ...entry,
-      workedSeq: Math.max(entry.workedSeq ?? 0, ...seqs),
-      ...(isLate && { standing: 'worked' }),
-    };
+    const seqs = running.get(shortDigest(entry.digest))?.map(({ seq }) => seq ?? 0) ?? [];
+    const workedSeq = Math.max(entry.workedSeq ?? 0, ...seqs);
+    if (entry.digest === place.inForce?.digest) return { ...entry, workedSeq };
+    // The reports of a release's success can arrive after the next release.
+    const isLate = entry.standing === 'never-ran' && 2 * seqs.length > members.length;
+    return isLate ? { ...entry, workedSeq, standing: 'worked' } : entry;
   });
-  if (inForce === undefined) return { ...place, entries };
-  const labels = (field: 'runs' | 'failedWith') => having(field, inForce.digest).map(({ label }) => label);
-  const ranOn = new Set([...inForce.ranOn, ...labels('runs')]);
-  const failedOn = new Set(
-    [...inForce.failedOn, ...labels('failedWith')].filter((label) => !ranOn.has(label)),
+  return { ...place, entries, inForce: place.inForce && addOutcomes(place.inForce, members) };
+}
+
+function addOutcomes(known: Outcomes, members: readonly PlaceMember[]): Outcomes {
+  const digest = shortDigest(known.digest);
+  const labels = (field: keyof Witness) =>
+    members.filter((one) => one[field] === digest).map((one) => one.label);
+  const ranOn = new Set([...known.ranOn, ...labels('runs')]);
+  const failedOn = [...new Set([...known.failedOn, ...labels('failedWith')])].filter(
+    (one) => !ranOn.has(one),
   );
-  const isAwaited = members.length > 0 && having('awaits', inForce.digest).length === members.length;
-  const presumed = members.some(({ isCut }) => isCut) ? 'unknown' : isAwaited ? undefined : inForce.presumed;
-  return {
-    ...place,
-    entries,
-    inForce: {
-      ...inForce,
-      ranOn: [...ranOn],
-      failedOn: [...failedOn],
-      membersCount: members.length,
-      presumed,
-    },
-  };
+  const isAwaited = members.length > 0 && labels('awaits').length === members.length;
+  const isUnclear = !isAwaited && (known.isUnclear || members.some((one) => one.isUnclear));
+  return { ...known, ranOn: [...ranOn], failedOn, membersCount: members.length, isUnclear };
 }
 
 // i[impl release.completed]
 /** Notes that the release was in force in the version `seq`, whose reports this leader has not seen. */
-export function withoutReports(
-  place: PlaceRecord,
-  seq: number,
-  knownFailures: readonly string[],
-): PlaceRecord {
+export function withoutReports(place: PlaceRecord, seq: number): PlaceRecord {
   const { inForce } = place;
-  if (inForce === undefined) return place;
-  return {
-    ...place,
-    entries: place.entries.map((entry) =>
-      entry.digest === inForce.digest ? { ...entry, workedSeq: seq } : entry,
-    ),
-    inForce: { ...inForce, presumed: knownFailures.includes(inForce.digest) ? 'failed' : 'unknown' },
-  };
+  const entries = place.entries.map((one) =>
+    one.digest === inForce?.digest ? { ...one, workedSeq: seq } : one,
+  );
+  return { ...place, entries, inForce: inForce && { ...inForce, isUnclear: true } };
 }
 
 /** The part of the record that a lower level begins with. A failure here need not have been a failure there. */
@@ -135,7 +121,7 @@ export function inherited({ entries, inForce }: PlaceRecord): PlaceRecord {
   };
 }
 
-/** Forgets the outcomes of all other members. */
+/** Keeps only the outcomes of the members with these labels. */
 export function withOutcomesOf(place: PlaceRecord, labels: ReadonlySet<string>): PlaceRecord {
   const { inForce } = place;
   if (inForce === undefined) return place;
@@ -154,10 +140,10 @@ export function isUndecided({ inForce }: PlaceRecord): boolean {
 /** The standing that an entry has, or would get if a version replaced it now. */
 export function standingAt({ inForce }: PlaceRecord, entry: ReleaseEntry): ReleaseEntry['standing'] {
   if (inForce?.digest !== entry.digest) return entry.standing;
-  const { ranOn, failedOn, membersCount, presumed } = inForce;
+  const { ranOn, failedOn, membersCount, isUnclear } = inForce;
   if (ranOn.length > failedOn.length) return 'worked';
   const isJudged = entry.standing === 'worked' || entry.standing === 'failed';
-  if (failedOn.length === 0) return isJudged ? entry.standing : (presumed ?? entry.standing);
+  if (failedOn.length === 0) return isUnclear && !isJudged ? 'unknown' : entry.standing;
   // For a release that has worked here before, members without an outcome still count in its favour.
   return entry.standing === 'worked' && 2 * failedOn.length < membersCount ? 'worked' : 'failed';
 }
@@ -197,7 +183,10 @@ export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRec
   };
 }
 
-/** Judges the release in force, and puts the next one at the end. */
+/**
+ * Judges the release in force, and puts the next one at the end. A return to a listed release takes back all entries after it.
+ * A rollback to an unlisted release takes back only the release that it leaves. A failed or unpromoted entry keeps that better reason.
+ */
 function replacedBy(
   place: PlaceRecord,
   next: SignedRelease | undefined,

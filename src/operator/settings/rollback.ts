@@ -54,7 +54,7 @@ interface Search extends Pick<RecordedReleases, 'textOf'> {
   readonly app: string;
   readonly place: Place;
   readonly releases: readonly Release[];
-  readonly listed: PlaceRecord;
+  readonly here: PlaceRecord;
 }
 
 /** A release with its signed text, and its entry at the place if it has one. */
@@ -132,8 +132,8 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
   if (!level.ok) return level;
   const place = placeOf({ name: paramOfApp(app), on: level.value.on });
   const { record, textOf } = await control.recordedReleases(app);
-  const listed = placeRecordAt(record, app, held, place.on);
-  return { ok: true, value: { control, held, app, place, releases, listed, textOf } };
+  const here = placeRecordAt(record, app, held, place.on);
+  return { ok: true, value: { control, held, app, place, releases, here, textOf } };
 }
 
 function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pick<Place, 'on'>, Refusal> {
@@ -147,29 +147,35 @@ function levelOf(held: Payload, { app, on, on_all }: RollbackRequest): Result<Pi
   );
 }
 
-const passedWords: { readonly [Reason in PassedOver]: string } = {
+const passedWords: { readonly [Reason in PassedOver | 'unknown']: string } = {
   failed: 'it failed here',
+  // Only a known failure rules out such an entry, and that failure has no place.
+  unknown: 'it has failed before',
   'never-ran': 'it never ran here',
   unpromoted: 'its trial was not promoted',
   'taken-back': 'it was taken back',
 };
 
 function previous(search: Search): Result<Target, Refusal> {
-  const { held, app, place, releases, listed } = search;
-  const way = wayBack(listed);
-  const passedOver = way.passed.flatMap(({ digest, standing: reason }) => {
+  const { held, app, place, releases, here } = search;
+  const way = wayBack(
+    here,
+    releases.flatMap(({ digest, failed }) => (failed ? digest : [])),
+  );
+  const passedOver = way.passed.flatMap(({ digest, standing }) => {
     const release = releases.find((one) => one.digest === digest);
-    if (release === undefined || reason === 'worked' || reason === 'unknown') return [];
-    return [{ release, reason, text: `passes over ${releaseTitle(release)}: ${passedWords[reason]}` }];
+    if (release === undefined || standing === 'worked') return [];
+    const reason = standing === 'unknown' ? 'failed' : standing;
+    return [{ release, reason, text: `passes over ${releaseTitle(release)}: ${passedWords[standing]}` }];
   });
   const target = targetOf(
     search,
     releases.find(({ digest }) => digest === way.target?.digest),
   );
   if (target !== undefined) return { ok: true, value: { ...target, passedOver } };
-  const reasons = passedOver.map(({ release, reason }) => `${releaseName(release)}: ${passedWords[reason]}`);
+  const reasons = passedOver.map(({ text }) => text);
   const none = `the history has no earlier good release of ${app} for ${levelText(held, place)}`;
-  return offerChoice(search, reasons.length === 0 ? none : `${none} (${reasons.join('; ')})`);
+  return offerChoice(search, reasons.length === 0 ? none : `${none} (a rollback ${reasons.join('; ')})`);
 }
 
 function named(search: Search, to: number | string): Result<Target, Refusal> {
@@ -181,13 +187,12 @@ function named(search: Search, to: number | string): Result<Target, Refusal> {
 
 /** A version that published no release of the app, or several, stands for the one that it has at the place. */
 function meantBy(search: Search, to: number | string): Release | undefined {
-  const { releases, control, place, listed } = search;
+  const { releases, control, place, here } = search;
   if (typeof to === 'string') return releases.find(({ digest }) => digest.startsWith(to));
   const fitting = releases.filter(({ seq }) => seq === to);
   if (fitting.length === 1) return fitting[0];
   const version = control.version(to);
-  if (!version.ok)
-    return fitting.find(({ digest }) => listed.entries.some((entry) => entry.digest === digest));
+  if (!version.ok) return fitting.find(({ digest }) => here.entries.some((entry) => entry.digest === digest));
   const tried = version.value.trial?.set.find((value) => placeKey(value) === placeKey(place));
   return tried && fitting.length > 1
     ? releaseIn(releases, version.value, tried)
@@ -206,9 +211,9 @@ function releaseIn(releases: readonly Release[], payload: Payload, { value }: Va
 }
 
 /** A definition may have been signed again, so the text that this place had comes first. */
-function targetOf({ listed, textOf }: Search, release: Release | undefined): Target | undefined {
+function targetOf({ here, textOf }: Search, release: Release | undefined): Target | undefined {
   if (release === undefined) return undefined;
-  const entry = listed.entries.find(({ digest }) => digest === release.digest);
+  const entry = here.entries.find(({ digest }) => digest === release.digest);
   const value = textOf(release.digest, entry?.valueDigest);
   return value === undefined ? undefined : { ...entry, release, value };
 }

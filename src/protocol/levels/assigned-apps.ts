@@ -86,10 +86,17 @@ export function definitionIn(payload: Payload, value: string): Definition | null
   return known.get(value) ?? null;
 }
 
+/** Members with the same levels share their assigned apps, and so their definitions. */
+const assignedDefinitions = new WeakMap<AssignedApps, ReadonlyMap<string, Definition>>();
+
 /** A member's definitions, by the names of their apps. */
 export function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, Definition> {
+  const apps = assignedApps(payload, fingerprint);
+  const known = assignedDefinitions.get(apps);
+  if (known !== undefined) return known;
   const definitions = new Map<string, Definition>();
-  for (const [param, value] of assignedApps(payload, fingerprint)) {
+  assignedDefinitions.set(apps, definitions);
+  for (const [param, value] of apps) {
     const [app, definition] = [appOfParam(param), definitionIn(payload, value)];
     if (app !== null && definition !== null) definitions.set(app, definition);
   }

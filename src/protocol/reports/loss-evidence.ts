@@ -125,6 +125,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   save(): void {
+    if (this.state.unsaved.length === 0) return;
     this.outputs.push({ do: 'save', fingerprints: this.state.unsaved });
     this.state.unsaved = [];
   }

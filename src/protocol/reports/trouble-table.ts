@@ -18,6 +18,8 @@ export interface TroubleMeaning {
   readonly isRoutine?: true;
   /** The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself, with another code. */
   readonly isBeforeChange?: true;
+  /** Only an app that has passed its last change has it, unless another trouble says otherwise. */
+  readonly isAfterChange?: true;
   /** The app runs nothing yet, so a trial learns nothing from it. */
   readonly isIdle?: true;
   /** The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even before an explicit `--timeout`. */
@@ -37,10 +39,10 @@ export const troubleTable = {
   'changing':             { outcome: 'busy',  isRoutine: true },
   'fetching':             { outcome: 'busy',                   restart: 'unaffected', isBeforeChange: true },
   'health-failing':       { outcome: 'busy' },
-  'health-awaited':       { outcome: 'busy',  isRoutine: true },
+  'health-awaited':       { outcome: 'busy',  isRoutine: true, isAfterChange: true },
   'key-awaited':          { outcome: 'busy' },
-  'file-differs':         { outcome: 'busy',  isFailure: true },
-  'app-unhealthy':        { outcome: 'busy',  isFailure: true,                     remedy: 'restart' },
+  'file-differs':         { outcome: 'busy',  isFailure: true, isAfterChange: true },
+  'app-unhealthy':        { outcome: 'busy',  isFailure: true, isAfterChange: true, remedy: 'restart' },
   'app-failing':          { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
   'install-failed':       { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry' },
   'definition-refused':   { outcome: 'busy',  isFailure: true, isRefusal: true,    remedy: 'retry' },

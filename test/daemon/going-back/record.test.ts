@@ -67,6 +67,48 @@ it('a release that a rollback leaves for an unlisted one does not enter the list
   expect([served(), await sites.wayBack()]).toEqual(['S,S,S', ['A', 'B taken-back']]);
 });
 
+it('a release that waits for the window of an unhealthy app has not run', async () => {
+  sites.fields = { ...sites.fields, confirm: { command: ['/bin/ask', 'health'], every: '10s' } };
+  await sites.deploy('B');
+  sites.isSick = true;
+  await sites.setHours('never');
+  for (const title of 'XC') await sites.deploy(title);
+  expect(await sites.wayBack()).toEqual(['B', 'X never-ran']);
+});
+
+it('a hold, or the removal of the last member, does not take a release off the list', async () => {
+  sites.fields = {};
+  await sites.deploy('B', 'staging');
+  await sites.node(2).askApp('shop', { what: 'hold', lastGood: false, forMs: null });
+  sites.settle();
+  await sites.deploy('C', 'staging');
+  expect(await sites.wayBack('staging')).toEqual(['B']);
+  await sites.publish({ kind: 'revoke', fp: own(3), others: [own(4), own(5)] });
+  await sites.deploy('C');
+  expect(await sites.wayBack()).toEqual(['A']);
+});
+
+// i[verify release.completed]
+it('a new leader passes over an unproven release that it knows to have failed', async () => {
+  for (const title of 'BC') await sites.deploy(title);
+  await sites.publish({ kind: 'hand-over', fp: own(2) });
+  sites.leaderNumber = 2;
+  sites.brokenOn.set('B', places.staging);
+  await sites.deploy('B', 'staging');
+  expect(await sites.rollBack()).toMatchObject({ value: { passed_over: [{ reason: 'failed' }] } });
+  expect(served()).toBe('A,A,A');
+});
+
+it('the leader has stored the reports when it says that a version is in effect', async () => {
+  await sites.leader.set('greeting', 'kia ora');
+  const seq = sites.leader.system.standing?.version.seq ?? 0;
+  sites.grove.advance(4_000);
+  const stored = () => sites.leader.store.reports().find(({ fingerprint }) => fingerprint === own(3));
+  expect(stored()?.report.seq).toBe(seq - 1);
+  await sites.control.changes.progress(seq);
+  expect(stored()?.report.seq).toBe(seq);
+});
+
 it('two colleagues who roll back at the same moment publish one version, and the second is told so', async () => {
   for (const title of 'BC') await sites.deploy(title);
   const answers = await Promise.all([sites.rollBack(), sites.rollBack()]);

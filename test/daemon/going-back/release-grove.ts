@@ -24,6 +24,9 @@ export class ReleaseGrove {
   /** By title: the members on which the release cannot start. */
   readonly brokenOn = new Map<string, readonly number[]>();
   leaderNumber = 1;
+  isSick = false;
+  /** Further fields of the next releases. */
+  fields: object = { params: [{ name: 'text' }], follow: { text: 'greeting' } };
   readonly #key = makeSigningKey(this.grove.directory(), 'signer');
   readonly #nodes = new Map<number, TestNode>();
   readonly #directories = new Map<number, string>();
@@ -33,6 +36,7 @@ export class ReleaseGrove {
     onTestFinished(() => made.grove.close());
     await made.start(1).found();
     await made.leader.set('hours', 'always');
+    await made.leader.set('greeting', 'hello');
     for (const [group, numbers] of Object.entries(places))
       for (const number of numbers) await made.add(number, group);
     return made;
@@ -60,6 +64,7 @@ export class ReleaseGrove {
       verifier: trustingVerifier(new NodeClock(this.grove.manual)),
       prepare: (hooks) => {
         hooks.manner = ({ command: [, title = ''] }) => {
+          if (title === 'health') return { exitCode: this.isSick ? 1 : 0 };
           const fails = this.brokenOn.get(title)?.includes(number);
           if (fails) this.failures.add(`${title} ${number}`);
           else this.served.set(number, title);
@@ -99,6 +104,7 @@ export class ReleaseGrove {
       window: 'hours',
       on_change: ['/bin/start', title],
       confirm: true,
+      ...this.fields,
     };
     const members = testers?.map((number) => this.node(number).fingerprint);
     return this.publish({
