@@ -53,6 +53,7 @@ export function openResources(
     shelf: cache,
     triedApps: (trial) => triedApps({ ...apps, ports }, trial),
     healthRecords: apps.healthRecords,
+    serviceLogs: apps.serviceLogs,
     leftFiles: () => apps.files.leftFiles(),
     notices: () => apps.files.notices(),
     windows: apps.windows,

@@ -134,7 +134,7 @@ function reasonOf(
   apps: CompleteAppStore,
   { app, code, step, exit }: AppTrouble,
   assignment: Assignment | undefined,
-  { refusedFiles, checks, windows }: LiveApps,
+  { refusedFiles, checks, windows, serviceLogs }: LiveApps,
 ): AppReason | null {
   if (assignment?.is === 'refused') return { own: assignment.refusal.message, output: '' };
   if (code === 'definition-refused') {
@@ -151,22 +151,30 @@ function reasonOf(
     const own = code === 'file-differs' ? row.difference : misfits.join('; ');
     return own ? { own, output: null } : null;
   }
+  // The output of `confirm.http` only repeats Grove's own reason.
+  const withLog = (own: string, output: string) => {
+    const log = row.definition.diagnose && serviceLogs?.excerptOf(row);
+    return (log ? `${log}\n${own.includes(output.trim()) ? '' : output}` : output).trim();
+  };
   if (code === 'app-unhealthy') {
     const failure = checks.recordOf(app)?.failure ?? null;
-    return failure && { own: failure.message, output: tells ? failure.output.trim() : null };
+    if (failure === null) return null;
+    const output =
+      row.triedParams.length > 0 ? withLog(failure.message, failure.output) : failure.output.trim();
+    return { own: failure.message, output: tells ? output : null };
   }
   if (row.lastError === null || (!tells && row.lastError === `${step} exited with ${exit}`)) return null;
-  return { own: row.lastError, output: tells ? failedOutput(apps, row).trim() : null };
+  return { own: row.lastError, output: tells ? withLog(row.lastError, failedOutput(apps, row)) : null };
 }
 
 /** The failed run is followed by its undo, and perhaps by some repairs of files. */
-const operationsLooked = 8;
+export const operationsLooked = 8;
 
 /** These steps run no command of the app, and the output of their operation is that of a command that succeeded. */
 const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
 
 /** Empty when the failure was that of no command. */
-function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow): string {
+export function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow): string {
   if (stepsWithoutOutput.includes(failedStep)) return '';
   const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
   const last = apps

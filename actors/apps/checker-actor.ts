@@ -46,6 +46,7 @@ import {
   noteChecks,
   sharesUnit,
 } from './health-check.ts';
+import type { ServiceLogs } from './service-logs.ts';
 import { Slots } from './slots.ts';
 
 export type HealthNeeds = Needs<
@@ -54,6 +55,7 @@ export type HealthNeeds = Needs<
 > & {
   readonly ports: { readonly host: Required<Pick<Host, 'helperState'>> };
   readonly reporter: Pick<Reporter, 'ownTrial' | 'heldSeq'>;
+  readonly serviceLogs?: ServiceLogs;
 };
 
 /** Limit on concurrent health checks: after a start, the checks of all apps are due together. */
@@ -105,6 +107,7 @@ export class Checker {
   #slowestMs = 0;
   /** The last probe of this probation whose command failed. */
   #failedProbe: FailedCheck | null = null;
+  #cancelLog: (() => void) | undefined;
 
   constructor(needs: HealthNeeds, shared: Shared, own: Own) {
     this.#needs = needs;
@@ -141,6 +144,7 @@ export class Checker {
   stop(): void {
     const { healthRecords, ports } = this.#needs;
     this.#halt();
+    this.#cancelLog?.();
     if (this.#record !== null) healthRecords.post(this.#own.app, afterLapse(this.#record, ports.clock.now()));
   }
 
@@ -258,6 +262,11 @@ export class Checker {
     this.#checkedMs = clock.monotonicMs();
     if (after.verdict !== before.verdict || (isInTrial && after.verdict !== 'unhealthy'))
       noteChecks(this.#needs, app, outcome);
+    // The next failed check may abort the trial, and the leader keeps the reason that it has then.
+    if (failure !== null && tried !== undefined && after.verdict !== 'unhealthy') {
+      this.#cancelLog?.();
+      this.#cancelLog = this.#needs.serviceLogs?.read(row, this.#own.inbox)?.cancel;
+    }
     this.#post(after, isInTrial && isTrialNews(before, after));
     if (failure === null) tell({ type: 'check.passed', isHealthy: after.verdict === 'healthy' });
     else tell({ type: 'check.failed', isConclusive: after.verdict === 'unhealthy' && isAtRest(row) });

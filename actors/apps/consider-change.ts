@@ -53,7 +53,7 @@ export type ChangeNeeds = Needs<
   'asks' | 'fetches' | 'files' | 'pace' | 'windows' | 'log',
   'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'changes'
 > &
-  Pick<NodeResources, 'reporter' | 'healthRecords' | 'bystanders'>;
+  Pick<NodeResources, 'reporter' | 'healthRecords' | 'serviceLogs' | 'bystanders'>;
 
 export interface Decided extends Omit<BegunChange, 'held'>, Pick<AppRow, 'hold'> {
   /** The app as it is stored. */

@@ -4,6 +4,7 @@ import {
   appValueProblem,
   hiddenTail,
   hideForms,
+  hideSecrets,
   secretForms,
   secretLineCharactersMin,
 } from '../../src/apps/rules/index.ts';
@@ -16,10 +17,12 @@ import {
   diagnosisBytesMax,
   nodeItself,
   utf8Length,
+  withFailedRun,
 } from '../../src/protocol/index.ts';
 import type { Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { failedOutput } from './app-list.ts';
 import { knownSecrets, lostSecret, readApp } from './app-values.ts';
 import { runningValues } from './last-good.ts';
 import { memberSecrets } from './member-secrets.ts';
@@ -70,15 +73,14 @@ export class DiagnoseRunner {
     if (row === null) return 'no-app';
     const { definition } = row;
     if (definition.diagnose === undefined) return 'no-command';
-    const held = readApp(needs, row);
-    if (lostSecret(held) !== null) return 'unreadable';
-    const values = valuesOf(needs, row);
-    const given = definition.params.flatMap(({ name, secret }) => (secret && values[name]) || []);
-    const ownSecrets = [...given, ...knownSecrets(needs, held)];
+    const input = diagnosisInput(needs, row);
+    if (input === null) return 'unreadable';
+    const { values, ownSecrets } = input;
+    const failed = definition.tell_leader && row.lastError !== null ? failedOutput(store.apps, row) : '';
     const request = { id: `diagnose-${id}`, definition, values };
     const ended = this.#inbox.callback('diagnose.ended', (outcome: ChangeOutcome) => {
       this.#running.delete(app);
-      done(this.#resultOf(outcome, ownSecrets));
+      done(this.#resultOf(outcome, ownSecrets, failed));
     });
     this.#noteRun(app, route);
     this.#running.set(app, changes.diagnose(request, { done: ended }));
@@ -122,12 +124,17 @@ export class DiagnoseRunner {
    * A journal also has the lines of other apps, and a secret may have changed while the command ran. Secrets may overlap, so all are
    * hidden in one pass. That happens here, because a process of this app's user must not get the secrets of other apps.
    */
-  #resultOf({ output, exitCode, failure }: ChangeOutcome, ownSecrets: readonly string[]): DiagnosisResult {
+  #resultOf(
+    { output, exitCode, failure }: ChangeOutcome,
+    ownSecrets: readonly string[],
+    failed: string,
+  ): DiagnosisResult {
     const secrets = this.#unlessUnreadable(() => memberSecrets(this.#needs));
     if (secrets === 'unreadable') return { ok: false, reason: secrets };
-    const { text, isCut } = hiddenTail(output, [...new Set([...ownSecrets, ...secrets])]);
+    const hidden = [...new Set([...ownSecrets, ...secrets])];
+    const { text, isCut } = hiddenTail(output, hidden);
     const whole = {
-      output: text,
+      output: withFailedRun(text, hideSecrets(failed, hidden)),
       is_cut: isCut,
       exit_code: exitCode,
       failure: failure?.message ?? null,
@@ -141,6 +148,15 @@ export class DiagnoseRunner {
       return 'unreadable';
     });
   }
+}
+
+/** The values that `diagnose` gets, and the app's secrets. Null when a secret cannot be read, and so cannot be hidden. */
+export function diagnosisInput(needs: DiagnoseNeeds, row: AppRow) {
+  const held = readApp(needs, row);
+  if (lostSecret(held) !== null) return null;
+  const values = valuesOf(needs, row);
+  const given = row.definition.params.flatMap(({ name, secret }) => (secret && values[name]) || []);
+  return { values, ownSecrets: [...given, ...knownSecrets(needs, held)] };
 }
 
 /** Two lists leave room for the facts, which a cut to the end of the output would lose. */

@@ -1,6 +1,6 @@
 /** What a report needs to know about apps beyond the store. */
 
-import type { GroveNotes } from '../../src/ports/index.ts';
+import type { AppRow, GroveNotes } from '../../src/ports/index.ts';
 import type { AppReason } from '../../src/protocol/index.ts';
 import type { FetchTrouble } from '../files/fetch-progress.ts';
 import type { AppWindow } from './app-windows.ts';
@@ -25,6 +25,7 @@ export interface LiveApps {
   readonly tried?: readonly string[] | undefined;
   readonly refusedFiles: readonly RefusedFile[];
   readonly checks: HealthReader;
+  readonly serviceLogs?: { excerptOf(row: AppRow): string } | undefined;
   readonly windows?: ReadonlyMap<string, AppWindow> | undefined;
   readonly fetches?: ReadonlyMap<string, FetchTrouble>;
   readonly restartsBegun?: GroveNotes['restartsBegun'];

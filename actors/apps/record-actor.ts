@@ -6,7 +6,7 @@ import type { WorldChanged } from '../../machines/events.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { sendFrom, supervisorName } from '../../machines/index.ts';
 import { afterRun } from '../../src/apps/rules/index.ts';
-import { assert, formatTimestamp, printable } from '../../src/protocol/index.ts';
+import { assert, formatTimestamp, printable, shortOutput } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs, NodeResources } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -21,9 +21,11 @@ import { grantSecondTries } from './second-tries.ts';
 type RecordNeeds = Needs<'outcomes' | 'pace' | 'files' | 'log', 'store' | 'clock' | 'transport'> &
   Partial<Pick<NodeResources, 'health'>>;
 
-/** Largest part of an operation's output that is stored, taken from its end. */
-const outputCharactersMax = 4_096;
+/** Largest part of an operation's output that is stored. */
+const outputBytesMax = 4_096;
 const detailCharactersMax = 512;
+/** Neither the kind of a run nor a check names these steps, so a failed one is listed like a check. */
+const listedSteps: readonly string[] = ['render', 'migrate', 'signal', 'restart'];
 
 export function recordRunActor(needs: RecordNeeds) {
   const { outcomes, log } = needs;
@@ -74,7 +76,7 @@ function endOf(
   const { failure, exitCode, signal, durationMs, isCancelled } = outcome;
   const said = [...(failure === null ? [] : [failure.message]), ...outcome.remarks];
   const detail = said.length === 0 ? null : printable(said.join('; '), detailCharactersMax);
-  const output = outcome.output.slice(-outputCharactersMax);
+  const output = shortOutput(outcome.output, outputBytesMax);
   const run = runKindOf(row);
   const step = afterRun(before, { ...outcome, run, attempt: row.attempt });
   // The store derives the state after a plain run itself, and need not flush: after a power cut the operation just runs again.
@@ -84,6 +86,8 @@ function endOf(
     step.migratesAfter === undefined &&
     (run === 'change' || run === 'install');
   if (outcome.checks !== undefined) apps.noteChecks(operation.id, outcome.checks);
+  if (failure !== null && listedSteps.includes(failure.step))
+    apps.noteChecks(operation.id, [{ name: failure.step, passed: false, exitCode: null, output: '' }]);
   const state = failure === null ? 'succeeded' : 'failed';
   const end = {
     id: operation.id,

@@ -1,4 +1,6 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
+
+import { shownConcern, withoutHashes } from '../fleet/index.ts';
 import { releaseName } from '../text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
@@ -62,14 +64,14 @@ export function showConcerned(
 
 /** One sentence for all params with the same counts. */
 function groupedConcerns(concerns: NonNullable<PublishedAnswer['concerns']>): readonly string[] {
-  const counts = concerns.map(({ following, not_following, unknown }) =>
-    [following, not_following, unknown].join(),
+  const counts = concerns.map(({ following, not_following, unknown, app }) =>
+    [following, not_following, unknown, app].join(),
   );
   return concerns.flatMap((concern, index) => {
     const [first, ...others] = concerns.filter((_, other) => counts[other] === counts[index]);
     if (first !== concern) return [];
     const names = others.map(({ name }) => name).join(', ');
-    return others.length === 0 ? concern.text : `${concern.text}; the same for ${names}`;
+    return others.length === 0 ? shownConcern(concern) : `${concern.text}; the same for ${names}`;
   });
 }
 
@@ -174,5 +176,10 @@ function describeValue(change: Change, linesOf: typeof valueChange): readonly st
   if (change.change === 'param-set' && new_value === null)
     return [`~ ${named}: a secret ${change.isForeseen ? 'would be' : 'was'} set`];
   if (old_value === null && new_value === null) return [`- ${named}, a secret`];
-  return linesOf(name, old_value, new_value, remark);
+  if (change.file_lines === undefined) return linesOf(name, old_value, new_value, remark);
+  const [from, to] = [withoutHashes(old_value), withoutHashes(new_value)];
+  return [
+    ...(from === to ? [`~ ${named}:`] : linesOf(name, from, to, remark)),
+    ...change.file_lines.map((line) => `    ${safe(line, sentenceCharactersMax)}`),
+  ];
 }

@@ -3,16 +3,22 @@ import type { SharedFailure } from '../operator/index.ts';
 import { type Output, safe, sentenceCharactersMax } from './output.ts';
 
 // i[impl ctl.failures]
-export function showFailure({ line, style, defersFailures }: Output, failure: SharedFailure): void {
+export function showFailure(
+  { line, style, defersFailures }: Output,
+  failure: SharedFailure,
+  printed = '',
+): void {
   if (defersFailures) return;
-  const { text, cause, next, actions = [], cause_seq } = failure;
+  const { text, cause, next, actions = [], cause_seq, way_back } = failure;
   const field = (name: string, value: string) =>
     line(`  ${style.dim(name.padEnd(5))}  ${safe(value, sentenceCharactersMax)}`);
   line(style.bad(safe(text, sentenceCharactersMax)));
   field('cause', cause);
+  for (const text of printed === '' ? [] : printed.split('\n')) line(`    | ${text}`);
   // A command that stands alone needs no quotes.
   if (next !== null) field('next', actions[0]?.command === 'diagnose' ? next.replaceAll('`', '') : next);
-  if (cause_seq !== undefined) field('or', `seedling-ctl undo ${cause_seq}`);
+  if (way_back?.next) field('or', way_back.next);
+  if (way_back === undefined && cause_seq !== undefined) field('or', `seedling-ctl undo ${cause_seq}`);
 }
 
 /** Each different output once. Of a command that printed nothing, the output is Grove's own reason, which the failures have told. */

@@ -21,7 +21,8 @@ export function showTrial(output: Output, trial: ShownTrial): void {
   output.line(output.style[emphasisOf(state)](safe(headline, sentenceCharactersMax)));
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
   for (const failure of failures) showFailure(output, failure);
-  const unshown = failures.length === 0 ? outputs : furtherOutputs(outputs, failures);
+  const further = failures.length === 0 ? outputs : furtherOutputs(outputs, failures);
+  const unshown = output.defersFailures && trial.failures ? [] : further;
   for (const { label, app, output: printed } of unshown) {
     output.line(`  ${safe(app)} on ${safe(label)}:`);
     for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);

@@ -110,7 +110,12 @@ export function nodeRequestSchema() {
       digest,
     }),
     z.strictObject({ method: z.literal('compare'), ...task, values, remembers: z.boolean(), digest }),
-    z.strictObject({ method: z.literal('diagnose'), ...task, values }),
+    z.strictObject({
+      method: z.literal('diagnose'),
+      ...task,
+      values,
+      sinceMs: z.number().optional(),
+    }),
     z.strictObject({ method: z.literal('prepare'), ...task, digest, isGoodPrepare: z.boolean().optional() }),
     z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
   ]);
@@ -196,7 +201,7 @@ export function requestOf(call: Call): AppRequest {
         remembers: call.request.remembers,
       };
     case 'diagnose':
-      return { method: 'diagnose', ...task, values: call.request.values };
+      return { method: 'diagnose', ...task, values: call.request.values, sinceMs: call.request.sinceMs };
     case 'prepare':
       return { method: 'prepare', ...task, ...earlier, isGoodPrepare: call.request.isGoodPrepare };
     default:
@@ -230,7 +235,8 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
   )
     return callOf({ ...request, values: null, hasWorked: true }, definition);
   if (problem !== null) return problem;
-  if (request.method === 'diagnose') return { method: 'diagnose', request: { ...task, values } };
+  if (request.method === 'diagnose')
+    return { method: 'diagnose', request: { ...task, values, sinceMs: request.sinceMs } };
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };
   if (request.method === 'compare')

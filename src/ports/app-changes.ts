@@ -95,6 +95,8 @@ export interface ConfirmRequest extends AppTask {
 export interface DiagnoseRequest extends AppTask {
   /** The caller must redact the secret values from the output. */
   readonly values: AppValues;
+  /** Limits `diagnose: true` to the unit's journal since this time of the wall clock. */
+  readonly sinceMs?: number | undefined;
 }
 
 export interface CompareRequest extends AppTask, Pick<ChangeNews, 'stamp'> {

@@ -9,6 +9,7 @@ import type {
   OperationRow,
   OperationState,
 } from '../ports/app-store.ts';
+import { shortOutput } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import { appliedWriter, resumedSql, safetyWriter, stoppedSql } from './app-safety.ts';
 import type { Connections, Writer } from './database.ts';
@@ -37,8 +38,8 @@ interface OperationColumns {
   readonly checks_json: string | null;
 }
 
-/** Largest part of a check's output that is stored, taken from its end. */
-const checkOutputCharactersMax = 2_048;
+/** Largest part of a check's output that is stored. */
+const checkOutputBytesMax = 2_048;
 
 type OperationMethods =
   | 'noteChecks'
@@ -120,7 +121,7 @@ export function operationsTable({
       );
       const added = checks.map((check) => ({
         ...check,
-        output: check.output.slice(-checkOutputCharactersMax),
+        output: shortOutput(check.output, checkOutputBytesMax),
       }));
       saveChecks.run({ id, json: JSON.stringify([...others, ...added]) });
     },

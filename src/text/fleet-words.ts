@@ -16,10 +16,20 @@ export const fleetStates = [
 
 export type FleetState = (typeof fleetStates)[number];
 
-const words: { readonly [state: string]: string } = { 'not-heard': 'not heard', unwatched: 'not watched' };
+const words: { readonly [state: string]: string } = {
+  'not-heard': 'not heard',
+  unwatched: 'no ongoing health check',
+};
 
-export function fleetStateWord(state: string): string {
-  return words[state] ?? state;
+export function fleetStateWord(state: string, isPiped = false): string {
+  return isPiped && state === 'unwatched' ? 'not watched' : (words[state] ?? state);
+}
+
+/** What JSON and a pipe have in `runs` for an app that has taken no version. */
+export const runsNoValue = 'no value of the grove';
+
+export function runsWords(runs: string, isPiped = false): string {
+  return runs === runsNoValue && !isPiped ? 'nothing from the leader' : runs;
 }
 
 /** A retry may end this state. */

@@ -14,7 +14,15 @@ export { withoutEmptyFields } from './empty-fields.ts';
 export { type Found, findByName, type Named, nameFinder } from './find-by-name.ts';
 export { fingerprintProblem, plainFingerprint } from './fingerprints.ts';
 export { columnsDefault, columnsOf, fitColumns } from './fit-columns.ts';
-export { type FleetState, fleetStates, fleetStateWord, isRetriable, untoldProblems } from './fleet-words.ts';
+export {
+  type FleetState,
+  fleetStates,
+  fleetStateWord,
+  isRetriable,
+  runsNoValue,
+  runsWords,
+  untoldProblems,
+} from './fleet-words.ts';
 export { plainLabel } from './labels.ts';
 export {
   didYouMean,

@@ -60,7 +60,8 @@ function machine(fields: string, scripts: { readonly [name: string]: string } = 
       ended((done) => changes.undo({ ...task, values, reason: 'undo' }, { done })),
     probe: (values: AppValues) =>
       ended((done) => changes.confirm({ ...task, values, step: 'probe' }, { done })),
-    diagnose: () => ended((done) => changes.diagnose({ ...task, values: {} }, { done })),
+    diagnose: (sinceMs?: number) =>
+      ended((done) => changes.diagnose({ ...task, values: {}, sinceMs }, { done })),
   };
 }
 
@@ -315,6 +316,11 @@ it('diagnose: true goes on past a missing journal and a stopped unit', async () 
     exitCode: 0,
     output: expect.stringMatching(/journalctl.*dead.*till 1.*3G/s),
   });
+});
+
+it("after a failed change, diagnose: true reads only that change's journal", async () => {
+  const { diagnose } = machine('restart: {unit: web}\ndiagnose: true', { journalctl: 'echo "$*"' });
+  expect((await diagnose(1_500)).output).toBe('--no-pager -q -u web --since=@1.5\n');
 });
 
 // i[verify app.render-directory]

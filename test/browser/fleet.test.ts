@@ -26,7 +26,9 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await leader.ask('set', 'release', '1.5', '--wait');
   await leader.ask('set', 'release', '1.6');
 
-  const page = await browser.open(leader, { view: 'apps' });
+  const page = await browser.open(leader, { view: 'overview' });
+  await page.locator('.failure dd pre').getByText('<b>no backend</b>').waitFor();
+  await page.getByRole('navigation').getByRole('link', { name: 'Apps' }).click();
   const line = page.locator('[data-app-line="shop on nelson"]');
   await page.locator('[data-fleet-app="shop"]').getByText('1 undone').waitFor();
   await line.getByText('<b>no backend</b>').waitFor();
@@ -37,7 +39,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   writeFileSync(fixed, '');
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
-  await line.getByText('not watched').waitFor();
+  await line.getByText('no ongoing health check').waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.6');
 });
 

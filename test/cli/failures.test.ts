@@ -17,13 +17,14 @@ async function run(words: string, terminal = true): Promise<string> {
   return stdout + stderr;
 }
 
-async function install(member: TestNode): Promise<void> {
+async function install(member: TestNode, fields = {}): Promise<void> {
   const definition = appDefinitionSchema.parse({
     app: 'menu',
     params: [{ name: 'value' }],
     follow: { value: 'release' },
     on_change: ['change'],
     confirm: { command: ['check'], for: '1s', within: '3s' },
+    ...fields,
   });
   member.hooks.manner = ({ environment: { OPERATION, PARAM_VALUE } }) => ({
     exitCode: OPERATION === 'confirm' && PARAM_VALUE === 'bad' ? 7 : 0,
@@ -87,3 +88,38 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
   for (const text of [await run('history --limit 5', false), await run('history --limit 5 --steps')])
     expect(text.match(/^version/gm)).toHaveLength(5);
 });
+
+// g[verify report.service-log]
+it.each([
+  ['in its probation', 0, { tell_leader: true, diagnose: ['log'] }, true],
+  ['in the bake time', 8_000, { tell_leader: true, diagnose: ['log'] }, true],
+  ['without tell_leader', 0, { diagnose: ['log'] }, false],
+  ['with a diagnose that hangs', 0, { tell_leader: true, diagnose: ['hang'] }, false],
+])(
+  'a service dies %s: the leader has its error only if the definition gives it',
+  async (_, livesMs, fields, isTold) => {
+    const [shop] = shops;
+    const confirm = { command: ['check'], for: '1s', within: '3s', every: '10s' };
+    await install(shop, {
+      ...fields,
+      confirm,
+      params: [{ name: 'value' }, { name: 'key', kind: 'password' }],
+    });
+    await shop.askApp('menu', { what: 'set', name: 'key', value: 'hunter22' });
+    node.grove.advance(10_000);
+    expect(shop.hooks.runs.map(({ command }) => command[0])).not.toContain('log');
+    const diesMs = shop.clock.now() + livesMs;
+    shop.hooks.manner = ({ command, environment: { OPERATION, PARAM_VALUE } }) =>
+      OPERATION === 'diagnose'
+        ? { output: 'Error: hunter22 is wrong', ms: command[0] === 'hang' ? 50_000 : 10 }
+        : {
+            exitCode: Number(OPERATION === 'confirm' && PARAM_VALUE === 'bad' && shop.clock.now() >= diesMs),
+          };
+    await run('set release bad --try-on shop-1 --bake 5m');
+    node.grove.advance(livesMs * 10);
+    const text = await run('trial --wait', false);
+    expect(text).toContain('was aborted');
+    expect(text.includes('| Error: [secret] is wrong'), text).toBe(isTold);
+    expect(Buffer.from(shop.store.image()).includes('is wrong')).toBe(false);
+  },
+);

@@ -11,10 +11,10 @@ const journalLines = 200;
 // g[impl diagnose.command]
 export function* diagnose(
   run: TaskRun,
-  { definition: { diagnose: command }, values }: DiagnoseRequest,
+  { definition: { diagnose: command }, values, sinceMs }: DiagnoseRequest,
 ): Steps<ChangeFailure | null> {
   if (command === undefined) return { step: 'check', message: 'the installed definition has no diagnose' };
-  if (command === true) return yield* printFacts(run);
+  if (command === true) return yield* sinceMs === undefined ? printFacts(run) : printJournal(run, sinceMs);
   const news = {
     app: run.app,
     operation: 'diagnose',
@@ -25,6 +25,16 @@ export function* diagnose(
   } as const;
   const timeout_ms = Math.min(command.timeout_ms, diagnoseTimeoutMsMax);
   return yield* run.command('check', { ...command, timeout_ms }, news, 'diagnose');
+}
+
+function* printJournal(run: TaskRun, sinceMs: number): Steps<null> {
+  const { restart } = run.definition;
+  if (restart === null) return null;
+  // No `-n`, because one stack can have hundreds of lines. The runner keeps the end of a long output.
+  const command = ['journalctl', '--no-pager', '-q', '-u', restart.unit, `--since=@${sinceMs / 1_000}`];
+  const end = yield* run.execute({ command, timeoutMs: diagnoseTimeoutMsMax });
+  if ('output' in end && end.exitCode === 0) run.print(end.output);
+  return null;
 }
 
 // i[impl app.diagnose-built-in]

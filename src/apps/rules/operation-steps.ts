@@ -119,3 +119,15 @@ export function hasHealthCheck(confirm: AppConfirm | null | undefined): boolean 
 export function healthCheckTimeoutMs(confirm: AppConfirm | undefined): number {
   return (confirm?.http === undefined ? 0 : httpProbeTimeoutMs) + (confirm?.command?.timeout_ms ?? 0);
 }
+
+interface ListedRun {
+  readonly kind: string;
+  readonly state: string;
+  readonly checks?: readonly { readonly name: string; readonly state: string }[];
+}
+
+/** The step at which a run has failed, or else its kind. The health check runs after the run has ended. */
+export function shownStep({ kind, state, checks = [] }: ListedRun): string {
+  const failed = checks.findLast((check) => check.state === 'failed' && check.name !== healthCheckName);
+  return (state === 'failed' && failed?.name.split(' ')[0]) || kind;
+}

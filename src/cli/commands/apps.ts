@@ -14,6 +14,7 @@ import {
   unprefixedName,
 } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
+import { fleetStateWord } from '../../text/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { SourceAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
@@ -264,7 +265,6 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
 }
 
 const healthWords: { readonly [health: string]: string } = {
-  unwatched: 'not watched',
   unchecked: 'not checked yet',
 };
 
@@ -282,7 +282,14 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
             ['digest', app.signed.digest],
             ['signer', app.signed.signer],
           ] as const)),
-      ...(app.health === undefined ? [] : [['health', healthWords[app.health] ?? app.health] as const]),
+      ...(app.health === undefined
+        ? []
+        : [
+            [
+              'health',
+              healthWords[app.health] ?? fleetStateWord(app.health, !output.style.terminal),
+            ] as const,
+          ]),
       ['generation', app.generation],
       ['created', app.created_at],
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),

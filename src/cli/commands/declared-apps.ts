@@ -3,7 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { durationText, holdMsMax, parseDuration } from '../../apps/rules/index.ts';
+import { durationText, holdMsMax, parseDuration, shownStep } from '../../apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
 import type { AnswerOf } from '../../operator/index.ts';
@@ -313,7 +313,6 @@ interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][numbe
 export function showOperation(output: Output, operation: ShownOperation): void {
   const {
     started_at,
-    kind,
     reason,
     state,
     detail,
@@ -325,11 +324,13 @@ export function showOperation(output: Output, operation: ShownOperation): void {
     for (const line of text?.replace(/\n$/, '').split('\n') ?? []) output.line(indent + safe(line, 4_096));
   };
   const remark = detail === null ? '' : `: ${safe(detail, 512)}`;
-  output.line(`${started_at} ${reason === 'prepare' || reason === 'undo' ? reason : kind} ${state}${remark}`);
+  const step = reason === 'prepare' || reason === 'undo' ? reason : shownStep(operation);
+  output.line(`${started_at} ${safe(step)} ${state}${remark}`);
   const isOfCheck =
     state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === printed);
   if (!isOfCheck) print(printed, '  ');
   for (const check of checks) {
+    if (check.name === step && !check.exit_code && !check.output) continue;
     output.line(
       `  ${safe(check.name, 512)} ${check.state}${check.exit_code ? ` with exit code ${check.exit_code}` : ''}`,
     );

@@ -1,6 +1,7 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { Command } from 'commander';
 import { type AnswerOf, OperatorError } from '../../operator/index.ts';
+import { errorExcerpt, failedRunTitle, namesError } from '../../protocol/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -12,6 +13,8 @@ type Diagnosed = AnswerOf<'/grove/diagnose' | '/grove/diagnose/node'>;
 /** The members of a group may share one hub and its slow line. */
 const membersAtOnceMax = 4;
 const messageCharactersMax = 1_000;
+const excerptBytesMax = 480;
+const excerptLinesMax = 6;
 
 export function addDiagnoseCommand(parent: Command, run: Run): void {
   const diagnosing = parent
@@ -85,16 +88,25 @@ async function diagnoseGroup(
   }
 }
 
-/** Shows a member's diagnosis after a command has failed. A missing diagnosis is only a note, so that it does not hide that failure. */
-export async function offerDiagnosis(context: CommandContext, app: string, member: Named): Promise<void> {
+/** Shows an excerpt of a member's diagnosis after a failure, without the lines of `told`. A missing diagnosis is only a note, so that it does not hide that failure. */
+export async function offerDiagnosis(
+  context: CommandContext,
+  app: string,
+  member: Named,
+  told: string,
+): Promise<void> {
   const { output } = context;
   const answer = await ask(context, app, member.fingerprint).catch((error: unknown) => {
     if (error instanceof OperatorError || error instanceof CtlError) return error;
     throw error;
   });
   if (answer instanceof Error) return showNotes(output, [`no diagnosis: ${answer.message}`]);
+  const known = new Set(told.split('\n'));
+  const news = answer.output.split('\n').filter((line) => !known.has(line) && line !== failedRunTitle);
+  const excerpt = errorExcerpt(news.join('\n'), excerptBytesMax, excerptLinesMax);
+  if (told !== '' && !namesError(excerpt)) return;
   output.line(output.style.strong(`== diagnose ${app} --on ${safe(member.label)} ==`));
-  const failure = show(context, answer);
+  const failure = show(context, { ...answer, output: excerpt, is_cut: false });
   if (failure !== null) showNotes(output, [failure]);
 }
 
@@ -117,7 +129,10 @@ async function ask(
 /** Prints the output. Returns the failure of a command that did not start, or was killed. */
 function show({ output, io }: CommandContext, answer: Diagnosed): string | null {
   const { is_cut, exit_code, failure } = answer;
-  if (is_cut) showNotes(output, ['These are the last 16 KiB of the output.']);
+  if (is_cut)
+    showNotes(output, [
+      'These are the last 16 KiB of the output. Errors displace stack frames and repeated lines.',
+    ]);
   // `line` would break the rows of a log or a table. A pipe gets escaped text too, because it often ends in a terminal.
   if (!output.json && answer.output !== '')
     io.stdout.write(`${terminalText(answer.output.replace(/\n$/, ''))}\n`);

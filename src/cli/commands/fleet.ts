@@ -12,6 +12,7 @@ import {
   releaseName,
   releaseOrigin,
   releaseTitle,
+  runsWords,
 } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { furtherOutputs, showFailure } from '../failure-lines.ts';
@@ -132,7 +133,9 @@ function summaryRow(
   { style }: Output,
   { app, members_count, states, running, releases }: FleetApp,
 ): readonly string[] {
-  const stateCells = Object.entries(states).map(([state, members]) => `${members} ${fleetStateWord(state)}`);
+  const stateCells = Object.entries(states).map(
+    ([state, members]) => `${members} ${fleetStateWord(state, !style.terminal)}`,
+  );
   const named =
     style.terminal &&
     releases &&
@@ -141,17 +144,22 @@ function summaryRow(
       members_count: alike.reduce((sum, one) => sum + one.members_count, 0),
     }));
   const runs = named
-    ? countedText(named, members_count, 'another or none')
-    : countedText(running, members_count);
+    ? countedText(style, named, members_count, 'another or none')
+    : countedText(style, running, members_count);
   return [app, String(members_count), stateCells.join(', '), runs];
 }
 
-function countedText(running: FleetApp['running'], members_count: number, rest = 'other values'): string {
+function countedText(
+  { terminal }: Output['style'],
+  running: FleetApp['running'],
+  members_count: number,
+  rest = 'other values',
+): string {
   const shown = running.slice(0, runningShownMax);
   const others = members_count - shown.reduce((sum, one) => sum + one.members_count, 0);
   const runCell = (textOf: (runs: string) => string) =>
     [
-      ...shown.map((one) => `${one.members_count} × ${textOf(one.runs)}`),
+      ...shown.map((one) => `${one.members_count} × ${textOf(runsWords(one.runs, !terminal))}`),
       ...(others === 0 ? [] : [`${others} × ${rest}`]),
     ].join('; ');
   // A long cell is cut at its end, which would hide the second release. So each entry gets its share.
@@ -207,7 +215,7 @@ function showDefinitions(output: Output, fleetApp: FleetApp): void {
       output.line(`  ${safe(parts.filter(Boolean).join('  '), sentenceCharactersMax)}`);
     }
     if (fleetApp.members.some(({ values }) => values.length > 0))
-      output.line(`  values: ${safe(countedText(fleetApp.running, fleetApp.members_count))}`);
+      output.line(`  values: ${safe(countedText(output.style, fleetApp.running, fleetApp.members_count))}`);
   } else
     for (const one of definitions)
       output.line(`  ${count(one.members_count, 'member')}: ${definitionText(output, one)}`);
@@ -267,7 +275,12 @@ function columnsOf({ style }: Output): readonly string[] {
 function cellsOf({ style }: Output, app: MemberApp): readonly string[] {
   const { state, since, seq, runs } = app;
   const dated = style.terminal === undefined ? [] : [sinceText(since)];
-  return [fleetStateWord(state), ...dated, String(seq ?? '-'), style.terminal ? releaseAndValues(app) : runs];
+  return [
+    fleetStateWord(state, !style.terminal),
+    ...dated,
+    String(seq ?? '-'),
+    style.terminal ? releaseAndValues(app) : runs,
+  ];
 }
 
 function releaseAndValues({
@@ -277,7 +290,7 @@ function releaseAndValues({
   values,
   runs,
 }: MemberApp): string {
-  if (running === undefined) return runs;
+  if (running === undefined) return runsWords(runs);
   if (running === null) return state === 'unknown' ? runs : 'no release';
   return values.length === 0 ? releaseTitle(running) : `${releaseName(running)}, ${runs}`;
 }

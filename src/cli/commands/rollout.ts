@@ -6,6 +6,7 @@ import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
+import { explainFailures } from '../deploy/explain-failures.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { showFailure } from '../failure-lines.ts';
@@ -272,7 +273,9 @@ export async function finishTrial(
   const optionsNow = countingDown(options);
   const { status, trial, failure } = await awaitTrial(context, id, options.timeout);
   const isBrief = output.style.terminal !== undefined && failure === null;
-  showTrial(output, isBrief ? { ...trial, waves: [], members: [] } : trial);
+  showTrial({ ...output, defersFailures: true }, isBrief ? { ...trial, waves: [], members: [] } : trial);
+  if (!output.defersFailures && !output.json)
+    await explainFailures(context, { trial_status: trial }, failure);
   const ended =
     trial.state === 'promoted' ? await awaitRollout(context, trial.ended_seq ?? 0, optionsNow(), id) : null;
   const warnings = waitWarnings(ended, 'the promotion');

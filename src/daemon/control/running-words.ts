@@ -4,6 +4,7 @@
  */
 import type { MemberApp, RunningValue } from '../../operator/fleet-control.ts';
 import { printable, sha256Hex, utf8Bytes, utf8Length } from '../../protocol/index.ts';
+import { runsNoValue } from '../../text/index.ts';
 import type { FollowedValue, FollowedValues } from './running-values.ts';
 
 export type Running = Pick<MemberApp, 'values' | 'runs'>;
@@ -158,5 +159,5 @@ function shownValue({ name, value, source }: FollowedValue): RunningValue {
 /** Stands in for values that the leader cannot name. */
 function versionText({ state, seq }: Version): string {
   if (state === 'unknown') return 'unknown';
-  return seq === null ? 'no value of the grove' : `version ${seq}`;
+  return seq === null ? runsNoValue : `version ${seq}`;
 }

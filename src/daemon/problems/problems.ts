@@ -102,6 +102,9 @@ function appProblems(parts: ControlSources): readonly Problem[] {
         triesLater: isTriedAgain(row),
         hasWorked: row.hasGoodValues,
         isRestored: row.restored !== undefined,
+        isRelease:
+          row.definition.signed !== undefined &&
+          (!row.hasGoodValues || (row.lastGood ?? row).revision < row.revision),
       });
     return code === 'app-failing' ? problemOf(code, failure, attempts) : problemOf(code, failure);
   });

@@ -200,9 +200,12 @@ export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
 export type ListedChange = HistoryChange & {
   readonly old_release?: JudgedRelease;
   readonly new_release?: JudgedRelease;
+  /** In a rollback: the carried files that change, as lines for a person. */
+  readonly file_lines?: readonly string[];
 };
 
 export interface RolledBack extends Published {
+  readonly changes: readonly ListedChange[];
   readonly release: Release;
   /** The release that was in force at the place. */
   readonly replaced?: Release;

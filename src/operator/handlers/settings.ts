@@ -2,6 +2,7 @@
 
 import { implement, type Method } from '../method.ts';
 import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
+import { withChangedFiles } from '../settings/changed-files.ts';
 import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
 import { readGroups, readParams, readProgress, readValues } from '../settings/read.ts';
 import { renameGroup } from '../settings/rename-group.ts';
@@ -27,7 +28,14 @@ export const settingsMethods = [
   implement('/grove/undo', undoVersion),
   implement('/grove/rollout/change', ({ control }, request) => readProgress(control, request)),
   implement('/grove/revert', revertSettings),
-  implement('/grove/rollback', rollBack),
+  implement('/grove/rollback', async (call, request) => {
+    const done = await rollBack(call, request);
+    if (!done.ok) return done;
+    return {
+      ok: true,
+      value: { ...done.value, changes: done.value.changes.map((one) => withChangedFiles(call, one)) },
+    };
+  }),
   implement('/grove/trial', readTrial),
   ...(['promote', 'abort'] as const).map((step) =>
     implement(`/grove/trial/${step}`, (call, request) => takeStep(call, step, request)),

@@ -7,6 +7,7 @@ import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import type { ListedApp } from './report-apps.ts';
+import { errorExcerpt, withoutMiddle } from './short-output.ts';
 
 export const reasonBytesMax = 300;
 
@@ -24,12 +25,12 @@ export interface AppReason {
 }
 
 // g[impl report.reason]
-/** The text to seal: Grove's words on the first line, then the end of the output. Secrets must be hidden before, because a cut may split one. */
+/** The text to seal: Grove's words on the first line, then the error in the output. Secrets must be hidden before, because a cut may split one. */
 export function reasonText({ own, output }: AppReason): string {
   const line = shortened(own.replaceAll('\n', ' '));
   if (!output) return line;
   const room = Math.min(reasonBytesMax, sealedBytesMax - utf8Bytes(line).length - 1);
-  return `${line}\n${endOf(output.trimEnd(), room)}`;
+  return `${line}\n${errorExcerpt(output.trimEnd(), room)}`;
 }
 
 /** Long paths and addresses are shortened first, because the words around them are the cause and the cure. */
@@ -42,19 +43,6 @@ function shortened(line: string): string {
     return short;
   });
   return withoutMiddle(fitted, reasonBytesMax);
-}
-
-function withoutMiddle(text: string, bytesMax: number): string {
-  if (utf8Bytes(text).length <= bytesMax) return text;
-  const half = Math.floor((bytesMax - 3) / 2);
-  const start = new TextDecoder().decode(utf8Bytes(text).subarray(0, half), { stream: true });
-  return `${start}…${endOf(text, half)}`;
-}
-
-/** The last `bytesMax` bytes of the text, cut at a character boundary. */
-export function endOf(text: string, bytesMax: number): string {
-  const end = utf8Bytes(text).slice(-bytesMax);
-  return new TextDecoder().decode(end.subarray(end.findIndex((byte) => byte >> 6 !== 0b10)));
 }
 
 /** The two parts of an opened text. With `tell_leader` and a command that printed nothing, Grove's words stand in for the output. */

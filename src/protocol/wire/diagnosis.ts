@@ -19,7 +19,7 @@ import { isHex } from '../encoding/hex.ts';
 import { printable } from '../encoding/printable.ts';
 import { isCount, isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { isFingerprint, isName, isUuid } from '../payload/names.ts';
-import { endOf } from '../reports/report-reasons.ts';
+import { shortOutput } from '../reports/short-output.ts';
 import type { Json, Result } from '../types.ts';
 
 export const diagnosisBytesMax = 16_384;
@@ -120,10 +120,21 @@ function bytesOf(message: Omit<DiagnosisMessage, 'key' | 'signature'>): Uint8Arr
   );
 }
 
+export const failedRunTitle = '== the failed run';
+
+// g[impl diagnose.failed-run]
+/** Adds the output of the run that caused the app's failure, unless the diagnosis has it. */
+export function withFailedRun(diagnosis: string, output: string): string {
+  const printed = output.trim();
+  return diagnosis.includes(printed)
+    ? diagnosis
+    : `${diagnosis.trimEnd()}\n${failedRunTitle}\n${printed}\n`.trimStart();
+}
+
 /** Cuts the texts to their bounds. Secrets must be hidden before, because a cut may split one. */
 export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnosis): Diagnosis {
   return {
-    output: endOf(output, diagnosisBytesMax),
+    output: shortOutput(output, diagnosisBytesMax),
     is_cut: is_cut || utf8Bytes(output).length > diagnosisBytesMax,
     exit_code,
     failure: failure && printable(failure, failureCharactersMax),

@@ -46,7 +46,7 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
   const failures = standing.brief?.failures ?? [];
   // A lost member is worse than any failure of an app.
   const failure = trouble?.stand === 'lost' ? undefined : failures[0];
-  const undone = failure ? (failure.cause_seq ?? null) : undoOffered(standing);
+  const undone = failure ? (failure.way_back ? null : (failure.cause_seq ?? null)) : undoOffered(standing);
   return (
     <section
       ref={useHeight()}

@@ -1,4 +1,6 @@
 /** Puts the state, the runs and the params of an app into words. */
+
+import { shownStep } from '../../../apps/rules/index.ts';
 import type { App, ShownApp } from '../data/node.ts';
 
 const states: { readonly [State in App['state']]: { readonly word: string; readonly tone: string } } = {
@@ -41,7 +43,7 @@ export function appRuns({ operations }: ShownApp): readonly AppRun[] {
     const what =
       run.reason === 'prepare'
         ? 'prepare'
-        : `${run.kind} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
+        : `${shownStep(run)} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
     const code = run.exit_code === null ? '' : `, exit code ${run.exit_code}`;
     const isOfCheck =
       state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === output);

@@ -1,7 +1,13 @@
 /** One app on one member: its state, what it runs, and why it fails. */
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
-import { type FleetState, fleetStateWord, isRetriable, reasonWithRelease } from '../../../text/index.ts';
+import {
+  type FleetState,
+  fleetStateWord,
+  isRetriable,
+  reasonWithRelease,
+  runsWords,
+} from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
@@ -70,7 +76,7 @@ export function AppLine({
       </span>
       <span>
         {running && <ReleaseTitle release={running} />}{' '}
-        {(!running || values.length > 0) && <bdi class="mono">{runs}</bdi>}
+        {(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}
       </span>
       <span class="app-buttons">
         {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}

@@ -1,7 +1,7 @@
 /** The apps of all members: a row for each app, worst first, which unfolds to its members. */
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
-import { fleetStates, isRetriable } from '../../../text/index.ts';
+import { fleetStates, isRetriable, runsWords } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
@@ -108,7 +108,7 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
         <span class="fleet-running">
           {running.map(({ runs, members_count: count }) => (
             <span key={runs}>
-              {count.toLocaleString('en')} × <bdi class="mono">{runs}</bdi>
+              {count.toLocaleString('en')} × <bdi class="mono">{runsWords(runs)}</bdi>
             </span>
           ))}
           {showsValues && others > 0 && (

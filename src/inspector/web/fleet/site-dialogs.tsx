@@ -45,7 +45,11 @@ export function DiagnoseDialog({ app, member }: SiteProps) {
           you close this dialog.
         </p>
         {diagnosis?.failure != null && <p class="note">{diagnosis.failure}</p>}
-        {diagnosis?.is_cut && <p class="note">These are the last 16 KiB of the output.</p>}
+        {diagnosis?.is_cut && (
+          <p class="note">
+            These are the last 16 KiB of the output. Errors displace stack frames and repeated lines.
+          </p>
+        )}
         {diagnosis !== null && (
           <pre class="app-output diagnosis">{diagnosis.output || 'The command printed nothing.'}</pre>
         )}

@@ -2,6 +2,7 @@
 import type { ResultOf } from '../../contract.ts';
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
+import { withoutHashes } from '../../../fleet/index.ts';
 import { comparedValue } from '../../../protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';
@@ -10,7 +11,7 @@ import { LongText } from '../parts/long-text.tsx';
 
 /** `hidden`: in the preview of a file, the value looks like a password. */
 type ParamChange = Extract<ResultOf<'/grove/apply-file'>['changes'][number], { readonly name: string }> &
-  Pick<ResultOf<'/grove/history'>[number]['changes'][number], 'old_release' | 'new_release'>;
+  Pick<ResultOf<'/grove/history'>[number]['changes'][number], 'old_release' | 'new_release' | 'file_lines'>;
 
 interface ChangeListProps {
   readonly changes: readonly HistoryChange[];
@@ -64,12 +65,26 @@ function ParamLine({ change, isTried }: { readonly change: ParamChange; readonly
         </span>
       )}
       {isTried && <span class="chip busy">on trial</span>}
-      {(change.old_release ?? change.new_release) ? (
+      {change.file_lines ? (
+        <Files change={change} />
+      ) : (change.old_release ?? change.new_release) ? (
         <Releases change={change} />
       ) : (
         <OldAndNew change={change} />
       )}
     </li>
+  );
+}
+
+function Files({ change }: { readonly change: ParamChange }) {
+  const [from, to] = [withoutHashes(change.old_value) ?? '', withoutHashes(change.new_value) ?? ''];
+  return (
+    <>
+      {change.file_lines?.map((line) => (
+        <bdi key={line}>{line}</bdi>
+      ))}
+      {from !== to && <Difference from={from} to={to} />}
+    </>
   );
 }
 

@@ -1,4 +1,4 @@
-/** A failure, once for all members with its cause. The members' own words and outputs are fetched on demand. */
+/** A failure, once for all members with its cause. The output is asked for apart, because the role `read` does not get it. */
 import { useState } from 'preact/hooks';
 import { ctlStep } from '../../../protocol/index.ts';
 import type { MemberName, SharedFailure } from '../../contract.ts';
@@ -16,7 +16,7 @@ export function Failure({
   readonly failure: SharedFailure;
   readonly hasDetails: boolean;
 }) {
-  const { app, text, cause, cause_seq, next, actions, trial, members, members_count } = failure;
+  const { app, text, cause, cause_seq, way_back, next, actions, trial, members, members_count } = failure;
   const [first] = members;
   const [isOpen, setOpen] = useState(false);
   return (
@@ -26,12 +26,23 @@ export function Failure({
       </p>
       <dl>
         <dt>Cause</dt>
-        <dd>{cause}</dd>
+        <dd>
+          {cause}
+          {hasDetails && first && <Printed failure={failure} member={first} />}
+        </dd>
         <dt>Next</dt>
         <dd>
           <Advice text={capitalised(next ?? 'wait')} actions={actions} member={first} />
         </dd>
-        {cause_seq !== undefined && (
+        {way_back?.next && (
+          <>
+            <dt>Or</dt>
+            <dd>
+              <Advice text={capitalised(way_back.next)} actions={way_back.actions} member={first} />
+            </dd>
+          </>
+        )}
+        {way_back === undefined && cause_seq !== undefined && (
           <>
             <dt>Or</dt>
             <dd>
@@ -70,18 +81,31 @@ export function Failure({
   );
 }
 
+function Printed({
+  failure: { app, cause, trial },
+  member,
+}: {
+  readonly failure: SharedFailure;
+  readonly member: MemberName;
+}) {
+  const outputs =
+    trial === undefined
+      ? query('/grove/members/show', { member: member.fingerprint }).value.value?.apps
+      : query('/grove/trial', { id: trial }).value.value?.trial?.outputs?.filter(
+          ({ fingerprint }) => fingerprint === member.fingerprint,
+        );
+  const output = outputs?.find((one) => one.app === app)?.output;
+  return output && !output.endsWith(cause) ? <pre>{output}</pre> : null;
+}
+
 function Reported({ app, member }: { readonly app: string; readonly member: MemberName }) {
   return (
     <Loaded of={query('/grove/members/show', { member: member.fingerprint })} what="the details">
-      {({ apps }) => {
-        const { reason, output = '' } = apps.find((one) => one.app === app) ?? {};
-        return (
-          <pre>
-            {member.label}: {reason}
-            {!reason?.includes(output) && `\n${output}`}
-          </pre>
-        );
-      }}
+      {({ apps }) => (
+        <pre>
+          {member.label}: {apps.find((one) => one.app === app)?.reason}
+        </pre>
+      )}
     </Loaded>
   );
 }

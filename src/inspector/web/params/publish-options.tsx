@@ -1,6 +1,7 @@
 /** What every change of params can have: a message for the history, and a trial on some members first. */
 
 import { useId } from 'preact/hooks';
+import { shownConcern } from '../../../fleet/index.ts';
 import { unfollowedText } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
@@ -82,7 +83,7 @@ export function announce(
 ): void {
   const whom = concerns
     .slice(0, concernsShownMax)
-    .map(({ text }) => ` ${text}.`)
+    .map((concern) => ` ${shownConcern(concern)}.`)
     .join('');
   if (retry !== undefined) notify(`Version ${seq} asks the members that undid this value to try it again.`);
   else if (changes.length === 0) notify('Nothing differs, so nothing was published.');

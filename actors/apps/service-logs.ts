@@ -1,0 +1,98 @@
+/**
+ * What a service has logged during a change that failed. The error of a dying service is in the output of no step, so the app's
+ * `diagnose` reads it. A log can hold customers' data: only an excerpt is kept, in memory, and only with `tell_leader`.
+ */
+import { hiddenTail, isRepairing } from '../../src/apps/rules/index.ts';
+import type { AppRow, ChangeOutcome } from '../../src/ports/index.ts';
+import { errorExcerpt, parseTimestamp, reasonBytesMax } from '../../src/protocol/index.ts';
+import type { Inbox } from '../inbox.ts';
+import { whenStoreFails } from '../store-failure.ts';
+import { operationsLooked } from './app-list.ts';
+import { stampOf } from './app-values.ts';
+import { type DiagnoseNeeds, diagnosisInput } from './diagnose-runner.ts';
+import { memberSecrets } from './member-secrets.ts';
+
+/** The leader hears of the failure only afterwards. */
+const readTimeoutMs = 3_000;
+/** The steps in which a service can die. */
+export const serviceSteps: readonly AppRow['failedStep'][] = ['on_change', 'signal', 'restart', 'confirm'];
+
+export interface LogReading {
+  /** Calls `next` when the reading has ended, with or without an excerpt. */
+  after(next: () => void): void;
+  cancel(): void;
+}
+
+// g[impl report.service-log]
+export class ServiceLogs {
+  readonly #needs: DiagnoseNeeds;
+  /** By app. */
+  readonly #excerpts = new Map<string, { readonly stamp: string; readonly text: string }>();
+
+  constructor(needs: DiagnoseNeeds) {
+    this.#needs = needs;
+  }
+
+  /** Empty unless it is about the app's present definition and values, and their failure. */
+  excerptOf(row: AppRow): string {
+    const kept = this.#excerpts.get(row.definition.name);
+    const isOfService = [null, 'undo', ...serviceSteps].includes(row.failedStep) && !isRepairing(row.phase);
+    return isOfService && kept?.stamp === stampOf(row) ? kept.text : '';
+  }
+
+  forget(app: string): void {
+    this.#excerpts.delete(app);
+  }
+
+  /** Reads the log since the start of the last change. Undefined where the definition does not allow that. */
+  read(row: AppRow, inbox: Inbox): LogReading | undefined {
+    const { clock, changes } = this.#needs.ports;
+    const { definition } = row;
+    const { name: app, tell_leader, diagnose } = definition;
+    const change = tell_leader && diagnose && this.#unlessUnreadable(() => this.#lastChange(app));
+    const input = change && this.#unlessUnreadable(() => diagnosisInput(this.#needs, row));
+    if (!change || !input) return undefined;
+    const sinceMs = parseTimestamp(change.startedAt) ?? clock.now();
+    let waiting: (() => void)[] | null = [];
+    const done = () => {
+      for (const next of waiting ?? []) next();
+      waiting = null;
+    };
+    const timer = inbox.timer(clock, 'diagnose.due');
+    const ended = inbox.callback('diagnose.ended', ({ output }: ChangeOutcome) => {
+      timer.clear();
+      this.#unlessUnreadable(() => {
+        const { text } = hiddenTail(output, [...input.ownSecrets, ...memberSecrets(this.#needs)]);
+        this.#excerpts.set(app, { stamp: stampOf(row), text: errorExcerpt(text.trim(), reasonBytesMax) });
+      });
+      done();
+    });
+    timer.set(readTimeoutMs, () => {
+      task.cancel();
+      done();
+    });
+    const task = changes.diagnose(
+      { id: `diagnose-${change.id}`, definition, values: input.values, sinceMs },
+      { done: ended },
+    );
+    return {
+      after: (next) => (waiting === null ? next() : void waiting.push(next)),
+      cancel: () => {
+        timer.clear();
+        task.cancel();
+      },
+    };
+  }
+
+  #lastChange(app: string) {
+    const operations = this.#needs.ports.store.apps.operations(app, operationsLooked);
+    return operations.find(({ reason }) => reason !== 'undo' && reason !== 'prepare');
+  }
+
+  #unlessUnreadable<Result>(read: () => Result): Result | undefined {
+    return whenStoreFails(
+      read,
+      (detail) => void this.#needs.log.warn("a service's log could not be read", { detail }),
+    );
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Shortens what a program has printed, and keeps its error.
+ *
+ * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd starts a dying service again and again.
+ * So lines are chosen by their worth, and keep their order. The patterns only rank lines: of an unknown kind of output, the end remains.
+ * Secrets must be hidden before, because a cut may split one.
+ */
+import { utf8Bytes } from '../encoding/bytes.ts';
+
+/** Bounds the work of the patterns. */
+const judgedCharactersMax = 500;
+/** A shorter piece of a line says nothing. */
+const pieceBytesMin = 40;
+
+/** What the journal writes before each line, and Ruby before an error. */
+const lead = /^(\w{3} [ \d]\d \d\d:\d\d:\d\d \S+ \S+:( |$))?(\S+:\d+:in [`'][^']*': )?/;
+const colours = /\p{Cc}\[[\d;]*m/gu;
+const pythonFrame = /^\s+File ".*", line \d+/;
+/** Stands for the middle of a very long output. The lines beside it are pieces, perhaps of a secret. */
+const gap = /^\[… \d+ bytes left out …\]$/;
+const noise = [
+  /^[\s^~{}[\],]*$/,
+  /^\s+at .*(:\d+|\))|^\s+\.\.\. \d+ |^Node\.js v\d|^node:\S+:\d+$|^\s+throw \w+;/,
+  pythonFrame,
+  /^(Traceback \(most recent|The above exception was|During handling of the above)/,
+  /^\s*(from )?\S+:\d+:in [`'][^']*'$/,
+  /^#\d+ (\S+\(\d+\): |\[internal|\{main)|^(PHP )?Stack trace:|^\s+thrown in /,
+  /^(Start(ed|ing)|Stopp(ed|ing)|Failed to start) \S+\.service/,
+  /^\S+\.service: (Scheduled|Failed with|Consumed|Deactivated|Start request|.*status=1\/FAILURE)/,
+];
+/** Surest first: an exception, the label of an error, a word of failure. */
+const errorSigns = [
+  /(Error|Exception)( \[\w+\])?(: |\)$)|Exception$|^(Caused by: )?(\w+(\.|::))+[A-Z]\w+: |^Exception in thread|\(\w+(::\w+)+\)$/,
+  /\b(error|fatal|panic|emerg)[:\]"]/i,
+  /error|exception|fatal|fail|cannot|can't|could not|unable|denied|refused|not found|no such|invalid/i,
+];
+
+interface Line {
+  readonly text: string;
+  /** Without the lead. */
+  readonly message: string;
+  /** The index of its sign of an error, or -1. */
+  readonly sign: number;
+  /** A stack frame, or a line that comes again later. */
+  readonly isNoise: boolean;
+}
+
+// g[impl report.short-output]
+/** For a log: stack frames and repeated lines stay as far as there is room. */
+export function shortOutput(output: string, bytesMax: number): string {
+  if (utf8Bytes(output).length <= bytesMax) return output;
+  const lines = linesOf(output);
+  return lines.some(({ sign }) => sign >= 0) || lines.some(({ text, isNoise }) => isNoise && text !== '')
+    ? choose(lines, bytesMax, lines.length)
+    : endOf(output, bytesMax);
+}
+
+/** For a message: an output that does not fit loses all stack frames and repeated lines. */
+export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesMax): string {
+  if (utf8Bytes(output).length <= bytesMax && output.split('\n').length <= linesMax) return output;
+  const lines = linesOf(output).map((line) => ({ ...line, text: line.message }));
+  const telling = lines.filter(({ isNoise }) => !isNoise);
+  return choose(telling.length > 0 ? telling : lines, bytesMax, linesMax);
+}
+
+/** A mere word of failure does not count. */
+export function namesError(output: string): boolean {
+  return linesOf(output).some(({ sign }) => sign === 0 || sign === 1);
+}
+
+function linesOf(output: string): readonly Line[] {
+  const lines = output.split('\n').map((text) => ({ text, message: text.replace(lead, '').trimEnd() }));
+  const lastPlaces = new Map(lines.map(({ message }, index) => [message, index]));
+  const plain = lines.map(({ message }) => message.slice(0, judgedCharactersMax).replace(colours, ''));
+  return lines.map((line, index) => {
+    const [before = '', own = '', after = ''] = [-1, 0, 1].map((offset) => plain[index + offset]);
+    const isNoise =
+      lastPlaces.get(line.message) !== index ||
+      noise.some((pattern) => pattern.test(own)) ||
+      (own.startsWith('    ') &&
+        (pythonFrame.test(before) || pythonFrame.test(after) || /^ +[~^]+$/.test(after))) ||
+      [before, own, after].some((one) => gap.test(one));
+    return { ...line, isNoise, sign: isNoise ? -1 : errorSigns.findIndex((pattern) => pattern.test(own)) };
+  });
+}
+
+/** The last of the surest errors, the last line, the line that may continue that error, other errors, and then the rest from its end. */
+function choose(lines: readonly Line[], bytesMax: number, linesMax: number): string {
+  const backwards = lines.toReversed();
+  const telling = backwards.filter(({ isNoise }) => !isNoise);
+  const errors = telling.filter(({ sign }) => sign >= 0).sort((left, right) => left.sign - right.sign);
+  const [[error], [last]] = [errors, telling];
+  const following = error && telling[telling.indexOf(error) - 1];
+  const chosen = new Map<Line, string>();
+  let room = bytesMax + 1;
+  for (const line of new Set([error, last, following, ...errors, ...telling, ...backwards])) {
+    if (line === undefined) continue;
+    // A long error leaves room for the last line, which may be the real one.
+    const spared = line === error && line !== last ? utf8Bytes(`${last?.text}\n`).length : 0;
+    const share = room - 1 - Math.min(spared, Math.floor(bytesMax / 4));
+    const fits = utf8Bytes(line.text).length <= share;
+    // A piece of a frame would no longer look like one.
+    const mayCut = share >= pieceBytesMin && (!line.isNoise || line.text.length > judgedCharactersMax);
+    if (chosen.size === linesMax || !(fits || mayCut)) break;
+    const text = fits ? line.text : (line.sign >= 0 ? withoutMiddle : endOf)(line.text, share, 0.8);
+    chosen.set(line, text);
+    room -= utf8Bytes(text).length + 1;
+  }
+  return lines.flatMap((line) => chosen.get(line) ?? []).join('\n');
+}
+
+export function withoutMiddle(text: string, bytesMax: number, startShare = 0.5): string {
+  if (utf8Bytes(text).length <= bytesMax) return text;
+  const bytesOf = (share: number) => Math.floor((bytesMax - 3) * share);
+  const start = new TextDecoder().decode(utf8Bytes(text).subarray(0, bytesOf(startShare)), { stream: true });
+  return `${start}…${endOf(text, bytesOf(1 - startShare))}`;
+}
+
+/** The last `bytesMax` bytes of the text, cut at a character boundary. */
+function endOf(text: string, bytesMax: number): string {
+  const end = utf8Bytes(text).slice(-bytesMax);
+  return new TextDecoder().decode(end.subarray(end.findIndex((byte) => byte >> 6 !== 0b10)));
+}
