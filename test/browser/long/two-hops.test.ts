@@ -6,9 +6,6 @@ import { createPlace, type Place } from '../../processes/support.ts';
 import { growTwoHops, type TwoHops } from '../../processes/two-hops.ts';
 import { type Browser, launchBrowser } from '../browser.ts';
 
-/** 15 processes start on a machine that may be busy. */
-const growMs = 240_000;
-
 // Only root may fill a disk of its own.
 describe.runIf(canMount)('the leader of 15 members over two hops', () => {
   let place: Place;
@@ -22,7 +19,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
     grove = await growTwoHops(place, ['--inspect', '127.0.0.1:0']);
     page = await browser.open(grove.leader);
     standing = page.getByLabel('How the grove stands');
-  }, growMs);
+  });
   afterAll(async () => {
     await browser.close();
     await grove.close();

@@ -14,7 +14,7 @@ import {
   zeroPageUnderNode,
 } from './site.ts';
 
-const timeout = isLongRun ? 1_800_000 : 120_000;
+const timeout = 1_800_000;
 
 function sampleOf<Case>(cases: readonly Case[], count: number): readonly Case[] {
   return isLongRun

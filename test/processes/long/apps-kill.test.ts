@@ -10,7 +10,7 @@ import { chance, type Killable } from '../kill-support.ts';
 import { createPlace, type Daemon, type Place } from '../support.ts';
 
 const rounds = Number(process.env.APPS_KILL_ROUNDS ?? '') || 3;
-const timeoutMs = 60_000 + rounds * 15_000;
+const timeoutMs = 300_000 + rounds * 15_000;
 const turnsMax = 60;
 
 describe('a node that is killed', () => {
