@@ -7,6 +7,7 @@
  *   `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of a trial that has passed.
  * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
  * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the service has changed a kept file.
+ * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its page to the file `migrated`.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -139,4 +140,19 @@ it('a leader of 0.7.0 runs nothing for the upgrade, repairs its link, and goes b
   await expect.poll(pages).toEqual(['current/index.html:2', 'data/orders:two cakes', 'v2/index.html:2']);
   await leader.ask('apps', 'rollback', 'shop');
   expect(pages()).toEqual(['current/index.html:1', 'data/orders:two cakes', 'v1/index.html:1']);
+});
+
+// g[verify store.migrations]
+it('a leader of 0.8.0 runs nothing for the upgrade, and rolls back through its releases, past the failed one and without migrating', async () => {
+  const place = placeWith(32);
+  const { pages } = targetOf(place, 32);
+  const leader = await startOutsideWindow(place, 'office');
+  await leader.ask('rollout', '--wait');
+  for (const [command, answer] of Object.entries(answersOf(32)))
+    await answerOf(leader, command).toMatchObject(answer);
+
+  for (const page of [2, 1]) {
+    await leader.ask('apps', 'rollback', 'shop');
+    expect(pages()).toEqual([`index.html:${page}`, 'migrated:1234']);
+  }
 });

@@ -59,6 +59,8 @@ confirm: {command: [/bin/true], within: 60s}`,
   'cafe.yaml': cafe('menu.html', '/bin/true'),
   'cafe-next.yaml': cafe('value.txt', '/bin/true'),
   'cafe-broken.yaml': cafe('menu.html', '/bin/false'),
+  'orders.yaml': orders('first'),
+  'orders-next.yaml': orders('second'),
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
@@ -71,6 +73,14 @@ function cafe(source: string, command: string): string {
 user: {user}
 render: [{source: ${source}, target: ~/cafe/index.html, make_directory: true}]
 on_change: [${command}]
+confirm: {command: [/bin/true], within: 60s}`;
+}
+
+function orders(form: string): string {
+  return `app: orders
+user: {user}
+render: [{template: ${form}, target: ~/orders.txt}]
+migrate: {command: [/bin/true]}
 confirm: {command: [/bin/true], within: 60s}`;
 }
 
@@ -376,6 +386,23 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: undo --wait
       office: history app-cafe
       office: invite {spare} spare --signer ~/daily.pub
+    `),
+  ],
+  [
+    'bdad23a0',
+    steps(`
+      office: check ~/orders.yaml
+      office: apps deploy ~/orders.yaml --key ~/daily --on clinic-7 --message "Take orders" --yes
+      office: apps rollback orders
+      office: apps deploy ~/orders-next.yaml --key ~/daily --message "A new form" --yes
+      office: history orders
+      office: apps fleet orders
+      office: apps rollback orders --dry-run
+      office: apps rollback orders --on clinic-7 --message "The form was wrong"
+      office: apps rollback orders --to 1
+      office: apps rollback app-orders
+      office: apps logs orders
+      office: unset orders --on clinic-7
     `),
   ],
 ];
