@@ -16,7 +16,7 @@ import {
   proxyVariables,
 } from '../apps/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
-import { fileReason } from '../files/index.ts';
+import { fileReason, userName } from '../files/index.ts';
 import { helperThreadFlag } from '../heap/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
@@ -202,9 +202,16 @@ export function judgeSystemApp(
   const { name, user } = definition;
   assert(user !== undefined, 'a system app names its user');
   const account = findAccount(user);
+  const uid = process.getuid?.() ?? -1;
+  if (uid !== 0 && uid !== account?.uid) {
+    const own = userName(uid);
+    const asOwn =
+      own === null
+        ? ''
+        : `write \`user: ${own}\` and leave out what needs root, such as packages and system units, or `;
+    return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: ${asOwn}run the node as the service of the Debian package or of the archive`;
+  }
   if (account === null) return noAccount(user);
-  if (![0, account.uid].includes(process.getuid?.() ?? -1))
-    return `${name} has \`user: ${user}\`, and this node runs as another user and has no helper: run it as the service of the Debian package or of the archive, or take \`user\` out`;
   return untrustedPart(definition, account, environment.PATH, occasion) ?? account;
 }
 

@@ -110,4 +110,5 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
     onStderr: (text) => /site: .*does not trust.*\n/.test(text) && interrupt.abort(),
   });
   expect(interrupt.signal.aborted, stderr).toBe(true);
+  expect(stderr).toMatch(/The wait goes on for \d+ s,\s+because/);
 });
