@@ -2,12 +2,13 @@
  * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with the pages of two.
  * Every exit stops the nodes and removes the directory.
  */
+import { columnsDefault } from '../text/index.ts';
 import { type DemoOptions, parseArguments } from './arguments.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
 import { type Cast, DemoNode } from './demo-node.ts';
 import { type DemoDirectory, openDirectory } from './directory.ts';
 import { watchForInterruption } from './interruption.ts';
-import { invitationLines } from './invitation.ts';
+import { invitationLines, writeCtlScript } from './invitation.ts';
 import { createLiveWatch } from './live-watch.ts';
 import { killAllNodes } from './node-process.ts';
 import { deployOwnApp } from './own-app.ts';
@@ -41,7 +42,8 @@ async function runDemo(options: DemoOptions): Promise<number> {
   });
   const over = new AbortController();
   watchForInterruption((reason) => over.abort(reason));
-  const report = options.json ? silentReport : createReport({ write, colours: wantsColours() });
+  const columns = process.stdout.isTTY ? process.stdout.columns || columnsDefault : undefined;
+  const report = options.json ? silentReport : createReport({ write, colours: wantsColours(), columns });
   const { cast, nodes, live, scenes } = makeNodes(options, directory, report, over);
   let isStoryOver = false;
   try {
@@ -55,10 +57,11 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.json) return await untilOver(over.signal);
     const [page, memberPage] = await servePages(cast);
     const ownApp = result.signedApp && (await deployOwnApp(cast));
+    writeCtlScript(cast, directory);
     live.begin();
-    report.invitation(
-      invitationLines(cast, directory, process.env.INIT_CWD ?? process.cwd(), page, memberPage, ownApp),
-    );
+    report.invitation(invitationLines(cast, directory, directory.path, page, memberPage, ownApp));
+    // Ends the line of news.
+    if (columns !== undefined) over.signal.addEventListener('abort', () => write('\n'));
     await scenes.play();
     return await untilOver(over.signal);
   } catch (error) {

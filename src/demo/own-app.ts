@@ -2,7 +2,7 @@
  * The app that the user changes and deploys: one shell script, which is also its health check. It needs neither root nor systemd.
  * It runs on one member, because all members share this machine and would write the same target.
  */
-import { writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { Cast } from './demo-node.ts';
@@ -14,8 +14,8 @@ export interface OwnApp {
   readonly source: string;
   /** The member's copy of that file. */
   readonly target: string;
-  /** The words of `seedling-ctl` that deploy the app. */
-  readonly deploy: readonly string[];
+  /** The definition. */
+  readonly file: string;
 }
 
 const name = 'hello';
@@ -31,9 +31,11 @@ export async function deployOwnApp(cast: Cast): Promise<OwnApp> {
   const target = `${second.dataDir}-${name}.sh`;
   writeFileSync(source, script);
   writeFileSync(file, definition(target));
+  // The default of `--key`, for the user's own deploys.
+  for (const suffix of ['', '.pub']) cpSync(key + suffix, join(laptop, `.ssh/grove-apps${suffix}`));
   const deploy = ['apps', 'deploy', file, '--key', key, '--on', second.name, '--yes'];
   await leader.run([...deploy, '--message', 'The first release']);
-  return { name, source, target, deploy };
+  return { name, source, target, file };
 }
 
 function definition(target: string): string {

@@ -1,4 +1,5 @@
 /** The demo's output on the terminal: each step with its command and duration. */
+import { columnsOf, fitColumns } from '../text/index.ts';
 import type { DemoNode } from './demo-node.ts';
 import { type Member, type Spread, spreadOf } from './result.ts';
 
@@ -28,20 +29,29 @@ export interface Report {
 export interface ReportOptions {
   readonly write: (text: string) => void;
   readonly colours: boolean;
+  /** The width of the terminal. Absent for a pipe. */
+  readonly columns?: number | undefined;
 }
 
 /** Width of the prompt and the command. The result is printed to the right. */
-const commandColumns = 64;
+const commandColumns = 67;
 const wordCharactersMax = 16;
 
-export function createReport({ write, colours }: ReportOptions): Report {
+export function createReport({ write, colours, columns }: ReportOptions): Report {
   const style = (code: number) => (text: string) => (colours ? `\u001b[${code}m${text}\u001b[0m` : text);
   const [strong, dim, good, bad] = [style(1), style(2), style(32), style(31)];
-  const line = (text = '') => write(`${text}\n`);
+  /** Once a terminal shows the invitation, each line replaces the last, so that nothing scrolls. */
+  let isPinned = false;
+  const line = (text = '') => {
+    const fitted = fitColumns(text, columns);
+    write(isPinned ? `\r\u001b[K${fitted.split('\n', 1)[0]}` : `${fitted}\n`);
+  };
   return {
     cast: (nodes) => {
-      line('A grove of three nodes on this machine: three seedlingd processes, each with its own key and');
-      line('database. Times are from the command to the last node that has applied the change.');
+      line(
+        'A grove of three nodes on this machine: three seedlingd processes, each with its own key and' +
+          `${columns === undefined ? '\n' : ' '}database. Times are from the command to the last node that has applied the change.`,
+      );
       line();
       for (const { name, fingerprint, address } of nodes) {
         line(`  ${strong(name)}  ${shortened(fingerprint)}  ${address}`);
@@ -52,14 +62,17 @@ export function createReport({ write, colours }: ReportOptions): Report {
       line(sentence);
     },
     command: ({ name }, words, { seq, reached, ms }) => {
-      const prompt = `${name}$`;
-      const text = commandLine(words);
-      const gap = ' '.repeat(Math.max(2, commandColumns - prompt.length - text.length));
+      const typed = `  ${dim(`${name}$`)} ${strong(commandLine(words))}`;
       const nodes = reached === 1 ? '1 node ' : `${reached} nodes`;
       const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
-      line(`  ${dim(prompt)} ${strong(text)}${gap}${outcome}`);
+      const room = Math.max(0, (columns ?? Number.POSITIVE_INFINITY) - columnsOf(outcome));
+      const start = Math.min(room, Math.max(commandColumns, columnsOf(typed) + 2));
+      const gap = start - columnsOf(typed);
+      line(typed + (gap > 0 ? ' '.repeat(gap) : `\n${' '.repeat(start)}`) + outcome);
     },
     told: ({ name }, command, wrote, source = 'sign.txt') => {
+      // The sentence of a scene says more than its command.
+      if (isPinned) return;
       if (command !== '') line(`  ${dim(`${name}$`)} ${strong(command)}`);
       if (wrote !== '') line(`  ${dim(`${name}  ${source}`)}  ${good(wrote)}`);
     },
@@ -81,7 +94,10 @@ export function createReport({ write, colours }: ReportOptions): Report {
     },
     invitation: (lines) => {
       line();
-      for (const text of lines) line(text.startsWith('  ') ? strong(text) : text);
+      // A line to paste is never broken.
+      for (const text of lines)
+        write(`${text.startsWith('  ') ? strong(text) : fitColumns(text, columns)}\n`);
+      isPinned = columns !== undefined;
     },
     seen: (seq, paramsChanged, ms) => {
       const what = paramsChanged.length === 0 ? 'members changed' : paramsChanged.map(shownWord).join(', ');

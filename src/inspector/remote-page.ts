@@ -32,7 +32,8 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
   readonly signInUrl: string;
   close(): Promise<void>;
 }> {
-  const token = randomBytes(32).toString('base64url');
+  // With 192 bits, the address and the name of a view fit a line of 80 columns.
+  const token = randomBytes(24).toString('base64url');
   const cookieOwner = randomBytes(8).toString('hex');
   const subject: Subject = {
     identity: await describe(node),

@@ -162,10 +162,14 @@ function run([program, ...words]: Program): Promise<Ended> {
   });
 }
 
-/** The line to paste that has this text. */
+const lastScreen = (printed: string) =>
+  printed.slice(printed.indexOf('The nodes keep running')).split(/\r?\n/);
+
+/** The line to paste that has this text, after the line that enters the demo's directory. */
 function lineWith(text: string, printed: string): string {
-  const lines = printed.slice(printed.indexOf('The nodes keep running')).split('\n');
-  return lines.find((line) => line.startsWith('  ') && line.includes(text)) ?? expect.fail(printed);
+  const find = (part: string) =>
+    lastScreen(printed).find((line) => line.startsWith('  ') && line.includes(part)) ?? expect.fail(printed);
+  return `${find('  cd ')} && ${find(text)}`;
 }
 
 describe.concurrent('the demo, run by a script', () => {
@@ -268,21 +272,15 @@ describe.concurrent('the demo, run by a person', () => {
       const reported = await demo.shows(/Ctrl-C stops them and removes/);
       // biome-ignore lint/suspicious/noControlCharactersInRegex: the start of every colour
       expect(reported).not.toMatch(/\u001b/);
-      expect(reported.split('\n').filter((line) => line.length > 110 && !line.startsWith('  node '))).toEqual(
-        [],
-      );
+      expect(reported.split('\n').filter((line) => line.length > 110)).toEqual([]);
       expect(reported).toMatch(/diagnose poster --on clinic-2.*the picture has \d{4,} bytes/s);
-      const commands = reported.split('\n').filter((line) => line.startsWith('  node '));
-      const [set = '', params = '', sign = '', peers = ''] = commands;
       for (const [command, shown] of [
-        [set, 'set greeting, version '],
-        [params, 'ata mārie'],
-        [sign, 'follows greeting'],
-        [peers, 'clinic-3'],
+        [lineWith('set greeting', reported), 'set greeting, version '],
+        [lineWith('params', reported), 'ata mārie'],
       ] as const) {
         const { status, stdout } = spawnSync('sh', ['-c', command], { cwd: root, encoding: 'utf8' });
         expect([status, stdout]).toEqual([0, expect.stringContaining(shown)]);
-        // The later commands ask members.
+        // The later command asks a member.
         await demo.shows(/version \d+ {2}greeting {2}all nodes have it/);
       }
       const roles = [...reported.matchAll(/http:\S+/g)].map(async ([address]) => {
@@ -319,16 +317,17 @@ describe.concurrent('the demo, run by a person', () => {
         expect(ended.exitCode, ended.stdout + ended.stderr).toBe(exitCode);
         return ended.stdout;
       };
-      const [file, deploy] = [lineWith('laptop/hello.sh', printed), lineWith('apps deploy', printed)];
-      const [greeting, rollback] = [lineWith('  sh ', printed), lineWith('apps rollback', printed)];
+      const [enter, deploy] = [lineWith('  cd ', printed), lineWith('apps deploy', printed)];
+      const file = /Edit the file (\S+)/.exec(printed)?.[1];
+      const [greeting, rollback] = [lineWith('hello.sh', printed), lineWith('apps rollback', printed)];
 
-      await paste(`sed -i s/first/second/ ${file}`);
+      await paste(`${enter} && sed -i s/first/second/ ${file}`);
       await paste(deploy);
       expect(await paste(greeting)).toBe('Hello from the second release\n');
       await demo.shows(/app-hello {2}all nodes have it/);
       await demo.shows(/makes no more changes/);
 
-      await paste(`echo exit 1 >>${file}`);
+      await paste(`${enter} && echo exit 1 >>${file}`);
       await paste(deploy, 4);
       expect(await paste(greeting)).toBe('Hello from the second release\n');
 
@@ -336,8 +335,22 @@ describe.concurrent('the demo, run by a person', () => {
       await paste(rollback.replace('apps rollback hello', 'rollout --wait --all'));
       await paste(rollback);
       expect(await paste(greeting)).toBe('Hello from the first release\n');
+
+      const deployAs = (user: string) =>
+        `${enter} && sed -i 's/^app: .*/app: other/; s/^user: .*/user: ${user}/; s/2-hello/2-other/' laptop/hello.yaml && ${deploy}`;
+      expect(await paste(`${deployAs('root')} --try-on clinic-2 2>&1`, 4)).toContain('write `user: nobody`');
+      await paste(deployAs('nobody'));
     },
   );
+
+  it('ends on one screen of 80 × 24, which its scenes do not scroll', inTurn, async ({ startDemo }) => {
+    const command = `stty cols 80 rows 24; exec '${process.execPath}' dist/src/demo/main.js --publishes 1`;
+    const demo = startDemo([], { NO_COLOR: '1' }, ['script', '--quiet', '--command', command, '/dev/null']);
+    const printed = await demo.shows(/A trial in waves/);
+    expect(printed.split(/[\r\n]/).filter((row) => row.length > 80)).toEqual([]);
+    expect(lastScreen(printed).length).toBeLessThanOrEqual(24);
+    expect(lastScreen(printed).at(-2)).toContain('Ctrl-C stops them');
+  });
 
   for (const scene of isLongRun ? ['A trial in waves', 'goes off', 'A bad release'] : [])
     it(
@@ -389,7 +402,7 @@ describe.concurrent('the demo, run by a person', () => {
       expect(stderr).toContain('clinic-2 ended by itself, by SIGKILL');
       expect(stderr).toContain('"msg":"grove.');
       expect(pids.map(isRunning)).toEqual([false, false, false]);
-      expect(readdirSync(named)).toEqual(nodeNames.flatMap((name) => [name, `${name}.log`]));
+      expect(readdirSync(named)).toEqual([...nodeNames.flatMap((name) => [name, `${name}.log`]), 'ctl']);
     },
   );
 
