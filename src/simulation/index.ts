@@ -56,7 +56,7 @@ export interface SimulationResult {
   readonly afterPlan: readonly NodeHolding[];
   /** By node, after all faults have ended and the grove has settled. */
   readonly nodes: readonly NodeHolding[];
-  /** The text of a trace file, which the inspector opens. */
+  /** The text of a trace file, which `grove-sim --open FILE` shows in the inspector. */
   readonly trace: string;
 }
 

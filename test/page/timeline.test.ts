@@ -203,7 +203,7 @@ describe('a trace', () => {
     const text = [
       '{"format":"grove-trace/1","nodes":2}',
       '{"at":1,"node":"n0","event":"started","detail":""}',
-      '{"at":2,"node":"n0","event":"state","actor":"supervisor","detail":"xstate.init","before":"","after":"outside"}',
+      '{"at":2,"node":"n0","event":"state","actor":"supervisor","detail":"xstate.init","before":"","after":"outside","from":"supervisor"}',
       '{"at":3,"node":"n0","event":"sent","peer":"n1","detail":"version seq=2 bytes=9"}',
       '{"at":4,"node":"n1","event":"received","peer":"n0","detail":"version seq=2 bytes=9"}',
       '{"at":5,"node":"n0","event":"state","actor":"supervisor","detail":"join","before":"outside","after":"member.following + disk"}',
@@ -214,9 +214,9 @@ describe('a trace', () => {
     const model = new SequenceRows(timeline, openFilter);
     model.update();
     expect(model.rows.map(({ from, to, label }) => `${from} → ${to}: ${label}`)).toEqual([
-      'outside → n0: started',
+      'n0 → n0: started',
       'n0 supervisor → n0 supervisor: starts',
-      'outside → n0 supervisor: xstate.init',
+      'n0 supervisor → n0 supervisor: xstate.init',
       'n0 supervisor → n0 supervisor: outside',
       'n0 → n1: version',
       'n0 → n1: version arrives',

@@ -1,11 +1,16 @@
 /** The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed package, with its types. */
-import { execFileSync } from 'node:child_process';
-import { expect, it } from 'vitest';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { simulationExample } from '../../scripts/simulation-example.mjs';
 import { type Simulation, simulate } from '../../src/simulation/index.ts';
 
+const cwd = new URL('../..', import.meta.url);
+
 it("the manual's example passes with the built package", () => {
-  const cwd = new URL('../..', import.meta.url);
   const words = ['--input-type=module', '--test-reporter=tap'];
   expect(String(execFileSync(process.execPath, words, { cwd, input: simulationExample }))).toContain(
     '# pass 1',
@@ -27,6 +32,36 @@ it('a seed gives one result of plain data, with the text of a trace file', () =>
     .map((line) => JSON.parse(line));
   expect(head).toMatchObject({ format: 'grove-trace/1', records: records.length });
   expect(records).toContainEqual(expect.objectContaining({ node: 'n2', event: 'state' }));
+});
+
+it('a trace shows the end of each link under its own name, and who sent each event', () => {
+  const plan: Simulation['plan'] = [
+    { at: 0, do: 'partition', parts: [[2]] },
+    { at: 60_000, do: 'crash', node: 1 },
+  ];
+  const lines = simulate({ nodes: 3, seed: 3, plan }).trace.trimEnd().split('\n');
+  const states = lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'state');
+  const last = new Map(states.map(({ node, actor, after }) => [`${node} ${actor}`, after]));
+  // Three links, with a peer at each end.
+  expect([...last.values()].filter((state) => state === 'linked')).toHaveLength(6);
+  expect(states.filter(({ from }) => from === undefined)).toEqual([]);
+  expect(states).toContainEqual(expect.objectContaining({ detail: 'link.down', from: 'links' }));
+});
+
+it('`grove-sim --open` serves the trace of a result unchanged', async () => {
+  const { trace } = simulate({ nodes: 2, seed: 1, plan: [] });
+  const file = join(mkdtempSync(join(tmpdir(), 'grove-trace-')), 'run.jsonl');
+  writeFileSync(file, trace);
+  const child = spawn(process.execPath, ['dist/src/simulation/program/grove-sim.js', '--open', file], {
+    cwd,
+  });
+  onTestFinished(() => {
+    child.kill();
+    rmSync(dirname(file), { recursive: true });
+  });
+  const [, url, token] = /(http\S+)\?token=(\S+)/.exec(String(await once(child.stderr, 'data'))) ?? [];
+  const answer = await fetch(`${url}api/trace`, { headers: { authorization: `Bearer ${token}` } });
+  expect(await answer.text()).toBe(trace);
 });
 
 it('lists each refused step by its place in the plan, with the reason', () => {

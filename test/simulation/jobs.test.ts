@@ -43,6 +43,7 @@ describe('wrong use of grove-sim', () => {
     ['a plan that is none', ['--plan', import.meta.filename], 'holds no plan'],
     ['a plan that is not there', ['--plan', '/nowhere/plan.json'], 'cannot be read'],
     ['a file that cannot be written', ['--trace', '/nowhere/trace'], 'Its folder is not there'],
+    ['a missing trace', ['--open', '/nowhere/trace'], 'It is not there'],
     ['a trace of many runs', ['--seeds', '2', '--trace', 'trace.jsonl'], 'are of one run'],
     ['a diagram of a growth', ['--growth', '3', '--mermaid', 'growth.mmd'], 'are of one run'],
   ])('such as %s is refused, and the message says what is wrong', (_what, argv, message) => {

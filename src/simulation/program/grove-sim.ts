@@ -7,7 +7,7 @@ import { growthText, runText, textWords, violationLine } from '../report/text.ts
 import { scenarios } from '../scenarios/index.ts';
 import type { Failure, JobDone } from './job.ts';
 import { jobsOf } from './jobs.ts';
-import { readOptions, type SimOptions, UsageError } from './options.ts';
+import { inspectDefault, readOptions, type SimOptions, UsageError } from './options.ts';
 import { JobBrokenError, runAll } from './pool.ts';
 import { Progress } from './progress.ts';
 import { filesToShow, showTrace } from './show-trace.ts';
@@ -19,6 +19,10 @@ async function main(argv: readonly string[]): Promise<number> {
   const options = readOptions(argv);
   if (options.listsScenarios) {
     process.stdout.write(options.json ? `${JSON.stringify(scenarioList())}\n` : scenarioText());
+    return 0;
+  }
+  if (options.open !== undefined) {
+    await showTrace(options.open, options.inspect ?? inspectDefault);
     return 0;
   }
   if (options.inspect !== null) return inspected(options, options.inspect);

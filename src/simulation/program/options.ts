@@ -21,6 +21,8 @@ export interface SimOptions {
   readonly listsScenarios: boolean;
   /** Where to serve the page that shows the run; null for not at all. */
   readonly inspect: string | null;
+  /** A trace file to show in place of a run. */
+  readonly open?: string;
 }
 
 /** Wrong use, or help that was asked for: `text` is to be shown. */
@@ -35,7 +37,7 @@ export class UsageError extends Error {
 
 const nodesMax = 20_000;
 const runsMax = 1_000_000;
-const inspectDefault = '127.0.0.1:0';
+export const inspectDefault = '127.0.0.1:0';
 const growthDefault = [10, 100, 1_000, 10_000];
 
 /** Throws a `UsageError`. */
@@ -75,6 +77,7 @@ interface RawOptions {
   readonly mermaid?: string;
   readonly window?: { from: number; to: number };
   readonly plot?: string;
+  readonly open?: string;
   readonly inspect?: string | true;
   readonly json?: boolean;
   readonly jobs: number;
@@ -109,7 +112,11 @@ export function simulationCommand(): Command {
     .option('--partition <parts>', 'split the grove into this many parts for a while', whole(0, 100), 0)
     .option('--scenario <name>', 'play one of --scenarios, or `all`', scenarioName)
     .option('--scenarios', 'list the scenarios')
-    .option('--plan <file>', 'play the actions of a JSON file, as a failing run prints them', planFile)
+    .option(
+      '--plan <file>',
+      'play the actions of a JSON file, as a failing run prints them, after one publish of its own',
+      planFile,
+    )
     .option('--growth [sizes]', `compare sizes, by default ${growthDefault.join(',')}`, sizes)
     .option('--trace <file>', 'write what happened, as JSON lines', newFile)
     .option('--states', 'record changes of state in the trace as well')
@@ -125,6 +132,11 @@ export function simulationCommand(): Command {
       newFile,
     )
     .option('--inspect [addr:port]', "show the run in the inspector's page (default: a free port)", addressOf)
+    .option(
+      '--open <file>',
+      "play nothing, and show this trace, such as one of simulate(), in the inspector's page",
+      traceFile,
+    )
     .option('--json', 'print one JSON object')
     .addOption(
       new Option('--jobs <count>', 'runs to play in parallel')
@@ -195,6 +207,7 @@ function toOptions(raw: RawOptions): SimOptions {
     threads: raw.jobs,
     listsScenarios: raw.scenarios ?? false,
     inspect,
+    ...(raw.open !== undefined && { open: raw.open }),
   };
 }
 
@@ -251,6 +264,16 @@ function planFile(path: string): Plan {
   const read = parsePlan(text);
   if ('plan' in read) return read.plan;
   throw new InvalidArgumentError(`${path} holds no plan: ${read.problem}`);
+}
+
+function traceFile(path: string): string {
+  try {
+    accessSync(path, constants.R_OK);
+  } catch {
+    throw new InvalidArgumentError('It is not there, or may not be read.');
+  }
+  if (statSync(path).isFile()) return path;
+  throw new InvalidArgumentError('It is no file.');
 }
 
 /** Checks before a long run that its output file can be written. */

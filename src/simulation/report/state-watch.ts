@@ -1,7 +1,6 @@
-/** Writes every change of state of every actor into the trace: which actor, on which event, from where to where. */
+/** Writes every change of state of every actor into the trace: which actor, on which event of which sender, from where to where. */
 
-import type { AnyActorRef, InspectionEvent } from 'xstate';
-import { noticesOf } from '../../../actors/index.ts';
+import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 import type { WorldInspector } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 
@@ -9,9 +8,12 @@ export function watchStates(world: World): WorldInspector {
   const states = new WeakMap<AnyActorRef, string>();
   // XState reports a snapshot after all that the step has caused, so the state is written where its step began.
   const beginnings = new WeakMap<AnyActorRef, number>();
+  const senders = new WeakMap<EventObject, AnyActorRef | undefined>();
   return {
     of: (node) => (inspected) => {
       const ref = inspected.actorRef as AnyActorRef;
+      if (inspected.type === '@xstate.event')
+        senders.set(inspected.event, inspected.sourceRef as AnyActorRef | undefined);
       const starts = inspected.type === '@xstate.event' && inspected.event.type === 'xstate.init';
       const steps = inspected.type === '@xstate.action' || inspected.type === '@xstate.microstep';
       if (starts || (steps && !beginnings.has(ref))) beginnings.set(ref, world.trace.position);
@@ -23,6 +25,9 @@ export function watchStates(world: World): WorldInspector {
       const before = states.get(ref) ?? '';
       states.set(ref, after);
       if (after === before) return;
+      // XState names no sender of a stop, or of the supervisor's start.
+      const sender =
+        senders.get(inspected.event) ?? (inspected.event.type.startsWith('xstate.') ? ref : null);
       world.trace.note(
         {
           at: world.time.now,
@@ -32,6 +37,7 @@ export function watchStates(world: World): WorldInspector {
           detail: inspected.event.type,
           before,
           after,
+          ...(sender !== null && { from: nameOf(sender, world) }),
         },
         position,
       );
@@ -43,7 +49,8 @@ export function watchStates(world: World): WorldInspector {
 function stateText(inspected: Extract<InspectionEvent, { type: '@xstate.snapshot' }>): string | null {
   const { snapshot } = inspected;
   if (!('value' in snapshot)) return null;
-  return flatten(snapshot.value);
+  // A stopped actor keeps its last state, so the peers of a crashed node would stay `linked`.
+  return snapshot.status === 'stopped' ? 'ended' : flatten(snapshot.value);
 }
 
 function flatten(value: unknown): string {
@@ -60,8 +67,6 @@ function nameOf(ref: AnyActorRef, world: World): string {
     /[0-9a-f]{64}/g,
     (fingerprint) => world.byFingerprint(fingerprint)?.name ?? fingerprint,
   );
-  const link = /^peer\.(.+)$/.exec(id)?.[1];
-  if (link === undefined) return id;
-  const peer = noticesOf(ref.system).links.links[link]?.fingerprint;
-  return peer === undefined ? id : `peer.${link}(${world.byFingerprint(peer)?.name ?? '?'})`;
+  if (!id.startsWith('peer.')) return id;
+  return `${id}(${world.byFingerprint(ref.getSnapshot().context.fingerprint)?.name ?? '?'})`;
 }

@@ -18,6 +18,8 @@ export interface TraceRecord {
   readonly actor?: string;
   readonly before?: string;
   readonly after?: string;
+  /** The actor that sent the event. Absent for a request from outside the actors. */
+  readonly from?: string;
 }
 
 /** A longer trace keeps its newest records. */

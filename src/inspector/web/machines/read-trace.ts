@@ -1,6 +1,6 @@
 /**
  * Reads a simulation's trace: JSON lines, of which the first says what run it is. `{at, node, event, detail}` is what a node did,
- * with `peer` for a line that was `sent` or `received`; `{at, node, actor, event, detail, before, after}` is a change of state.
+ * with `peer` for a line that was `sent` or `received`; `{at, node, actor, event, detail, before, after, from}` is a change of state.
  * Tolerant: lines that are not understood are counted and left out, and a state may also be nested, or a snapshot with `value` and
  * `context`.
  */
@@ -86,7 +86,7 @@ function instructionOf(fields: Fields, { known }: Reading): readonly TracedRecor
   }
   return [
     ...started,
-    { kind: 'event', at, from: null, to: node, event: { type: `${kind} ${detail}`.trim() } },
+    { kind: 'event', at, from: node, to: node, event: { type: `${kind} ${detail}`.trim() } },
   ];
 }
 
@@ -95,25 +95,26 @@ function stepOf(fields: Fields, { known, charts }: Reading): readonly TracedReco
   const at = timeOf(fields.at);
   const node = nodeOf(fields);
   const actor = textOf(fields.actor);
-  const id = `${node}/${actor}`;
   const event = eventOf(fields.event === 'state' ? fields.detail : fields.event);
   const after = stateOf(fields.after);
   const before = stateOf(fields.before).value;
   const started = [...newNodes([node], known, at)];
-  const machine = machineOf(
-    actor,
-    charts.map(({ name }) => name),
-  );
-  if (!known.has(id)) {
+  const machines = charts.map(({ name }) => name);
+  const introduce = (name: string, value: StateValue | null): string => {
+    const id = `${node}/${name}`;
+    if (!known.has(id))
+      started.push({
+        kind: 'started',
+        at,
+        actor: { id, name, parent: node, machine: machineOf(name, machines), value, peer: null },
+      });
     known.add(id);
-    const value = before ?? after.value;
-    started.push({
-      kind: 'started',
-      at,
-      actor: { id, name: actor, parent: node, machine, value, peer: null },
-    });
-  }
-  const heard: TracedRecord = { kind: 'event', at, from: null, to: id, event };
+    return id;
+  };
+  const id = introduce(actor, before ?? after.value);
+  const from = typeof fields.from === 'string' ? introduce(fields.from, null) : null;
+  const heard: TracedRecord = { kind: 'event', at, from, to: id, event };
+  const machine = machineOf(actor, machines);
   if (after.value === null) return [...started, heard];
   const chart = charts.find(({ name }) => name === machine);
   return [
