@@ -336,6 +336,7 @@ describe.concurrent('the demo, run by a person', () => {
       await paste(rollback);
       expect(await paste(greeting)).toBe('Hello from the first release\n');
 
+      await paste(`${enter} && echo true >${file}`);
       const deployAs = (user: string) =>
         `${enter} && sed -i 's/^app: .*/app: other/; s/^user: .*/user: ${user}/; s/2-hello/2-other/' laptop/hello.yaml && ${deploy}`;
       expect(await paste(`${deployAs('root')} --try-on clinic-2 2>&1`, 4)).toContain('write `user: nobody`');

@@ -133,7 +133,10 @@ export class SequenceRows {
       record.kind === 'step'
         ? toneOf(record.value) === 'bad'
         : record.kind === 'ended' && record.status === 'error';
-    return subjectOf({ label, actors, isTrouble, isOwn: record.kind === 'event' && from.key === to.key });
+    // A trace's note about a node, such as a crash or a violation, must not be folded away as the answer of a port.
+    const isNote = !this.timeline.isLive && from.kind === 'remote';
+    const isOwn = record.kind === 'event' && from.key === to.key && !isNote;
+    return subjectOf({ label, actors, isTrouble, isOwn });
   }
 
   private rowOf({ record }: TimelineEntry): Unplaced | null {
