@@ -258,9 +258,15 @@ function checkRights(definition: AppDefinition, report: Report): void {
   const { user, restart } = definition;
   for (const field of aptFields)
     if (definition[field] !== undefined && user !== 'root')
-      report([field], 'needs `user: root` in the app: only root can install packages. With another user, take it out');
+      report(
+        [field],
+        'needs `user: root` in the app: only root can install packages. With another user, take it out',
+      );
   if (restart?.enable && user !== 'root')
-    report(['restart', 'enable'], 'needs `user: root` in the app: only root can enable a unit. With another user, take it out');
+    report(
+      ['restart', 'enable'],
+      'needs `user: root` in the app: only root can enable a unit. With another user, take it out',
+    );
   for (const [index, { owner, group }] of definition.render.entries()) {
     if (owner !== undefined && user !== 'root' && user !== owner)
       report(['render', index, 'owner'], 'needs `user: root` in the app: only root can give a file away');
