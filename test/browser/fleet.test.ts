@@ -33,6 +33,20 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await page.locator('[data-fleet-app="shop"]').getByText('1 undone').waitFor();
   await line.getByText('<b>no backend</b>').waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.5');
+  const headings = page.getByRole('table').getByRole('columnheader');
+  expect(await headings.allTextContents()).toEqual([
+    'App or member',
+    'State',
+    'Release',
+    'Values',
+    'Actions',
+  ]);
+  const valuesLeft = (await headings.nth(3).boundingBox())?.x;
+  const values = page.getByRole('cell', { name: 'release=1.5' });
+  expect(await values.evaluateAll((cells) => cells.map((cell) => cell.getBoundingClientRect().x))).toEqual([
+    valuesLeft,
+    valuesLeft,
+  ]);
   await line.getByRole('link', { name: 'nelson' }).click();
   await page.locator('[data-member="nelson"]').getByText('Host name').waitFor();
 

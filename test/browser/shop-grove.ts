@@ -34,12 +34,13 @@ export async function shopGrove(place: Place, sites: readonly string[]) {
       on_change: [
         '/bin/sh',
         '-c',
-        'printf %s "$1" >"$0"; exit $2',
+        'printf %s "$1" >"$0"; [ $2 = 0 ] || echo "Error: Cannot find module ./basket.js" >&2; exit $2',
         place.directory(app),
         message,
         isBroken ? '1' : '0',
       ],
       confirm: { command: ['/bin/true'], within: '60s', every: '1m' },
+      tell_leader: true,
     };
     const signed = key.sign(`${JSON.stringify(definition, null, 2)}\n`);
     const { exitCode, stderr } = await leader.ctl(

@@ -78,6 +78,7 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   await dialog.getByLabel('Back to').selectOption('the last good release');
   await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
   await expect.poll(rows).toEqual([first]);
+  await page.getByRole('button', { name: 'Roll back shop' }).waitFor({ state: 'detached' });
   expect(lastStarted('shop')).toBe('Fix <b>totals</b>');
 
   await goTo(page, 'history');

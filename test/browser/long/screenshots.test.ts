@@ -95,6 +95,10 @@ describe('after a release that one member undid, with another member off', () =>
   picture('grove', 'overview', (page) => page.getByText('1 undid it').first().waitFor());
   picture('apps', 'apps', (page) => page.getByText('no driver for the receipt printer').first().waitFor());
   picture('members', 'members', (page) => page.locator('.member-name').first().waitFor());
+  picture('member-apps', 'members', async (page) => {
+    await page.locator('[data-member="clinic-3"] .unfold').click();
+    await page.locator('.app-output').waitFor();
+  });
   picture('history', 'history', (page) => page.getByText('Summer hours').waitFor());
   picture('revert', 'history', async (page) => {
     await page.locator('[data-version="9"]').getByRole('button', { name: 'Revert to here' }).click();
@@ -209,11 +213,12 @@ describe('with a member that reaches the leader only through another', () => {
 
 describe('with three signed apps, and a site that keeps an older release', () => {
   let office: Daemon;
+  let release: (app: string, message: string, on?: string) => Promise<void>;
   beforeAll(async () => {
-    const { leader, release } = await shopGrove(place, ['site-1', 'site-2', 'site-3']);
-    office = leader;
+    ({ leader: office, release } = await shopGrove(place, ['site-1', 'site-2', 'site-3']));
     await release('backup', '77d02be Keep 30 days');
     await release('till', 'c41e9a0 Round to five cents');
+    await release('shop', 'a01b7c4 Fix totals');
     await release('shop', 'a01b7c4 Fix totals', 'site-1');
     await release('shop', '3f9c2e1 Add receipts');
     await release('till', '90ab1f3 Skip a broken printer');
@@ -223,7 +228,7 @@ describe('with three signed apps, and a site that keeps an older release', () =>
     picture(
       `releases-${view}`,
       view,
-      (page) => page.getByText('release 9').first().waitFor(),
+      (page) => page.getByText('release 10').first().waitFor(),
       () => office,
     );
   picture(
@@ -236,6 +241,17 @@ describe('with three signed apps, and a site that keeps an older release', () =>
     },
     () => office,
   );
+
+  describe('after a release that failed', () => {
+    beforeAll(() => release('shop', '5be07d1 Replace the broken basket'));
+    for (const view of ['overview', 'apps'] as const)
+      picture(
+        `failed-${view}`,
+        view,
+        (page) => page.getByText('Cannot find module').first().waitFor(),
+        () => office,
+      );
+  });
 });
 
 let patch = 1;

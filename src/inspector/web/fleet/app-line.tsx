@@ -1,4 +1,4 @@
-/** One app on one member: its state, what it runs, and why it fails. */
+/** The table of apps, and its rows for one app on one member: its state, what it runs, and why it fails. */
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
 import {
@@ -41,6 +41,30 @@ export function StateChip({ state, count }: { readonly state: FleetState; readon
   );
 }
 
+interface AppsTableProps {
+  readonly label: string;
+  /** The heading of the first column. */
+  readonly names: string;
+  readonly children: ComponentChildren;
+}
+
+export function AppsTable({ label, names, children }: AppsTableProps) {
+  return (
+    <table class="apps-table" aria-label={label}>
+      <thead>
+        <tr>
+          {[names, 'State', 'Release', 'Values', 'Actions'].map((heading) => (
+            <th key={heading} scope="col">
+              {heading}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      {children}
+    </table>
+  );
+}
+
 interface AppLineProps {
   readonly app: MemberApp;
   readonly member: MemberName;
@@ -67,33 +91,48 @@ export function AppLine({
   status,
   children,
 }: AppLineProps) {
+  const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader) !== undefined;
   return (
-    <li class="app-line" data-app-line={`${app} on ${member.label}`}>
-      <span>{children}</span>
-      <span>
-        <StateChip state={state} />
-        {since != null && <span class="faint"> since {momentText(since)}</span>}
-      </span>
-      <span>
-        {running && <ReleaseTitle release={running} />}{' '}
-        {(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}
-      </span>
-      <span class="app-buttons">
-        {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}
-        {!notRestarted.includes(state) && (
-          <SiteButton kind="restart" status={status} app={app} member={member} />
-        )}
-        <SiteButton kind="diagnose" status={status} app={app} member={member} />
-      </span>
-      {reason !== null && <p class="app-reason">{reasonWithRelease(reason, running)}</p>}
-      {cause_seq !== undefined && <p class="app-reason faint">The likely cause is version {cause_seq}.</p>}
-      {output !== undefined && reason?.includes(output) !== true && <pre class="app-output">{output}</pre>}
-      {needs_tell_leader && (
-        <p class="app-reason faint">
-          To see the command's output here, put <code>tell_leader: true</code> into the definition.
-        </p>
+    <tbody class="app-line" data-app-line={`${app} on ${member.label}`}>
+      <tr>
+        <th scope="row" rowSpan={isExplained ? 2 : 1}>
+          {children}
+        </th>
+        <td>
+          <StateChip state={state} />
+          {since != null && <span class="faint"> since {momentText(since)}</span>}
+        </td>
+        <td>{running && <ReleaseTitle release={running} />}</td>
+        <td>{(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}</td>
+        <td class="app-buttons">
+          {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}
+          {!notRestarted.includes(state) && (
+            <SiteButton kind="restart" status={status} app={app} member={member} />
+          )}
+          <SiteButton kind="diagnose" status={status} app={app} member={member} />
+        </td>
+      </tr>
+      {isExplained && (
+        <tr>
+          <td colSpan={4} class="app-reason">
+            {reason !== null && <p>{reasonWithRelease(reason, running)}</p>}
+            {cause_seq !== undefined && (
+              <p class="faint">
+                The likely cause is {cause_seq === definition?.seq ? 'release' : 'version'} {cause_seq}.
+              </p>
+            )}
+            {output !== undefined && reason?.includes(output) !== true && (
+              <pre class="app-output">{output}</pre>
+            )}
+            {needs_tell_leader && (
+              <p class="faint">
+                To see the command's output here, put <code>tell_leader: true</code> into the definition.
+              </p>
+            )}
+          </td>
+        </tr>
       )}
-    </li>
+    </tbody>
   );
 }
 

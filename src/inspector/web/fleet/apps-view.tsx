@@ -12,7 +12,7 @@ import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { Pages } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
-import { AppLine, RetryButton, StateChip } from './app-line.tsx';
+import { AppLine, AppsTable, RetryButton, StateChip } from './app-line.tsx';
 import { AppReleases, hasReleases } from './releases.tsx';
 
 type Fleet = ResultOf<'/grove/apps'>;
@@ -59,11 +59,11 @@ function Apps({ status }: { readonly status: Membership }) {
               {apps_count === 0 ? (
                 <p class="empty">No member reports an app.</p>
               ) : (
-                <ul aria-label="Apps, worst first">
+                <AppsTable label="Apps, worst first" names="App or member">
                   {apps.map((app) => (
                     <AppRow key={app.app} app={app} status={status} />
                   ))}
-                </ul>
+                </AppsTable>
               )}
               <Pages of="apps" offset={offset} size={rowsPerPage} count={apps_count} turnTo={turnTo} />
             </div>
@@ -82,59 +82,67 @@ function hasRetriable({ states }: FleetApp): boolean {
 function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Membership }) {
   const { app: name, members_count, states } = app;
   const isOpen = route.value.options.open === name;
-  // Without values, the node counts members by the grove's version, which says less than the releases below.
+  // Without values, the node counts members by the grove's version, which says less than the releases.
   const showsValues = !hasReleases(app) || app.members.some(({ values }) => values.length > 0);
   const running = showsValues ? app.running.slice(0, runningShownMax) : [];
+  // A leader before 0.9.0 does not say whether there is an earlier release.
+  const canRollBack = app.can_roll_back ?? hasReleases(app);
   const others = members_count - running.reduce((sum, one) => sum + one.members_count, 0);
   return (
-    <li data-fleet-app={name}>
-      <div class="fleet-app">
-        <button
-          type="button"
-          class="unfold"
-          aria-expanded={isOpen}
-          aria-label={`All members with ${name}`}
-          onClick={() => setOptions({ open: isOpen ? null : name })}
-        >
-          <Icon name="more" />
-          {name}
-        </button>
-        <span class="fleet-states">
-          {fleetStates.map((state) => {
-            const count = states[state];
-            return count !== undefined && <StateChip key={state} state={state} count={count} />;
-          })}
-        </span>
-        <span class="fleet-running">
-          {running.map(({ runs, members_count: count }) => (
-            <span key={runs}>
-              {count.toLocaleString('en')} × <bdi class="mono">{runsWords(runs)}</bdi>
-            </span>
-          ))}
-          {showsValues && others > 0 && (
-            <span class="faint">{others.toLocaleString('en')} × other values</span>
-          )}
-        </span>
-        <span class="app-buttons">
-          {hasRetriable(app) && <RetryButton status={status} app={name} />}
-          {hasReleases(app) && leads(status, '/grove/rollback') && (
+    <>
+      <tbody class="fleet-app" data-fleet-app={name}>
+        <tr>
+          <th scope="row">
             <button
               type="button"
-              aria-label={`Roll back ${name}`}
-              onClick={() => (openDialog.value = { kind: 'rollback', app: name })}
+              class="unfold"
+              aria-expanded={isOpen}
+              aria-label={`All members with ${name}`}
+              onClick={() => setOptions({ open: isOpen ? null : name })}
             >
-              Roll back…
+              <Icon name="more" />
+              {name}
             </button>
-          )}
-        </span>
-      </div>
-      {hasReleases(app) && <AppReleases app={app} />}
+          </th>
+          <td>
+            <span class="fleet-states">
+              {fleetStates.map((state) => {
+                const count = states[state];
+                return count !== undefined && <StateChip key={state} state={state} count={count} />;
+              })}
+            </span>
+          </td>
+          <td>{hasReleases(app) && <AppReleases app={app} />}</td>
+          <td class="fleet-running">
+            {running.map(({ runs, members_count: count }) => (
+              <span key={runs}>
+                {count.toLocaleString('en')} × <bdi class="mono">{runsWords(runs)}</bdi>
+              </span>
+            ))}
+            {showsValues && others > 0 && (
+              <span class="faint">{others.toLocaleString('en')} × other values</span>
+            )}
+          </td>
+          <td class="app-buttons">
+            {hasRetriable(app) && <RetryButton status={status} app={name} />}
+            {canRollBack && leads(status, '/grove/rollback') && (
+              <button
+                type="button"
+                aria-label={`Roll back ${name}`}
+                onClick={() => (openDialog.value = { kind: 'rollback', app: name })}
+              >
+                Roll back…
+              </button>
+            )}
+          </td>
+        </tr>
+      </tbody>
       {isOpen ? (
         <AllMembers app={name} status={status} />
       ) : (
         <Members members={app.members.filter(({ reason }) => reason !== null)} status={status} />
       )}
-    </li>
+    </>
   );
 }
 
@@ -142,21 +150,29 @@ function AllMembers({ app, status }: { readonly app: string; readonly status: Me
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { app, members_offset: offset, members_limit: rowsPerPage }));
   return (
-    <Loaded of={reading} what={`the members with ${app}`}>
-      {({ apps: [found], gaps }) => (
-        <>
-          <Members members={found?.members ?? []} status={status} />
-          <Gaps gaps={gaps.filter(({ cause }) => cause === 'without')} />
-          <Pages
-            of="members"
-            offset={offset}
-            size={rowsPerPage}
-            count={found?.members_count ?? 0}
-            turnTo={turnTo}
-          />
-        </>
-      )}
-    </Loaded>
+    <>
+      <Members members={reading.value?.apps[0]?.members ?? []} status={status} />
+      <tbody>
+        <tr>
+          <td colSpan={5} class="fleet-more">
+            <Loaded of={reading} what={`the members with ${app}`}>
+              {({ apps: [found], gaps }) => (
+                <>
+                  <Gaps gaps={gaps.filter(({ cause }) => cause === 'without')} />
+                  <Pages
+                    of="members"
+                    offset={offset}
+                    size={rowsPerPage}
+                    count={found?.members_count ?? 0}
+                    turnTo={turnTo}
+                  />
+                </>
+              )}
+            </Loaded>
+          </td>
+        </tr>
+      </tbody>
+    </>
   );
 }
 
@@ -167,15 +183,14 @@ function Members({
   readonly members: FleetApp['members'];
   readonly status: Membership;
 }) {
-  if (members.length === 0) return null;
   return (
-    <ul class="app-lines">
+    <>
       {members.map((member) => (
         <AppLine key={member.fingerprint} app={member} member={member} status={status}>
           <MemberLink member={member} />
         </AppLine>
       ))}
-    </ul>
+    </>
   );
 }
 

@@ -4,7 +4,7 @@ import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
 import type { Membership } from '../grove/leader-only.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { AppLine } from './app-line.tsx';
+import { AppLine, AppsTable } from './app-line.tsx';
 
 export function MemberApps({ member, status }: { readonly member: MemberName; readonly status: Membership }) {
   const reading = query('/grove/members/show', { member: member.fingerprint }).value;
@@ -17,13 +17,13 @@ export function MemberApps({ member, status }: { readonly member: MemberName; re
           {({ apps, apps_gap }) => (
             <>
               {apps.length > 0 && (
-                <ul class="app-lines">
+                <AppsTable label={`Apps of ${member.label}`} names="App">
                   {apps.map((app) => (
                     <AppLine key={app.app} app={app} member={member} status={status}>
                       <a href={addressOf('apps', { options: { open: app.app } })}>{app.app}</a>
                     </AppLine>
                   ))}
-                </ul>
+                </AppsTable>
               )}
               {apps_gap !== null && <p class="faint">{apps_gap.text}</p>}
             </>
