@@ -2,7 +2,12 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { appDefinitionSchema, definitionToJson, parseDefinitionFile } from '../../src/apps/index.ts';
+import {
+  appDefinitionSchema,
+  definitionNotes,
+  definitionToJson,
+  parseDefinitionFile,
+} from '../../src/apps/index.ts';
 import { prepareMark } from '../../src/apps/rules/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from './fixture.ts';
@@ -86,4 +91,21 @@ describe('check, for a source that has an owner', () => {
   ])('accepts %s', async (command) => {
     expect(await check(command)).toMatchObject({ exitCode: 0 });
   });
+
+  // i[verify app.root-migration]
+  it('notes a migrate without user, until it has the printed user or root', async () => {
+    const { exitCode, stderr } = await check('{command: [npm, run, migrate], working_directory: /srv/shop}');
+    const cure = '{command: ["npm","run","migrate"], working_directory: "/srv/shop", user: www-data}';
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`migrate: ${cure}`)]);
+    for (const command of [cure, cure.replace('www-data', 'root')])
+      expect(await check(command)).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it.each(['source: shop', 'source: shop, owner: root', 'template: a, owner: www-data'])(
+    'has no note on a migrate without user beside {%s}',
+    (entry) => {
+      const { definition } = accepted(`render: [{target: /srv/shop, ${entry}}]\nmigrate: [a]`);
+      expect(definitionNotes(definition)).toEqual([]);
+    },
+  );
 });

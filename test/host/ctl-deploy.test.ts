@@ -89,6 +89,16 @@ it('names a release by its commit, and marks uncommitted changes of its own file
   expect(await message('--message', 'mine')).toBe('mine');
 });
 
+// i[verify app.root-migration]
+it("warns of a migrate that would run another owner's code as root, and deploys", async () => {
+  write(
+    'shop.yaml',
+    `${definition.replace('exclude', 'owner: www-data, exclude')}migrate: [npm, run, migrate]\n`,
+  );
+  const { seq, signing } = await deploy();
+  expect([seq, signing.warnings]).toEqual([expect.any(Number), [expect.stringContaining('user: www-data}')]]);
+});
+
 /** Deploys two releases, and puts the signed file of the first one back. */
 async function fallBehind(): Promise<void> {
   await deploy('--message', 'first');

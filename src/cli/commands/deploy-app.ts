@@ -1,6 +1,7 @@
 /** `apps deploy`: `check`, `apps sign` and `set --wait` for one definition. */
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { type Command, Option } from 'commander';
+import { rootMigrationWarnings } from '../../apps/rules/index.ts';
 import { replaceFileDurably } from '../../files/index.ts';
 import { defaultPlace, refuseBelow } from '../../operator/index.ts';
 import { assert, guarded, paramOfApp, refusalOf, unacceptedGuards } from '../../protocol/index.ts';
@@ -141,7 +142,13 @@ async function checkedName({ io, output }: CommandContext, file: string): Promis
   const checked = new Definitions(io);
   const definition = checked.readText(file, await readInput(io, file));
   const findings = [...checked.mistakes].flatMap((mistake) => mistake.split('\n'));
-  showNotes(output, [...checked.notes]);
+  // Signing repeats this note as a warning.
+  const repeated =
+    definition && rootMigrationWarnings(definition).map((text) => `${definition.name}: ${text}`);
+  showNotes(
+    output,
+    [...checked.notes].filter((note) => !repeated?.includes(note)),
+  );
   if (definition !== null && findings.length === 0) return definition.name;
   throw refusal(
     [...findings, `${file} has ${count(findings.length, 'finding')}. Nothing was signed.`].join('\n'),
