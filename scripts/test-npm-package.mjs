@@ -152,7 +152,7 @@ function checkPrograms(user) {
   assert.equal(run(user, 'seedlingd --version'), version);
   run(
     user,
-    'cd "$(mktemp -d -p .)" && seedling-ctl apps new web --from nginx && seedling-ctl check web.yaml',
+    'cd "$(mktemp -d -p .)" && seedling-ctl apps new web --from web-service && seedling-ctl check web.yaml',
   );
   run(user, 'grove-sim --nodes 3 --publishes 1');
 }

@@ -29,7 +29,7 @@ import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
-import { fetchModules, realPackages, tryReal } from './package-tests/real.mjs';
+import { fetchModules, realModules, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
@@ -37,6 +37,7 @@ import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-te
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryTwoMachines } from './package-tests/two-machines.mjs';
 import { tryUnits } from './package-tests/units.mjs';
+import { tryWeb, webModules, webPackages } from './package-tests/web.mjs';
 import { tryWindows } from './package-tests/windows.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--debian 13] [PART...]
@@ -58,6 +59,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
   upgrade          upgrades from 0.8.0 and from this build with a carried package, and one that goes back
+  web              the recipes web-service and web-site under load, through good and bad releases
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -84,6 +86,7 @@ const allParts = [
   'apt',
   'files',
   'real',
+  'web',
   'upgrade',
   'windows',
   'wireguard',
@@ -124,6 +127,7 @@ const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
 const aptRepository = cacheOf([included, ...aptPackages].join());
 const realRepository = cacheOf([included, ...realPackages].join());
+const webRepository = cacheOf([included, ...webPackages].join());
 
 if (options.isolated === undefined) await prepare();
 else await test(options.isolated);
@@ -167,13 +171,16 @@ async function prepare() {
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
   if (parts.includes('real') && !existsSync(realRepository))
     fetchRepository(realRepository, cleanDebian, realPackages);
+  if (parts.includes('web') && !existsSync(webRepository))
+    fetchRepository(webRepository, cleanDebian, webPackages);
   if (parts.includes('apt') && !existsSync(aptRepository))
     fetchRepository(aptRepository, cleanDebian, aptPackages);
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
-    if (parts.includes('real')) fetchModules(out);
+    if (parts.includes('real')) fetchModules(out, realModules);
+    if (parts.includes('web')) fetchModules(out, webModules);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
       fileURLToPath(import.meta.url),
@@ -238,6 +245,7 @@ async function test(out) {
     apt: () => tryApt(site, image, aptRepository),
     files: () => tryFiles(site, image),
     real: () => tryReal(site, image, realRepository),
+    web: () => tryWeb(site, image, webRepository),
     upgrade: () => tryCarriedUpgrade(site, deb, options.released),
     windows: () => tryWindows(site, image, rolesRepository),
     wireguard: () => tryWireGuard(site, image),

@@ -1,4 +1,7 @@
-/** A Django service and a Knex service that run as www-data. Release N adds the column `cN` to their table, and writes into it. */
+/**
+ * A Django service and a Knex service with accounts of their own. Release N adds the column `cN` to their table, and writes into it.
+ * Like real frameworks, they fall back to a development database unless the environment names another.
+ */
 import assert from 'node:assert/strict';
 import { PageBlocks } from './page-blocks.mjs';
 import { service } from './real-programs.mjs';
@@ -17,6 +20,9 @@ import { save } from './tutorial.mjs';
  * @property {(release: number, sql: string) => readonly [path: string, text: string]} migration
  */
 
+/** The service finds its tables only if the migration got the same characters. */
+const database = 'data/db $HOME `id` "a" \'b\'';
+
 /** Each migration runs this script. It hangs once after the test has made the file `pause`. */
 const pauseOnRequest = 'test ! -e data/pause || { mv data/pause data/paused; sleep 600; }';
 
@@ -26,12 +32,13 @@ export const django = {
   packages: 'python3-django',
   port: 8003,
   start: '/usr/bin/python3 manage.py runserver --noreload 8003',
-  migrate: new PageBlocks('docs/deploying.md').take('for Django').replace('/srv/shop', '/srv/orders'),
+  migrate: new PageBlocks('docs/deploying.md').take('for Django').replaceAll('shop', 'orders'),
   files: {
-    'manage.py': `from django.conf import settings
+    'manage.py': `import os
+from django.conf import settings
 from django.core.management import execute_from_command_line
 
-database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "data/db"}
+database = {"ENGINE": "django.db.backends.sqlite3", "NAME": os.environ.get("DATABASE", "data/development")}
 settings.configure(SECRET_KEY="test", ALLOWED_HOSTS=["*"], ROOT_URLCONF="shop.urls", INSTALLED_APPS=["shop"], DATABASES={"default": database})
 execute_from_command_line()
 `,
@@ -71,10 +78,10 @@ export const knex = {
   packages: 'nodejs, node-sqlite3',
   port: 8004,
   start: '/usr/bin/node server.js',
-  migrate: new PageBlocks('docs/deploying.md').take('for Knex').replace('/srv/shop', '/srv/stock'),
+  migrate: new PageBlocks('docs/deploying.md').take('for Knex').replaceAll('shop', 'stock'),
   files: {
     'knexfile.js':
-      "module.exports = { client: 'sqlite3', connection: { filename: 'data/db' }, useNullAsDefault: true };\n",
+      "module.exports = { client: 'sqlite3', connection: { filename: process.env.DATABASE ?? 'data/development' }, useNullAsDefault: true };\n",
     'server.js': `const knex = require('knex')(require('./knexfile'));
 const release = require('node:fs').readFileSync('release', 'utf8').trim();
 
@@ -143,7 +150,7 @@ export async function tryMigrations({ leader, type }, site, program) {
   // The migration succeeds, and the service answers with 500 because it lacks its column.
   await deploy(3, { sql: 'ALTER TABLE orders ADD misspelt', exitCode: 4 });
   await assertWrites(2);
-  await site.run(`grep -q misspelt /srv/${app}/data/db`);
+  await site.run(`grep -q misspelt /srv/${app}/data/db*; test ! -e /srv/${app}/data/development`);
   await undo();
 
   const { output } = await deploy(4, { sql: 'ALTER TABLE missing ADD c4', exitCode: 4 });
@@ -157,8 +164,14 @@ export async function tryMigrations({ leader, type }, site, program) {
   await assertWrites(2);
 
   // This release also changes the owner. The power fails in the middle of its migration.
-  const chown = `prepare: [sh, -c, "test ! -e /srv/${app} || chown -R daemon: /srv/${app}"]\n`;
-  await save(leader, `${app}.yaml`, definitionOf(program).replaceAll('www-data', 'daemon') + chown);
+  const chown = `prepare: [sh, -c, "test ! -e /srv/${app} || chown -R daemon: /srv/${app}"]`;
+  await save(
+    leader,
+    `${app}.yaml`,
+    definitionOf(program)
+      .replaceAll(`grove-${app}`, 'daemon')
+      .replace(/^prepare: .*/m, chown),
+  );
   await site.run(`touch /srv/${app}/data/pause`);
   const interrupt = async () => {
     await site.shows(`ls /srv/${app}/data`, /paused/);
@@ -176,12 +189,13 @@ export async function tryMigrations({ leader, type }, site, program) {
  * @param {Program} program
  */
 function definitionOf({ app, packages, port, start, migrate }) {
+  const account = `grove-${app}`;
   const directory = `WorkingDirectory=/srv/${app}`;
   const worker = [
     '[Unit]',
     `PartOf=${app}.service`,
     '[Service]',
-    'User=www-data',
+    `User=${account}`,
     directory,
     'ExecStart=/bin/sh -c "cp release data/worker; exec sleep infinity"',
     '',
@@ -189,8 +203,11 @@ function definitionOf({ app, packages, port, start, migrate }) {
   return `app: ${app}
 user: root
 packages: [${packages}]
+prepare: [systemd-sysusers, --inline, u ${account}]
+params: [{name: database, default_value: ${JSON.stringify(database)}}]
 ${migrate}render:
-  - {source: ${app}/, target: /srv/${app}/, owner: www-data, exclude: [__pycache__], keep: [/data/, /assets/]}
+  - {target: /etc/default/${app}, group: ${account}, mode: "0640", template: "DATABASE={{database | env}}\\n"}
+  - {source: ${app}/, target: /srv/${app}/, owner: ${account}, exclude: [__pycache__], keep: [/data/, /assets/]}
   - {target: /etc/systemd/system/${app}-worker.service, template: ${JSON.stringify(worker.join('\n'))}}
-${service(app, `http://127.0.0.1:${port}/`, [`ExecStart=${start}`, directory, '[Unit]', `Wants=${app}-worker.service`])}`;
+${service(app, `http://127.0.0.1:${port}/`, [`ExecStart=${start}`, `EnvironmentFile=/etc/default/${app}`, directory, '[Unit]', `Wants=${app}-worker.service`], account)}`;
 }

@@ -99,8 +99,8 @@ ${service('notes', 'http://127.0.0.1:8002/', ['ExecStart=/srv/notes/venv/bin/pyt
  * @param {string} address
  * @param {readonly string[]} lines of the unit
  */
-export function service(app, address, lines) {
-  const unit = ['[Service]', 'User=www-data', ...lines, '[Install]', 'WantedBy=multi-user.target', ''];
+export function service(app, address, lines, user = 'www-data') {
+  const unit = ['[Service]', `User=${user}`, ...lines, '[Install]', 'WantedBy=multi-user.target', ''];
   return `  - {target: /etc/systemd/system/${app}.service, template: ${JSON.stringify(unit.join('\n'))}}
 restart: {unit: ${app}.service, enable: true}
 confirm: {http: "${address}", within: 20s}

@@ -21,15 +21,19 @@ export const realPackages = [
   ...podmanPackages,
 ];
 
+/** Express 4 has a program, which npm links into `node_modules/.bin`. */
+export const realModules = { express: ['express@4'], knex: ['knex@3.1'] };
+
 /**
- * Runs before the test loses the network. Express 4 has a program, which npm links into `node_modules/.bin`.
+ * Runs before the test loses the network.
  *
  * @param {string} place the directory of the run
+ * @param {{ readonly [directory: string]: readonly string[] }} wanted
  */
-export function fetchModules(place) {
+export function fetchModules(place, wanted) {
   const quietly = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  for (const [name, version] of Object.entries({ express: '4', knex: '3.1' }))
-    execFileSync('npm', ['install', ...quietly, '--prefix', join(place, name), `${name}@${version}`]);
+  for (const [name, modules] of Object.entries(wanted))
+    execFileSync('npm', ['install', ...quietly, '--prefix', join(place, name), ...modules]);
 }
 
 /**

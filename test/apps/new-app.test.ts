@@ -43,8 +43,11 @@ describe('apps new', () => {
     writeFileSync(at('shop.yaml'), read('shop.yaml').replace(/# (?=owner:|keep:|migrate:)/g, ''));
     expect(await ctl(['check', at('shop.yaml')])).toMatchObject({ exitCode: 0, stderr: '' });
     expect(readSignableApp(at('shop.yaml')).definition).toMatchObject({
-      render: [{ owner: 'www-data', keep: ['/data/'] }, {}],
-      migrate: { user: 'www-data' },
+      render: [{ owner: 'grove-shop', keep: ['/data/'] }, { group: 'grove-shop', mode: '0640' }, {}],
+      migrate: {
+        user: 'grove-shop',
+        command: ['sh', '-aec', expect.stringContaining('. /etc/default/shop;')],
+      },
     });
   });
 
@@ -56,6 +59,33 @@ describe('apps new', () => {
       expect(`${readSignableApp(at(file)).definition.name}.yaml`).toBe(file);
       expect(schema.safeParse(parse(read(file))).error, recipe).toBeUndefined();
     }
+  });
+
+  it.each(['web-service', 'web-site'])(
+    "writes %s with the app's name, and check has no remark",
+    async (recipe) => {
+      const { written } = JSON.parse((await create('shop', '--from', recipe, '--json')).stdout);
+      for (const path of written) expect(path + readFileSync(path, 'utf8')).not.toContain(recipe);
+      expect(await ctl(['check', at('shop.yaml')])).toMatchObject({ exitCode: 0, stderr: '' });
+    },
+  );
+
+  it('gives apps with long names different accounts that systemd can make', async () => {
+    const accounts = new Set();
+    for (const app of ['a', 'b'].map((end) => end.padStart(59, 'x'))) {
+      await create(app, '--from', 'web-service');
+      accounts.add(/^User=(.{1,31})$/m.exec(read(`${app}@.service`))?.[1]);
+    }
+    expect(accounts.size).toBe(2);
+  });
+
+  it("writes nothing if a recipe's template exists, and leaves the program alone", async () => {
+    writeFileSync(at('till.nginx.conf'), '');
+    expect(await create('till', '--from', 'web-site')).toMatchObject({ exitCode: 1 });
+    expect(readdirSync(place)).toEqual(['till.nginx.conf']);
+    mkdirSync(at('shop'));
+    expect(await create('shop', '--from', 'web-service')).toMatchObject({ exitCode: 0 });
+    expect(readdirSync(at('shop'))).toEqual([]);
   });
 
   it('overwrites nothing, and adds nothing to a directory that exists', async () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { anchorTemplates, parseDefinitionFile, signedDefinitionProblem } from '../../src/apps/index.ts';
+import { anchorTemplates, parseDefinitionFile, readSignableApp } from '../../src/apps/index.ts';
 
 const recipes = new URL('../../docs/recipes/', import.meta.url);
 
@@ -36,8 +36,7 @@ describe('the recipes', () => {
   const names = readdirSync(recipes).filter((name) => name.endsWith('.yaml'));
 
   it.each(names)('%s has no warning and can be signed', (name) => {
-    const { definition, warnings } = recipe(name);
-    expect([warnings, signedDefinitionProblem(definition)]).toEqual([[], null]);
+    expect(readSignableApp(fileURLToPath(new URL(name, recipes))).warnings).toEqual([]);
   });
 
   const prepareOf = (name: string) => recipe(name).definition.prepare?.command;

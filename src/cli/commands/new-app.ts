@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { expandHome, writeReason } from '../../files/index.ts';
 import { packageRoot, packageVersion } from '../../operator/index.ts';
-import { isName, nameRule, paramOfApp, unprefixedName } from '../../protocol/index.ts';
+import { isName, nameRule, paramOfApp, sha256Hex, unprefixedName, utf8Bytes } from '../../protocol/index.ts';
 import { withHint } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
@@ -17,14 +17,28 @@ interface NewOptions {
   readonly in?: string;
 }
 
+/** The files of a new app. The keys are paths from the definition's directory. */
+interface Draft {
+  readonly definition: string;
+  /** The files that the definition names with `template_file`. */
+  readonly templates: ReadonlyMap<string, string>;
+  /** A program to begin with, in the directory with the app's name. */
+  readonly sample: ReadonlyMap<string, string>;
+}
+
+/** systemd makes no account with a longer name. */
+const accountCharactersMax = 31;
+
 export function addNewCommand(apps: Command, run: Run): void {
   const command = apps
     .command('new')
     .description('write the definition of a small service to begin with, or copy a recipe')
     .argument('<name>', 'letters, digits and hyphens')
-    .option('--from <recipe>', 'copy this recipe, such as nginx')
+    .option('--from <recipe>', 'copy this recipe, such as web-service, web-site or nginx')
     .option('--in <dir>', 'write into this directory (default: the current one)');
-  withExamples(command, 'shop', 'proxy --from nginx --in apps').action(run(newApp));
+  withExamples(command, 'shop', 'shop --from web-service', 'proxy --from nginx --in apps').action(
+    run(newApp),
+  );
 }
 
 // i[impl deploy.new]
@@ -33,19 +47,24 @@ async function newApp({ io, output }: CommandContext, typed: string, options: Ne
   const { from } = options;
   const app = appNamed(typed);
   const at = (path: string) => join(expandHome(options.in ?? '.', io.env), path);
-  const text = from === undefined ? firstDefinition(app) : recipeFor(app, from);
+  const { definition, templates, sample } = from === undefined ? firstApp(app) : recipeFor(app, from);
   const file = at(`${app}.yaml`);
-  if (isTaken(file)) throw refusal(`${file} exists already, and nothing was written: choose another name`);
+  const taken = [file, ...[...templates.keys()].map(at)].find(isTaken);
+  if (taken !== undefined)
+    throw refusal(`${taken} exists already, and nothing was written: choose another name`);
   // The file name includes Grove's release, so an existing schema never needs overwriting.
   const schema = `.grove/app-${packageVersion()}.schema.json`;
   const files = new Map<string, string>();
   if (!isTaken(at(schema))) files.set(at(schema), `${JSON.stringify(definitionJsonSchema(), null, 2)}\n`);
   const notes = [];
   if (from !== undefined) notes.push(`the first lines of ${file} say what the recipe needs`);
-  else if (isTaken(at(app)))
-    notes.push(`${at(app)} stays as it is: fit ExecStart and confirm in ${file} to it`);
-  else files.set(at(`${app}/index.html`), `<h1>Hello from ${app}</h1>\n`);
-  files.set(file, `# yaml-language-server: $schema=./${schema}\n${text}`);
+  const hasProgram = sample.size > 0 && isTaken(at(app));
+  if (hasProgram)
+    notes.push(
+      `${at(app)} stays as it is${from === undefined ? `: fit ExecStart and confirm in ${file} to it` : ''}`,
+    );
+  for (const [path, content] of [...(hasProgram ? [] : sample), ...templates]) files.set(at(path), content);
+  files.set(file, `# yaml-language-server: $schema=./${schema}\n${definition}`);
   for (const [path, content] of files) {
     create(path, content);
     output.line(`wrote ${safe(path, path.length)}`);
@@ -84,42 +103,79 @@ function writing<Result>(path: string, work: () => Result): Result {
   }
 }
 
-function recipeFor(app: string, typed: string): string {
+function recipeFor(app: string, typed: string): Draft {
   const directory = join(packageRoot(), 'docs/recipes');
-  const recipes = readdirSync(directory).flatMap((name) =>
-    name.endsWith('.yaml') ? basename(name, '.yaml') : [],
-  );
+  const names = readdirSync(directory);
+  const recipes = names.flatMap((name) => (name.endsWith('.yaml') ? basename(name, '.yaml') : []));
   const recipe = typed.toLowerCase().replace(/\.yaml$/, '');
   if (!recipes.includes(recipe))
     throw usageError(
       `${withHint(`${typed} is no recipe`, recipe, recipes)}\nThere are ${recipes.join(', ')}`,
     );
-  return readFileSync(join(directory, `${recipe}.yaml`), 'utf8')
-    .replace(/^app: .*$/m, `app: ${app}`)
-    .replace(`apps apply ${recipe}.yaml`, `apps apply ${app}.yaml`);
+  const read = (path: string) => readFileSync(join(directory, path), 'utf8');
+  const file = `${recipe}.yaml`;
+  // A recipe without a sample is named after the software that it sets up, so its paths and units must stay.
+  if (!names.includes(recipe)) {
+    const definition = read(file)
+      .replace(/^app: .*$/m, `app: ${app}`)
+      .replace(`apps apply ${file}`, `apps apply ${app}.yaml`);
+    return { definition, templates: new Map(), sample: new Map() };
+  }
+  const ownNames = new RegExp(`${accountOf(recipe)}|${recipe}`, 'g');
+  const renamed = (text: string) =>
+    text.replace(ownNames, (name) => (name === recipe ? app : accountOf(app)));
+  const copies = (paths: readonly string[]) =>
+    new Map(paths.map((path) => [renamed(path), renamed(read(path))]));
+  return {
+    definition: renamed(read(file)),
+    templates: copies(read(file).match(/(?<=template_file: )[\w@.-]+/g) ?? []),
+    sample: copies(readdirSync(join(directory, recipe)).map((name) => `${recipe}/${name}`)),
+  };
+}
+
+/** The service's own account. Without the prefix, an app called `backup` or `ana` would share an existing one. */
+function accountOf(app: string): string {
+  const account = `grove-${app}`;
+  if (account.length <= accountCharactersMax) return account;
+  const mark = sha256Hex(utf8Bytes(app)).slice(0, 6);
+  return account.slice(0, accountCharactersMax - mark.length) + mark;
+}
+
+function firstApp(app: string): Draft {
+  const sample = new Map([[`${app}/index.html`, `<h1>Hello from ${app}</h1>\n`]]);
+  return { definition: firstDefinition(app), templates: new Map(), sample };
 }
 
 function firstDefinition(app: string): string {
+  const account = accountOf(app);
   return `# A small web service. Put your own program into ${app}/, and change packages, ExecStart and confirm.
 app: ${app}
 user: root                # writes the files; the unit says who runs the service
 packages: [python3]       # from Debian, where it is missing
+prepare: [systemd-sysusers, --inline, u ${account}]   # the service's own account
 render:
   - source: ${app}/
     target: /srv/${app}/
     # The directory travels with the app, and every member can read it. Patterns are those of .gitignore.
     exclude: [.git, __pycache__]
     # If the service has data in its directory, it needs owner and keep, and perhaps migrate below:
-    # owner: www-data       # may write there
+    # owner: ${account}     # may write there
     # keep: [/data/]        # no release, repair or undo touches it
+  # The variables of the service and its migration. A shell reads them too, so quote fixed values.
+  - target: /etc/default/${app}
+    group: ${account}
+    mode: "0640"
+    template: |
+      PYTHONUNBUFFERED="1"
   - target: /etc/systemd/system/${app}.service
     template: |
       [Unit]
       Description=${app}
 
       [Service]
-      User=www-data
+      User=${account}
       WorkingDirectory=/srv/${app}
+      EnvironmentFile=/etc/default/${app}
       # Without --bind, other machines can reach it too.
       ExecStart=/usr/bin/python3 -m http.server 8000 --bind 127.0.0.1
       Restart=on-failure
@@ -128,7 +184,7 @@ render:
       [Install]
       WantedBy=multi-user.target
 # Runs before the restart. It must be safe to repeat, and no undo takes it back:
-# migrate: {command: [python3, migrate.py], working_directory: /srv/${app}, user: www-data}
+# migrate: {command: [sh, -aec, '. /etc/default/${app}; exec python3 migrate.py'], working_directory: /srv/${app}, user: ${account}}
 restart: {unit: ${app}.service, enable: true}
 # The health check: a change that fails it is undone. Ask for something that only this app can answer.
 confirm:

@@ -1,0 +1,39 @@
+# A web service whose releases fail no request. A release starts beside the running one, and gets nginx's visitors once it is healthy.
+#
+# Needs: your program in web-service/, and its start command in web-service@.service. The program listens on 127.0.0.1:$PORT,
+# writes only below data/, and can run twice at once. Each app on a machine needs three ports of its own.
+app: web-service
+user: root
+packages: [nodejs, nginx, curl, rsync, iproute2]
+params:
+  - {name: port, default_value: "8080", pattern: '[1-9][0-9]{1,4}'}          # for visitors
+  - {name: first-port, default_value: "8081", pattern: '[1-9][0-9]{3,4}'}    # releases take turns on these two
+  - {name: second-port, default_value: "8082", pattern: '[1-9][0-9]{3,4}'}
+  - {name: health-path, default_value: /health, pattern: '/\S*'}             # must answer with 2xx
+  - {name: password, kind: password, default_value: ""}
+follow: {password: web-service-password}
+prepare:
+  - sh
+  - -ec
+  - |
+    systemd-sysusers --inline 'u grove-web-service'
+    test -e /srv/web-service/data || install -d -m 700 -o grove-web-service -g grove-web-service /srv/web-service/data
+render:
+  - {source: web-service/, target: /srv/web-service/, exclude: [/data, .git, .env, __pycache__]}
+  - target: /etc/default/web-service   # for the service and its migration. A shell reads it too, so quote fixed values
+    group: grove-web-service
+    mode: "0640"
+    template: |
+      NODE_ENV="production"
+      PASSWORD={{password | env}}
+  - {template_file: web-service@.service, target: /etc/systemd/system/web-service@.service}
+  - {template_file: web-service.nginx.conf, target: /etc/nginx/conf.d/web-service.conf}
+  - {template_file: web-service.switch.sh, target: /usr/local/sbin/web-service-switch, mode: "0755"}
+check: [nginx, -qt]
+# The running release must go on working with the migrated data:
+# migrate: {command: [sh, -aec, '. /etc/default/web-service; exec node migrate.js'], working_directory: /srv/web-service, user: grove-web-service}
+on_change: {command: [/usr/local/sbin/web-service-switch, release], timeout_ms: 600000}
+on_first_undo: [sh, -c, 'test ! -e /srv/.web-service/switch || bash /srv/.web-service/switch remove']
+confirm: {command: [/usr/local/sbin/web-service-switch, probe], within: 30s, every: 1m}
+tell_leader: true
+diagnose: [sh, -c, 'df -hl; journalctl -n 200 -u "web-service@*"']
