@@ -5,10 +5,9 @@
  * When the join fails, the node moves back and deletes the file.
  */
 import { existsSync, rmSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
-import { listenEverywhereFileName } from '../operator/index.ts';
+import { hasIpv6, listenEverywhereFileName } from '../operator/index.ts';
 import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
 import type { HealingStore, StoredRecord } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -114,11 +113,4 @@ function isOnLoopback(invite: Invite): boolean {
 
 function isLoopback(address: string): boolean {
   return parseAddress(address)?.kind === 'loopback' || address.startsWith('localhost:');
-}
-
-/** Commands on this machine reach a node on `[::]` at `::1`, which is missing where IPv6 is switched off. */
-function hasIpv6(): boolean {
-  return Object.values(networkInterfaces()).some((entries) =>
-    entries?.some(({ address }) => address === '::1'),
-  );
 }

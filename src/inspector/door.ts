@@ -1,6 +1,7 @@
 /** Opens the inspector's socket, checks its address, and passes connections to the HTTP server. */
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { hasIpv6 } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { parseAddress } from '../protocol/index.ts';
 import { type Certificate, type CertificateFiles, expiredAt, readCertificate } from './certificate.ts';
@@ -132,7 +133,8 @@ function listen(
 function urlHost(ip: string, hosts: readonly string[], tls: boolean): string {
   const [name] = hosts;
   if (tls && name !== undefined) return name;
-  if (parseAddress(bracketed(ip, 1))?.kind === 'unspecified') return ip.includes(':') ? '[::1]' : '127.0.0.1';
+  if (parseAddress(bracketed(ip, 1))?.kind === 'unspecified')
+    return ip.includes(':') && hasIpv6() ? '[::1]' : '127.0.0.1';
   return ip.includes(':') ? `[${ip}]` : ip;
 }
 

@@ -1,9 +1,9 @@
 /** Finds the data directory of the local node and reads the files that a command line needs from it. */
 
 import { existsSync } from 'node:fs';
-import { userInfo } from 'node:os';
+import { networkInterfaces, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { fileReason, inDataDirectory, readBytes } from '../files/index.ts';
+import { fileReason, inDataDirectory, isCode, readBytes } from '../files/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
 import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
@@ -86,7 +86,18 @@ function dialableHere(text: string): string | null {
   const address = parseAddress(text);
   if (address === null) return null;
   if (address.kind !== 'unspecified') return text;
-  return address.family === 4 ? `127.0.0.1:${address.port}` : `[::1]:${address.port}`;
+  return address.family === 6 && hasIpv6() ? `[::1]:${address.port}` : `127.0.0.1:${address.port}`;
+}
+
+/** Where IPv6 is switched off, `::1` is missing. A socket can still listen on `[::]` there, and serves IPv4. */
+export function hasIpv6(): boolean {
+  try {
+    return Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
+  } catch (error) {
+    // A sandbox without netlink sockets hides the interfaces.
+    if (isCode(error, 'ERR_SYSTEM_ERROR')) return false;
+    throw error;
+  }
 }
 
 function readNodeFile(directory: string, name: string): string {

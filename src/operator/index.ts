@@ -28,6 +28,7 @@ export {
   addressFileName,
   defaultDataDirectory,
   type Environment,
+  hasIpv6,
   inspectorUrlFileName,
   listenEverywhereFileName,
   localKeyFileName,

@@ -3,10 +3,11 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { variations } from '../long-run.ts';
+import { canSeparate, layCable } from './namespaces.ts';
 import { allLinked } from './publishing.ts';
-import { createPlace, type Daemon, daemonProgram, type Place, startChild } from './support.ts';
+import { createPlace, ctlProgram, type Daemon, daemonProgram, type Place, startChild } from './support.ts';
 
 let place: Place;
 beforeEach(() => {
@@ -34,6 +35,20 @@ describe('a daemon that starts', () => {
     for (const name of ['oi.key', 'local.key', 'oi.address', 'grove.db']) {
       expect(statSync(join(daemon.dataDir, name)).mode & 0o077, name).toBe(0);
     }
+  });
+
+  // i[verify local.access]
+  it.runIf(canSeparate()).each([
+    ['IPv6 is switched off', 'echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6'],
+    ['loopback has only IPv6', 'ip address delete 127.0.0.1/8 dev lo'],
+  ])('answers local commands on [::] where %s', async (_where, script) => {
+    const { left, close } = await layCable();
+    onTestFinished(close);
+    await left.run('sh', '-c', script);
+    const { dataDir } = await place.start('a', { through: left.enter, listen: ['[::]:0'] });
+    await expect(
+      left.run(process.execPath, ctlProgram, '--data-dir', dataDir, 'ping'),
+    ).resolves.toBeUndefined();
   });
 
   // i[verify daemon.address-file]
