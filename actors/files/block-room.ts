@@ -9,10 +9,12 @@ import { noticesOf } from '../notice-board.ts';
 import { type Holding, sumOfSizes } from './holding.ts';
 import { placingBytes } from './placing.ts';
 
-type RoomNeeds = Needs<'sources', 'blocks' | 'store'>;
+type RoomNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store'>;
 
 /** What the node's database may need. Files leave it free. */
 export const nodeBytes = 200 * 1_048_576;
+/** With less free space, a node that will not have to publish old releases keeps only the previous one. */
+const ampleBytes = 2 ** 31;
 
 export function checkRoomActor(needs: RoomNeeds) {
   const { sources } = needs;
@@ -57,7 +59,7 @@ function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Ho
 // g[impl blocks.collected]
 /** Removes blocks of no kept source, the least recently named first, until the store has its size and the disk has room for `neededBytes` more. */
 export function collectBlocks(
-  { sources, ports: { blocks, store } }: RoomNeeds,
+  { sources, earlierSources, ports: { blocks, store } }: RoomNeeds,
   life: LifeNotice,
   neededBytes: number,
 ): void {
@@ -76,11 +78,25 @@ export function collectBlocks(
     ({ manifest, progressMs, obstacle }) => manifest === null && progressMs !== null && obstacle === null,
   );
   const aboveLimit = awaitsManifest ? 0 : sumOfSizes(stored) - sources.storeBytesMax;
-  let excessBytes = Math.max(aboveLimit, neededBytes + nodeBytes - blocks.freeBytes());
-  for (const { sha256, size } of stored.toSorted((left, right) => left.storedMs - right.storedMs)) {
-    if (excessBytes <= 0) return;
-    if (holdings.some((holding) => holding.includes(sha256))) continue;
-    blocks.remove(sha256);
-    excessBytes -= size;
-  }
+  const freeBytes = blocks.freeBytes() - neededBytes;
+  const excessBytes = Math.max(aboveLimit, nodeBytes - freeBytes);
+  const belowAmple = awaitsManifest || leadsOrStandsBy(life) ? 0 : ampleBytes - freeBytes;
+  if (Math.max(excessBytes, belowAmple) <= 0) return;
+  const unneeded = new Set(sources.unneeded(stored).sort((left, right) => left.storedMs - right.storedMs));
+  let freedBytes = 0;
+  const free = (bytes: number, spared?: ReadonlySet<string>) => {
+    for (const object of unneeded) {
+      if (freedBytes >= bytes) return;
+      if (spared?.has(object.sha256)) continue;
+      blocks.remove(object.sha256);
+      unneeded.delete(object);
+      freedBytes += object.size;
+    }
+  };
+  if (belowAmple > 0) free(belowAmple, earlierSources.previousObjects());
+  free(excessBytes);
+}
+
+export function leadsOrStandsBy({ standing, ownFingerprint }: LifeNotice): boolean {
+  return standing?.role === 'leader' || standing?.succession?.standby.includes(ownFingerprint) === true;
 }
