@@ -1,5 +1,6 @@
 /** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
 
+import { gunzipSync } from 'node:zlib';
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes, isObject, longestArrivalMs, refusalOf } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
@@ -74,6 +75,10 @@ type Connected = Omit<ConnectOptions, 'fingerprint'>;
 const connectTimeoutMsDefault = 5_000;
 /** A join tries several addresses and may take this long. */
 const answerTimeoutMsDefault = 90_000;
+/** Waits repeat these methods, whose answers list members. Other answers stay plain, because a compressed size can betray a secret. */
+const polledMethods = ['/grove/rollout', '/grove/rollout/change', '/grove/trial'];
+/** No JSON text begins with it. */
+const gzipFirstByte = 0x1f;
 
 /** Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has answered. */
 export function connectOver(
@@ -117,12 +122,17 @@ function clientOn(connection: Connection, options: Connected): Required<Operator
     else stream.reset(closeCodes.ok);
   });
   let { user } = options;
+  let mayCompress = true;
   const request: OperatorClient['request'] = async (method, params = {}, actor) => {
     const by = { ...(actor === undefined ? {} : { actor }), ...(user === undefined ? {} : { user }) };
-    const answer = await requestOn(connection, { method, ...by, params }, options, () => over ?? closed);
-    // A node of an earlier version, still running after an upgrade, refuses the field before it does anything.
-    if (answer.ok || user === undefined || answer.reason.details?.field !== 'user') return answer;
-    user = undefined;
+    const accept = mayCompress && polledMethods.includes(method) ? 'gzip' : undefined;
+    const envelope = { method, ...by, accept, params };
+    const answer = await requestOn(connection, envelope, options, () => over ?? closed);
+    // A node of an earlier version refuses an unknown field before it does anything.
+    const refused = answer.ok ? null : answer.reason.details?.field;
+    if (refused === 'user' && user !== undefined) user = undefined;
+    else if (refused === 'accept' && accept !== undefined) mayCompress = false;
+    else return answer;
     return request(method, params, actor);
   };
   async function openFeed(): Promise<Result<LineStream, Refusal>> {
@@ -230,7 +240,9 @@ export function parseAnswer(bytes: Uint8Array): Result<Json, Refusal> {
     new OperatorError('bad_answer', 'the node answered with something else than an answer');
   let answer: unknown;
   try {
-    answer = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    const maxOutputLength = operatorLimits.answerBytesMax;
+    const plain = bytes[0] === gzipFirstByte ? gunzipSync(bytes, { maxOutputLength }) : bytes;
+    answer = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(plain));
   } catch (cause) {
     throw new OperatorError('bad_answer', 'the node answered with something else than JSON', { cause });
   }

@@ -10,6 +10,7 @@ export interface OperatorRequest {
   readonly method: string;
   readonly actor: RequestActor | null;
   readonly user: string | null;
+  readonly accept?: 'gzip';
   readonly params: { readonly [key: string]: Json };
 }
 
@@ -17,6 +18,7 @@ const envelopeSchema = z.strictObject({
   method: z.string().min(1).max(128),
   actor: actorSchema.optional(),
   user: userSchema.optional(),
+  accept: z.literal('gzip').optional(),
   params: z.record(z.string(), z.unknown()).optional(),
 });
 
@@ -27,13 +29,14 @@ export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Result<
   // The parser's strings are slices of the request's text. Without the copy, a method that remembers one hash would keep all of that text.
   const envelope = envelopeSchema.safeParse(structuredClone(json.value), { error: ownWords });
   if (!envelope.success) return refuseShape(envelope.error, 'the request');
-  const { method, actor, user, params } = envelope.data;
+  const { method, actor, user, accept, params } = envelope.data;
   return {
     ok: true,
     value: {
       method,
       actor: actor === undefined ? null : printableActor(actor),
       user: user === undefined ? null : printable(user, actorCharactersMax),
+      ...(accept && { accept }),
       params: (params ?? {}) as { readonly [key: string]: Json },
     },
   };

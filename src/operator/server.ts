@@ -3,6 +3,8 @@
  * operators, limits parallel requests and hides internal errors; the methods do the work.
  */
 
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import type { EnrolmentStore } from '../ports/enrolment-store.ts';
 import { closeCodes, printable } from '../protocol/index.ts';
 import type { Json, RequestActor } from '../protocol/types.ts';
@@ -14,7 +16,7 @@ import type { NodeControl } from './control.ts';
 import { EnrolmentDesk } from './enrolment/desk.ts';
 import type { Passing } from './enrolment/passing-leader.ts';
 import { serveEnrolment } from './enrolment/server.ts';
-import { refuse } from './errors.ts';
+import { type Refused, refuse } from './errors.ts';
 import { type EventsWanted, streamEvents } from './event-stream.ts';
 import { buildInvite } from './invite-builder.ts';
 import { type RevokedKey, revokedWithLegacy } from './key-legacy.ts';
@@ -202,10 +204,12 @@ async function serveRequest(session: Session, client: Client, stream: Stream): P
   try {
     const received = await body.received;
     if (!received.ok && received.reason === 'aborted') return;
-    const outcome = received.ok
-      ? await respond(session, client, received.value, afterAnswer)
+    const request = received.ok
+      ? parseRequest(received.value, raisedCapacity(session))
       : refuseBody(received.reason, limits);
-    await answer(session, body, outcome);
+    if (!request.ok) return await answer(session, body, request);
+    const outcome = await respond(session, client, request.value, afterAnswer);
+    await answer(session, body, outcome, request.value.accept);
   } finally {
     session.inFlight -= 1;
     for (const action of afterAnswer) action();
@@ -250,7 +254,7 @@ function refuseBusy({ requestsInFlightMax }: OperatorLimits): MethodOutcome {
 }
 
 // i[impl request.bounds]
-function refuseBody(reason: BodyFailure, limits: OperatorLimits): MethodOutcome {
+function refuseBody(reason: BodyFailure, limits: OperatorLimits): Refused {
   if (reason === 'too_large') {
     const bytes = { bytes_max: limits.requestBytesMax };
     return refuse('invalid_request', `a request is at most ${limits.requestBytesMax} bytes`, bytes);
@@ -261,27 +265,25 @@ function refuseBody(reason: BodyFailure, limits: OperatorLimits): MethodOutcome 
 async function respond(
   session: Session,
   client: Client,
-  bytes: Uint8Array,
+  request: OperatorRequest,
   afterAnswer: (() => void)[],
 ): Promise<MethodOutcome> {
-  const request = parseRequest(bytes, raisedCapacity(session));
-  if (!request.ok) return request;
   const key = session.options.keys.find(client.connection.fingerprint);
   // The key may have been revoked after the request was sent.
   if (key === null) return refuse('unauthorized', 'this key is not authorised any more');
   // i[impl roles.actor]
-  const named = key.role === 'admin' ? request.value.actor : null;
+  const named = key.role === 'admin' ? request.actor : null;
   const { openFeed, keys } = session.options;
   const call = {
     ...nodeOf(session),
-    actor: named ?? actorOf(key, request.value.user),
+    actor: named ?? actorOf(key, request.user),
     role: key.role,
     key: key.fingerprint,
     ...(openFeed === undefined ? {} : { openFeed: () => openFeed(feedFor(client, keys, key.role)) }),
     streamEvents: (wanted: EventsWanted) => startEvents(session, client, wanted, afterAnswer),
     recheckTrust: () => void afterAnswer.push(session.recheck),
   };
-  return runSafely(session, request.value, (method, params) => runMethod(method, call, params));
+  return runSafely(session, request, (method, params) => runMethod(method, call, params));
 }
 
 function feedFor({ connection }: Client, keys: AuthorisedKeys, role: Role): FeedWanted {
@@ -355,8 +357,13 @@ function startEvents(
   return true;
 }
 
-// i[impl request.slow-reader]
-async function answer(session: Session, body: Body, outcome: MethodOutcome): Promise<void> {
+/** A shorter answer fits in one packet. */
+const plainBytesMax = 1_000;
+
+// i[impl request.slow-reader] i[impl request.gzip]
+async function answer(session: Session, body: Body, outcome: MethodOutcome, accept?: 'gzip'): Promise<void> {
   const text = JSON.stringify(outcome.ok ? { result: outcome.value } : { error: outcome.reason });
-  await body.send(new TextEncoder().encode(text), session.limits.answerDeadlineMs);
+  const plain = new TextEncoder().encode(text);
+  const bytes = accept && plain.length > plainBytesMax ? await promisify(gzip)(plain) : plain;
+  await body.send(bytes, session.limits.answerDeadlineMs);
 }

@@ -1,6 +1,9 @@
 /** The client, against servers that do not behave. */
+import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parseAnswer } from '../../src/operator/client.ts';
 import { connectOperator, OperatorError, type OperatorFailure } from '../../src/operator/index.ts';
+import { operatorLimits } from '../../src/operator/limits.ts';
 import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/transport/types.ts';
 import { ManualTimers, startNode } from './fixture.ts';
@@ -84,8 +87,19 @@ describe('a client', () => {
     await stopped;
   });
 
-  // i[verify request.user]
-  it('asks a node of an earlier version again without the field that it does not know', async () => {
+  // i[verify request.gzip]
+  it('refuses an answer that unpacks beyond the limit, or is cut off', () => {
+    const packed = (length: number) => gzipSync(JSON.stringify({ result: 'a'.repeat(length) }));
+    expect(parseAnswer(packed(1))).toEqual({ ok: true, value: 'a' });
+    for (const bytes of [packed(operatorLimits.answerBytesMax), packed(1).subarray(0, 20)])
+      expect(() => parseAnswer(bytes)).toThrow('something else than JSON');
+  });
+
+  // i[verify request.user] i[verify request.gzip]
+  it.each([
+    ['user', 'ana', '/server/ping'],
+    ['accept', 'gzip', '/grove/rollout'],
+  ])('asks a node of an earlier version again without the field %s', async (field, value, method) => {
     const asked: object[] = [];
     pretend((stream) => {
       let text = '';
@@ -97,18 +111,17 @@ describe('a client', () => {
         end: () => {
           const request = JSON.parse(text) as object;
           asked.push(request);
-          const refusal = { code: 'invalid_request', message: 'no such field', details: { field: 'user' } };
-          const answer = 'user' in request ? { error: refusal } : { result: {} };
+          const refusal = { code: 'invalid_request', message: 'no such field', details: { field } };
+          const answer = field in request ? { error: refusal } : { result: {} };
           stream.write(new TextEncoder().encode(JSON.stringify(answer)));
           stream.end();
         },
       });
     });
-    const connected = await client(undefined, 'ana');
-    for (const _again of [1, 2])
-      expect(await connected.request('/server/ping')).toEqual({ ok: true, value: {} });
-    const plain = { method: '/server/ping', params: {} };
-    expect(asked).toEqual([{ ...plain, user: 'ana' }, plain, plain]);
+    const connected = await client(undefined, field === 'user' ? value : undefined);
+    for (const _again of [1, 2]) expect(await connected.request(method)).toEqual({ ok: true, value: {} });
+    const plain = { method, params: {} };
+    expect(asked).toEqual([{ ...plain, [field]: value }, plain, plain]);
   });
 
   // i[verify client.lost]

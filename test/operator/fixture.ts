@@ -205,7 +205,12 @@ export function describePeers(
 }
 
 /** Sends raw bytes on a new stream and resolves with the answer. With `end` false the request stays unfinished. */
-export function sendRaw(connection: Connection, bytes: Uint8Array, end = true): Promise<unknown> {
+export function sendRaw(
+  connection: Connection,
+  bytes: Uint8Array,
+  end = true,
+  unpack = (answer: Buffer) => answer,
+): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const stream = connection.openStream('bidirectional');
     if (stream === null) return reject(new Error('no stream'));
@@ -221,7 +226,7 @@ export function sendRaw(connection: Connection, bytes: Uint8Array, end = true): 
     };
     stream.open({
       data: (data) => void chunks.push(data),
-      end: () => resolve(JSON.parse(Buffer.concat(chunks).toString('utf8'))),
+      end: () => resolve(JSON.parse(unpack(Buffer.concat(chunks)).toString('utf8'))),
       drain: push,
       aborted: (reason) => reject(new Error(reason)),
     });

@@ -1,4 +1,5 @@
 /** The rules that apply to requests of every method. */
+import { gunzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { connectOperator, type EventLine, readLocalOperatorKey } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
@@ -52,6 +53,17 @@ describe('a request', () => {
     const answer = await sendRaw(connection, bytes(text));
     expect(answer).toMatchObject({ error: { code: 'invalid_request' } });
     expect(JSON.stringify(answer)).toContain(named);
+  });
+
+  // i[verify request.gzip]
+  it('gets the same answer as gzip when it accepts that', async () => {
+    const server = await node();
+    const connection = await raw(server);
+    await sendRaw(connection, bytes({ method: '/grove/init', params: { label: 'office' } }));
+    for (const label of ['van', 'shop']) await server.addMember(label);
+    const method = '/grove/rollout';
+    const unpacked = await sendRaw(connection, bytes({ method, accept: 'gzip' }), true, gunzipSync);
+    expect(unpacked).toEqual(await sendRaw(connection, bytes({ method })));
   });
 
   // i[verify request.params]
