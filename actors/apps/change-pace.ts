@@ -28,10 +28,14 @@ export interface ProbationNotes {
   /** The failure of the last probe that failed. */
   failure: AppFailure | null;
   probes: number;
+  /** After a failed first probe: when the second regular probe is due. Extra probes run until then. */
+  startingUntilMs?: number;
   /** The probes pass, and `within` ends before the next probe is overdue. Never set for a written `for`, which has to be met in full. */
   passesAtEnd?: boolean;
   /** The start of the app's unit that the first passing health check saw. */
   invocation?: string | undefined;
+  /** Only extra probes have seen that start. */
+  isInvocationEarly?: boolean;
 }
 
 /** The clocks of an app. Its state is in the store. */
@@ -187,6 +191,8 @@ function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number
   };
 }
 
+const startingPauseMs = 250;
+
 // g[impl change.probation]
 /** Records a probe's result. Returns the pause before the next probe, or null once the probes have passed for `confirm.for_ms`. */
 export function noteProbe(
@@ -200,7 +206,15 @@ export function noteProbe(
     probation.failure = { ...probation.failure, isTransient: true };
   probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? nowMs) : null;
   const leftMs = (probation.passingSinceMs ?? Number.POSITIVE_INFINITY) + (confirm?.for_ms ?? 0) - nowMs;
-  return leftMs > 0 ? Math.ceil(Math.min(leftMs, probationPauseMs(confirm ?? { within_ms: 0 }))) : null;
+  const regularMs = probationPauseMs(confirm ?? { within_ms: 0 });
+  // The first probe follows the restart at once, and most services answer a moment later. The regular probes keep their times, so
+  // a slow service does not lose its last chance.
+  probation.probes += 1;
+  if (probation.probes === 1 && failure !== null) probation.startingUntilMs = nowMs + regularMs;
+  const startingMs = (probation.startingUntilMs ?? nowMs) - nowMs;
+  if (failure !== null && startingMs > 0)
+    return Math.ceil(failure.step === 'link' ? startingMs : Math.min(startingMs, startingPauseMs));
+  return leftMs > 0 ? Math.ceil(Math.min(leftMs, regularMs)) : null;
 }
 
 const extraProbationMsMax = 15 * 60_000;

@@ -285,7 +285,7 @@ export class Checker {
     const probed = (failure: AppFailure | null) => this.#probed(probation, row, failure);
     // An undo needs no working link: the link that is down may have another cause than the undone change.
     const link = confirm?.link === true && row.phase.is === 'probation' ? row.phase.change.link : null;
-    probation.probes += 1;
+    const isExtra = ports.clock.monotonicMs() < (probation.startingUntilMs ?? 0);
     const ended = (outcome: ChangeOutcome) => {
       const { failure, exitCode, invocation } = outcome;
       noteChecks(this.#needs, app, outcome);
@@ -293,10 +293,12 @@ export class Checker {
       probation.invocation ??= invocation;
       if (failure !== null)
         return probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
+      const { isInvocationEarly } = probation;
+      probation.isInvocationEarly = isExtra;
       if (invocation !== undefined && invocation !== probation.invocation) {
         // g[impl change.restarted]
-        // The change of another app may have restarted the unit, so `for` only begins again.
-        if (sharesUnit(row, ports.store.apps.apps())) probation.invocation = invocation;
+        // A unit may restart while it starts, or for the change of another app. Then `for` only begins again.
+        if (isInvocationEarly || sharesUnit(row, ports.store.apps.apps())) probation.invocation = invocation;
         const message = `the health check failed: ${state.definition.restart?.unit} restarted during the probation`;
         return probed({ step: 'confirm', message, exitCode: null });
       }

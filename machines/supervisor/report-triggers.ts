@@ -22,6 +22,10 @@ export function reportNews(
     // An app that is being installed no longer waits for an operator.
     case 'OperationStarted':
       return event.kind === 'install' ? { type: 'facts.changed' } : null;
+    case 'OperationFinished':
+    case 'AppConfirmed':
+    case 'AppRolledBack':
+      return { type: 'facts.changed', resultOf: event.app };
     case 'grove.left':
       return { type: 'grove.left' };
     case 'grove.store-degraded':
@@ -36,12 +40,9 @@ export function reportNews(
     case 'grove.param-deferred':
     case 'AppRegistered':
     case 'AppChanged':
-    case 'AppConfirmed':
-    case 'AppRolledBack':
     case 'AppHeld':
     case 'AppResumed':
     case 'AppDeregistered':
-    case 'OperationFinished':
       return { type: 'facts.changed' };
     default:
       return null;

@@ -19,7 +19,13 @@ export interface PacingState {
   readonly restMs: number;
   /** `on`: publishes follow each other closely. `holding`: the report waits for their end. */
   readonly burst: 'none' | 'on' | 'holding';
+  /** For each rest that was cut short under this version: the app whose result did that. */
+  readonly hurriedBy?: readonly string[];
 }
+
+/** A failed first release has four results: the installation, the change, the undo, and the undo's probation. */
+const hurriesPerAppMax = 4;
+const hurriesMax = 32;
 
 /** Milliseconds. */
 export const pacingTimes = {
@@ -57,6 +63,22 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.state.isPaced = true;
     const delayMs = why === 'publish' ? pacingTimes.afterPublish + this.#waveDelay : pacingTimes.afterChange;
     this.#resetRest(delayMs);
+  }
+
+  /**
+   * Cuts a long rest short for an app's result, which an operator may be waiting for. The progress of a fetch makes the rest long.
+   * A version allows only a few such cuts, so an app that flaps is paced.
+   */
+  hurry(app: string): void {
+    const { restMs, hurriedBy = [] } = this.state;
+    if (restMs <= this.#shortRest() || hurriedBy.length >= hurriesMax) return;
+    if (hurriedBy.filter((one) => one === app).length >= hurriesPerAppMax) return;
+    this.state.hurriedBy = [...hurriedBy, app];
+    this.#resetRest(this.#shortRest(pacingTimes.afterChange));
+  }
+
+  renewHurries(): void {
+    this.state.hurriedBy = [];
   }
 
   /** Asks for another report after the shortest rest, because the last report had no room for everything. */

@@ -49,8 +49,8 @@ export type RelayEvent =
   | Greeting
   /** `loss`: the link broke, or the peer stops or leaves the grove; null when it ended in good order. */
   | { readonly type: 'link.gone'; readonly linkId: string; readonly loss: Omit<LostLink, 'fp'> | null }
-  /** The apps or problems that a report lists may have changed. */
-  | { readonly type: 'facts.changed' }
+  /** The apps or problems that a report lists may have changed. `resultOf`: the app whose run or probation has ended. */
+  | { readonly type: 'facts.changed'; readonly resultOf?: string }
   /** The wall clock was stepped: the date of the last report no longer says what this node's clock shows. */
   | { readonly type: 'clock.moved' }
   | { readonly type: 'store.degraded' | 'store.recovered' }
@@ -115,7 +115,10 @@ const handlers: { [Event in RelayEvent as Event['type']]: Handler<Event> } = {
     routing.resend(link, loss?.sinceMs ?? null);
   },
   'reports.verified': hear,
-  'facts.changed': ({ pacing }) => pacing.request('change'),
+  'facts.changed': ({ pacing }, { resultOf }) => {
+    pacing.request('change');
+    if (resultOf !== undefined) pacing.hurry(resultOf);
+  },
   'clock.moved': ({ pacing }) => pacing.request('publish'),
   'store.degraded': noteStore,
   'store.recovered': noteStore,
@@ -155,6 +158,7 @@ function changeStanding({ state, pacing, routing, evidence }: Turn, standing: Re
   if (before === null) pacing.awaitPulse('first');
   if (before?.members !== standing.members)
     for (const part of [evidence, routing]) part.keepOnly((author) => isListed(standing.members, author));
+  pacing.renewHurries();
   if (hasSameLeader) pacing.notePublish();
   else if (before !== null) routing.handOnKnown();
   pacing.request('publish');

@@ -111,6 +111,57 @@ describe('a change with confirm', () => {
     });
   });
 
+  /** From now on, the health check fails until so long after its first run. Returns the times of its runs. */
+  function startsIn(startMs: number): readonly number[] {
+    const times: number[] = [];
+    member.hooks.manner = ({ environment }) => {
+      if (environment.OPERATION !== 'confirm') return {};
+      times.push(grove.manual.now());
+      return { exitCode: Number(grove.manual.now() - (times[0] ?? 0) < startMs) };
+    };
+    return times;
+  }
+
+  // g[verify change.probation]
+  it.each([
+    [600, 2_000, 4],
+    [56_900, 59_000, 31],
+  ])('whose service starts in %i ms is good after %i ms and %i probes', async (startMs, thenMs, probes) => {
+    await begin({ confirm: { ...confirm, for_ms: 0 } });
+    const times = startsIn(startMs);
+    await publish('better', thenMs);
+    expect(standing()).toEqual(['better', 'idle', 'in-sync']);
+    expect(times).toHaveLength(probes);
+  });
+
+  // g[verify change.restarted]
+  it.each([
+    [2_000, 'better'],
+    [6_000, 'good'],
+  ])(
+    'whose unit passes an extra probe and restarts after %i ms ends with the value %s',
+    async (atMs, value) => {
+      member.hooks.invocation = () => 'one start';
+      await begin({ confirm, restart: { unit: 'web.service', action: 'restart', timeout_ms: 1_000 } });
+      startsIn(100);
+      await publish('better', atMs);
+      member.hooks.invocation = () => 'the next start';
+      grove.advance(80_000);
+      expect(standing()[0]).toBe(value);
+    },
+  );
+
+  // g[verify report.when]
+  it('is known to the leader at once, although other news have made reports rare', async () => {
+    await begin({ confirm: { ...confirm, for_ms: 20_000 } });
+    await publish('better', 0);
+    for (let second = 0; second < 22; second += 1) {
+      if (second < 18) await create(member, appOf(`other-${second}`));
+      grove.advance(1_000);
+    }
+    expect(rollout(leader).is_through).toBe(true);
+  });
+
   // g[verify change.probation]
   it('is not confirmed by a probe that passes now and then', async () => {
     await begin({ confirm });
