@@ -44,6 +44,7 @@ const benches = {
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   files: async (settings, log) => (await import('./files/bench.mjs')).benchFiles(settings, log, values.part),
+  waiting: async (settings, log) => (await import('./waiting/bench.mjs')).benchWaiting(settings.waiting, log),
   scale: async (settings, log) =>
     (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values.part),
   shortcuts: async (settings) => (await import('./shortcuts/bench.mjs')).benchShortcuts(settings.shortcuts),
@@ -79,6 +80,7 @@ const besideRelease = [
   'convergence',
   'lossy',
   'files',
+  'waiting',
   'lines',
   'traffic',
   'reports',
@@ -89,7 +91,7 @@ const besideRelease = [
 
 cleanUpAtTheEnd();
 buildProgram();
-if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start'].includes(name)))
+if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start', 'waiting'].includes(name)))
   installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 if (names.includes('scale')) buildReleased(values['fleet-release'], fleetRelease);

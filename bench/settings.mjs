@@ -123,6 +123,7 @@ export const long = {
     commands: 5,
     publishes: 1_000,
   },
+  waiting: { rounds: 3, sites: 150, seconds: 20 },
   shortcuts: { members: 2_000, rounds: 200 },
   inspector: {
     idleRounds: 2,
@@ -164,6 +165,7 @@ export const usual = {
 
 export const quick = {
   ...long,
+  waiting: { ...long.waiting, rounds: 1 },
   transport: {
     ...long.transport,
     rounds: 1,

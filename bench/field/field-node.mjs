@@ -28,6 +28,8 @@ export class FieldNode {
   gaps = [];
   links = 0;
   lastLinkedMs = 0;
+  /** When an app last passed its probation. */
+  confirmedMs = 0;
   /** The newest warning or error of the log. */
   complaint = '';
   #env = { ...process.env, SEEDLING_DATA_DIR: mkdtempSync(join(tmpdir(), 'node-')) };
@@ -116,6 +118,7 @@ export class FieldNode {
     const atMs = new Date(time).getTime();
     if (['warn', 'error', 40, 50].includes(level)) this.complaint = line;
     if (msg === 'grove.payload-applied') this.applied.set(seq, atMs);
+    if (msg === 'AppConfirmed') this.confirmedMs = atMs;
     if (msg === 'grove.peer-connected') {
       if (this.links === 0) this.gaps.at(-1).toMs = atMs;
       this.links += 1;

@@ -78,11 +78,11 @@ const rowsOf = {
     row(
       `the leader's processor time ÷ ${released}`,
       grove.file.leader.processorMs / earlier.file.leader.processorMs,
-      { atMost: 0.5 },
+      { atMost: 1.1 },
     ),
     row('written (MB)', writtenMegabytes(grove.file)),
     row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
-      atMost: 1.3,
+      atMost: 1.1,
     }),
     row(`written for a changed value, ${released} (MB)`, writtenMegabytes(earlier.value)),
     row('written for a changed value (MB)', writtenMegabytes(grove.value), { atMost: 2 }),
@@ -119,13 +119,13 @@ const rowsOf = {
       row(`${subject} (s)`, seconds),
     ]),
   wait: (figures, { seconds }) => [
-    ...bothBuilds(figures, `a wait of ${seconds} s (KB)`, ({ bytes }) => bytes / 1_000, 0.1),
+    ...bothBuilds(figures, `a wait of ${seconds} s (KB)`, ({ bytes }) => bytes / 1_000, 1.05),
     ...bothBuilds(figures, 'a wait for a command of one second (ms)', ({ shortMs }) => shortMs, 1.05),
   ],
   'idle-site': (figures) => [
     ...bothBuilds(figures, 'health checks', ({ checks }) => checks),
-    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, 0.45),
-    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, 1.3),
+    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, 1.1),
+    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, 1.1),
     ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
   ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [

@@ -55,12 +55,17 @@ async function startWithLaptop(machine, root) {
   const leader = await startLeader(machine(), root);
   const site = new FieldNode(machine(), false, { root, env: { SEEDLING_APPS_DIR: apps } });
   await joinAll(leader, [site]);
-  const laptop = new FieldNode(machine(), false, { root, env: { XDG_STATE_HOME: newFolder() } });
+  return { site, ...(await laptopOf(leader, machine(), root)) };
+}
+
+/** Runs commands for the leader on another machine, and counts that machine's IP bytes. */
+export async function laptopOf(leader, machine, root) {
+  const laptop = new FieldNode(machine, false, { root, env: { XDG_STATE_HOME: newFolder() } });
   const { fingerprint } = await laptop.ask('fingerprint', '--own');
   await leader.ask('keys', 'authorise', fingerprint, 'laptop', '--role', 'publish');
   const host = ['--host', `${leader.machine.address}:7891`, '--fingerprint', leader.fingerprint];
   const lineBytes = () => laptop.machine.bytes().sent + laptop.machine.bytes().received;
-  return { site, lineBytes, ask: (...words) => laptop.ask(...host, ...words) };
+  return { lineBytes, ask: (...words) => laptop.ask(...host, ...words) };
 }
 
 /** For each build: the node, its helper and their children, during the first release of three apps and while those are checked each minute. */

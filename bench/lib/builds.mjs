@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** The commit of the last release, 0.7.0, which also names that build among the measured systems. */
-export const released = '344fd88c';
+/** The commit of the last release, 0.8.0, which also names that build among the measured systems. */
+export const released = 'bdad23a0';
 export const builds = [released, 'grove'];
 /** The first release with room for 2,000 sites. */
 export const fleetRelease = '5100b3b7';

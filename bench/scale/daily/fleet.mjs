@@ -95,7 +95,7 @@ export function buildFleet(root, sites, build) {
   });
 }
 
-async function found(startNode, dataDir, newcomers) {
+export async function found(startNode, dataDir, newcomers) {
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   try {
     for (const command of [
