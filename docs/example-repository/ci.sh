@@ -5,6 +5,8 @@ set -eu
 seedling-ctl check settings.yaml
 
 : "${SEEDLING_HOST:?}" "${SEEDLING_FINGERPRINT:?}" "${GROVE_KEY:?}"
+# Keep .cache/seedling/uploads between runs, but never XDG_STATE_HOME, which holds the key.
+export XDG_CACHE_HOME="$PWD/.cache"
 XDG_STATE_HOME=$(mktemp -d)
 export XDG_STATE_HOME
 trap 'rm -r "$XDG_STATE_HOME"' EXIT

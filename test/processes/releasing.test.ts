@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -178,6 +178,7 @@ it('runs on every site the release that apps fleet names, after each step of the
     npm_config_offline: 'true',
     npm_config_update_notifier: 'false',
   });
+  expect(readdirSync(at('job/clone/.cache/seedling'))).toEqual(['uploads']);
   expect(ofJob).toMatch(/^note: this replaces release \d+ "\w+ Open"/m);
   await expectRunning('Add coupons', 'Add receipts', 'Add receipts');
 
