@@ -18,6 +18,7 @@ import { assert } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import type { AppFetches } from './app-fetches.ts';
 import { readApp, storedApp, timedPhaseOf } from './app-values.ts';
 import { lateFailure } from './health-check.ts';
 import { paramsApplied, rolledBack } from './operator-events.ts';
@@ -30,7 +31,7 @@ type VerdictNeeds = Needs<'pace' | 'files' | 'healthRecords' | 'log', 'store' | 
 const linkLookMs = 5_000;
 
 // g[impl change.verdict]
-export function verdictActor(needs: VerdictNeeds) {
+export function verdictActor(needs: VerdictNeeds & { readonly fetches?: AppFetches }) {
   const { ports, files, log } = needs;
   const { apps } = ports.store;
   return callbackActor<NoEvent, VerdictInput>(({ input: { app, verdict }, sendBack, self, inbox }) => {
@@ -53,6 +54,8 @@ export function verdictActor(needs: VerdictNeeds) {
       : afterFailing(row, isCancelled ? cancelledCause : causeOf(needs, row), isCancelled);
     const stored = (): VerdictDone => {
       if (isGood) files.look(app);
+      // No undo needs the sources of the release before a confirmed one.
+      needs.fetches?.review(app);
       const events = isGood ? passedEvents(needs, row, step.phase) : [];
       grantSecondTries(needs, self, events);
       return { type: 'verdict.recorded', isGood, timedPhase: timedPhaseOf(needs, app), events };
