@@ -65,6 +65,11 @@ it("a failed release ends with the program's error, and with advice that works",
   await office.ask('rollout', '--wait');
   expect((await run('diagnose shop --on site')).stdout).toContain("Cannot find module 'tried'");
 
+  const older = { migrate: ['sh', '-c', 'echo no room; exit 1'], diagnose: ['printf', 'Error: old%s', 'er'] };
+  const { stdout } = await deploy('// plain', older, '', true);
+  expect(stdout).toContain('| no room');
+  expect(stdout).not.toContain('Error: older');
+
   const kept = await deploy("require('kept')", { tell_leader: false }, '', true);
   expect(kept.stdout.split('\n').slice(-20).join()).toContain("Cannot find module 'kept'");
   expect(JSON.stringify(await deploy("require('kept')", { tell_leader: false }))).not.toContain(

@@ -1,7 +1,7 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { Command } from 'commander';
 import { type AnswerOf, OperatorError } from '../../operator/index.ts';
-import { errorExcerpt, failedRunTitle, namesError } from '../../protocol/index.ts';
+import { errorExcerpt } from '../../protocol/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -13,8 +13,8 @@ type Diagnosed = AnswerOf<'/grove/diagnose' | '/grove/diagnose/node'>;
 /** The members of a group may share one hub and its slow line. */
 const membersAtOnceMax = 4;
 const messageCharactersMax = 1_000;
-const excerptBytesMax = 480;
-const excerptLinesMax = 6;
+const excerptBytesMax = 640;
+const excerptLinesMax = 8;
 
 export function addDiagnoseCommand(parent: Command, run: Run): void {
   const diagnosing = parent
@@ -88,23 +88,15 @@ async function diagnoseGroup(
   }
 }
 
-/** Shows an excerpt of a member's diagnosis after a failure, without the lines of `told`. A missing diagnosis is only a note, so that it does not hide that failure. */
-export async function offerDiagnosis(
-  context: CommandContext,
-  app: string,
-  member: Named,
-  told: string,
-): Promise<void> {
+/** Shows an excerpt of a member's diagnosis after a failure. A missing diagnosis is only a note, so that it does not hide that failure. */
+export async function offerDiagnosis(context: CommandContext, app: string, member: Named): Promise<void> {
   const { output } = context;
   const answer = await ask(context, app, member.fingerprint).catch((error: unknown) => {
     if (error instanceof OperatorError || error instanceof CtlError) return error;
     throw error;
   });
   if (answer instanceof Error) return showNotes(output, [`no diagnosis: ${answer.message}`]);
-  const known = new Set(told.split('\n'));
-  const news = answer.output.split('\n').filter((line) => !known.has(line) && line !== failedRunTitle);
-  const excerpt = errorExcerpt(news.join('\n'), excerptBytesMax, excerptLinesMax);
-  if (told !== '' && !namesError(excerpt)) return;
+  const excerpt = errorExcerpt(answer.output, excerptBytesMax, excerptLinesMax);
   output.line(output.style.strong(`== diagnose ${app} --on ${safe(member.label)} ==`));
   const failure = show(context, { ...answer, output: excerpt, is_cut: false });
   if (failure !== null) showNotes(output, [failure]);

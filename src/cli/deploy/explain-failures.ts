@@ -1,6 +1,6 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
 import { OperatorError, type SharedFailure } from '../../operator/index.ts';
-import { errorExcerpt, namesError, reasonBytesMax } from '../../protocol/index.ts';
+import { errorExcerpt, reasonBytesMax } from '../../protocol/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
 import { offerDiagnosis } from '../commands/diagnose.ts';
 import type { CommandContext } from '../context.ts';
@@ -14,7 +14,7 @@ export interface Awaited {
   readonly trial_status?: TrialAnswer;
 }
 
-/** With a diagnosis, the advice and the command's error, this fits a screen of 24 lines. */
+/** With the advice and the command's error, this fits a screen of 24 lines. */
 const printedLinesMax = 6;
 
 // i[impl deploy.diagnosis]
@@ -42,9 +42,9 @@ export async function explainFailures(
   if (main === undefined) return;
   const { failure, member } = main;
   const told = await toldOutput(context, failure, member.fingerprint, trial);
-  // A diagnosis must not end up in the log of a job, which more people can read.
-  if (isTerminal && (app !== undefined || failure.actions?.[0]?.command === 'diagnose') && !namesError(told))
-    await offerDiagnosis(context, failure.app, member, told);
+  // A diagnosis must not end up in the log of a job, which more people can read. It can also have the errors of earlier releases.
+  if (isTerminal && (app !== undefined || failure.actions?.[0]?.command === 'diagnose') && told === '')
+    await offerDiagnosis(context, failure.app, member);
   showFailure(shown, failure, errorExcerpt(terminalText(told), reasonBytesMax, printedLinesMax));
 }
 

@@ -63,11 +63,6 @@ export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesM
   return choose(telling.length > 0 ? telling : lines, bytesMax, linesMax);
 }
 
-/** A mere word of failure does not count. */
-export function namesError(output: string): boolean {
-  return linesOf(output).some(({ sign }) => sign === 0 || sign === 1);
-}
-
 function linesOf(output: string): readonly Line[] {
   const lines = output.split('\n').map((text) => ({ text, message: text.replace(lead, '').trimEnd() }));
   const lastPlaces = new Map(lines.map(({ message }, index) => [message, index]));
