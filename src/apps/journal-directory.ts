@@ -116,6 +116,7 @@ function entrySchema() {
     placed: fileSet,
     good: fileSet,
     earlierInvocation: z.string().optional(),
+    untoldStart: z.string().optional(),
     isServiceBack: z.boolean().optional(),
   });
 }

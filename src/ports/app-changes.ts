@@ -242,6 +242,8 @@ export interface JournalEntry {
   readonly good?: FileSet | undefined;
   /** After an exit with 75: the start of the app's unit that was running before the files were replaced. */
   readonly earlierInvocation?: string | undefined;
+  /** The change has failed before its signal or restart, while this start of the service ran the last good state: see `serviceStart`. */
+  readonly untoldStart?: string | undefined;
   /** `on_change` fails with the last good state, and the service needs no further signal or restart. */
   readonly isServiceBack?: boolean | undefined;
 }

@@ -62,7 +62,7 @@ export function* bringBack(run: TaskRun, undo: Undo): Ending {
   const progress = progressOf(run, plan, restored.anyChanged);
   const failure = yield* tellApp(run, plan, progress);
   const isServiceBack =
-    plan.entry.isServiceBack || (plan.reason === 'undo' && (yield* bringServiceBack(run, failure, progress)));
+    plan.entry.isServiceBack || (plan.reason === 'undo' && (yield* bringServiceBack(run, failure, progress, plan.open)));
   const unclosed = writeJournal(run, undoneEntry(plan, failure, isServiceBack));
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
@@ -92,6 +92,7 @@ function* planUndo(run: TaskRun, undo: Undo): Steps<Plan | ChangeFailure> {
     ...(undo.lacksJournal && { wasUnreadable: true }),
     earlierUnits: open?.earlierUnits,
     tried: open?.tried ?? null,
+    untoldStart: open?.untoldStart,
     isServiceBack: open?.isServiceBack,
   };
   return { ...undo, news, entry, saved, pending, replaced: earlierFiles(run, pending, [], null) };
@@ -197,6 +198,7 @@ function undoneEntry(plan: Plan, failure: ChangeFailure | null, isServiceBack: b
       earlier: entry.earlier.filter((file) => (file.content === null ? !file.isCopy : isRendered(file))),
     }),
     tried: failure === null ? null : entry.tried,
+    untoldStart: failure === null ? undefined : entry.untoldStart,
     isServiceBack: failure !== null && isServiceBack,
     // A later repair must leave the units alone. A repeated first undo must still not start one.
     earlierUnits: failure === null && !isFirst(plan) ? undefined : entry.earlierUnits,

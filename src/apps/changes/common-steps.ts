@@ -102,11 +102,21 @@ export function* bringServiceBack(
   run: TaskRun,
   failure: ChangeFailure | null,
   progress: TaskProgress,
+  open: JournalEntry | null,
 ): Steps<boolean> {
   if (failure?.step !== 'on_change' || run.stopped('undo') !== null) return false;
+  // A service that never got the change works, and the cause that fails `on_change` may keep it from starting again.
+  const isUntold = open?.untoldStart !== undefined && open.untoldStart === (yield* serviceStart(run));
+  // A unit that has crashed keeps its invocation.
+  if (isUntold && (yield* run.unit(false)) !== 'stopped') return true;
   const untold = yield* run.tellService(progress, enableUnit, { isAnnounced: false });
   if (untold !== null) run.remarks.push(untold.message);
   return untold === null;
+}
+
+/** The invocation of the app's unit; undefined when that is unknown. Empty for an app without a unit, where the journal alone decides. */
+export function* serviceStart(run: TaskRun): Steps<string | undefined> {
+  return run.definition.restart === null ? '' : ((yield* run.invocation()) ?? undefined);
 }
 
 // g[impl signed.dropped-files]

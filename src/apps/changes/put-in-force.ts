@@ -17,6 +17,7 @@ import {
   nameLeft,
   newsOf,
   saveReplaced,
+  serviceStart,
 } from './common-steps.ts';
 import { type Drafted, fileOf, isRendered, isSameFile } from './drafts.ts';
 import { droppedFiles, noteComing, type RemovableFile } from './dropped-files.ts';
@@ -64,8 +65,8 @@ export function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   if ('step' in rechecks) return rechecks;
   const unsaved = run.stopped('check') ?? (yield* saveReplaced(run, plan.drafts, plan.removable));
   if (unsaved !== null) return unsaved;
-  const earlierInvocation = mayTryLater(run, plan) ? yield* run.invocation() : null;
-  return (yield* replaceAllOrNone(run, plan, rechecks)) ?? (yield* tellApp(run, plan, earlierInvocation));
+  const untoldStart = yield* goodStart(run, plan);
+  return (yield* replaceAllOrNone(run, plan, rechecks)) ?? (yield* tellApp(run, plan, untoldStart));
 }
 
 function* planChange(run: TaskRun, request: ChangeRequest): Steps<Plan | ChangeFailure> {
@@ -162,12 +163,13 @@ function openingEntry(run: TaskRun, { open, drafts, removable, unit, isServiceBa
     earlierDirectories: earlierDirectories(run, earlier, unconfirmed),
     earlierUnits: earlierUnits(unit, open),
     tried: open?.tried ?? null,
+    untoldStart: open?.untoldStart,
     isServiceBack,
   };
 }
 
 function placedEntry(entry: JournalEntry, { isJudged, files, news: { values } }: Plan): JournalEntry | null {
-  return isJudged ? { ...entry, phase: 'placed', tried: values, placed: { values, files } } : null;
+  return isJudged ? { ...entry, phase: 'placed', tried: values, untoldStart: undefined, placed: { values, files } } : null;
 }
 
 function* replaceFiles(run: TaskRun, { drafts, removable, news }: Plan, rechecks: Rechecks): Ending {
@@ -214,21 +216,23 @@ function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() 
   return refusal ?? (yield* run.stopUnits(units));
 }
 
-function* tellApp(run: TaskRun, plan: Plan, earlierInvocation: string | null): Ending {
-  const { news, progress } = plan;
+function* tellApp(run: TaskRun, plan: Plan, untoldStart: string | undefined): Ending {
+  const { open, news, progress } = plan;
   if (progress.anyChanged) run.touch();
   const failure = yield* run.tell(news, progress, enableUnit);
   if (failure === null) return yield* nameLeft(run);
   // g[impl change.try-later]
   // A server may be away for days, and the undo of each try must not restart a service that has never read the new files.
-  if (earlierInvocation !== null && isTemporary({ ...failure, exitCode: run.exitCode }))
-    amendJournal(run, { earlierInvocation });
-  if (plan.isServiceBack === false && (yield* bringServiceBack(run, failure, progress)))
+  const triesLater = open?.tried == null && isTemporary({ ...failure, exitCode: run.exitCode });
+  if (untoldStart !== undefined && (failure.step === 'migrate' || failure.step === 'on_change'))
+    amendJournal(run, { untoldStart, ...(triesLater && { earlierInvocation: untoldStart }) });
+  if (plan.isServiceBack === false && (yield* bringServiceBack(run, failure, progress, open)))
     amendJournal(run, { isServiceBack: true });
   return failure;
 }
 
-/** Whether a command can ask for a later try while the service still runs its last good state. */
-function mayTryLater({ definition }: TaskRun, { isJudged, open }: Plan): boolean {
-  return isJudged && open?.tried == null && (definition.migrate ?? definition.on_change) !== null;
+/** The start of the service that is known to run the last good state. Only a change with a command can fail before it tells the service. */
+function* goodStart(run: TaskRun, { isJudged, open }: Plan): Steps<string | undefined> {
+  if (!isJudged || (run.definition.migrate ?? run.definition.on_change) === null) return undefined;
+  return open?.tried == null || open.isServiceBack ? yield* serviceStart(run) : open.untoldStart;
 }

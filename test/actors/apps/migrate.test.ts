@@ -291,3 +291,44 @@ describe('an on_change that refuses the newer database', () => {
     expect(stepsWithin(120_000)).toContain('restart 1');
   });
 });
+
+// i[verify app.undo-goes-on]
+describe('an on_change that fails for an outside cause, also in the undo', () => {
+  const told = () => site.hooks.restarted.length + site.hooks.signalled.length;
+
+  it.each<Partial<AppDefinition>>([
+    {},
+    { restart: { unit: 'shop.service', action: 'reload', timeout_ms: 60_000 } },
+    { restart: null, signal: { pid_file: '/run/shop.pid', signal: 'SIGHUP' } },
+  ])('leaves alone a service that never got the change, until the undo succeeds (case %#)', async (fields) => {
+    adapt = (definition) => ({ ...definition, ...fields });
+    site.hooks.invocation = () => 'first';
+    await deploy('1');
+    faults = { changed: { exitCode: 1 } };
+    for (const release of ['2', '3']) await deploy(release);
+    await retry();
+    expect([told(), row()?.failedStep]).toEqual([1, 'undo']);
+    faults = {};
+    stepsWithin(120_000);
+    expect(told()).toBe(2);
+  });
+
+  it.each([
+    ['has started since', { invocation: () => `${steps.length}` }],
+    ['has no known invocation', { invocation: () => null }],
+    ['has crashed', { unitStanding: () => (steps.length > 0 ? 'stopped' : 'runs') }],
+  ])('restarts a unit that %s', async (_what, unit) => {
+    await deploy('1');
+    Object.assign(site.hooks, { invocation: () => 'first' }, unit);
+    faults = { changed: { exitCode: 1 } };
+    expect(await deploy('2')).toContain('restart 1');
+  });
+
+  it('tells a service that got an earlier unconfirmed change', async () => {
+    site.hooks.invocation = () => 'first';
+    await deploy('1');
+    await deploy('2-bad', { ms: 1_000 });
+    faults = { changed: { exitCode: 1 } };
+    expect(await deploy('3')).toContain('restart 1');
+  });
+});
