@@ -9,6 +9,7 @@ import {
   type AppRequestChange,
   applyBrake,
   assigningSeq,
+  backToUndone,
   type Decision,
   decideAtGate,
   type HeldApp,
@@ -46,6 +47,7 @@ import { isLastGood, lastGoodOf } from './last-good.ts';
 import { groveActor } from './operator-events.ts';
 import { type BegunChange, redefineApp } from './redefine-app.ts';
 import { withSecondTry } from './second-tries.ts';
+import { causeBeforeTrial } from './undone-before-trial.ts';
 import { areFirstValues, takesChangeBack, takesDefinitionBack } from './urgent-values.ts';
 import { behindGate, type ChangeWindow, windowOf } from './window-change.ts';
 
@@ -105,12 +107,14 @@ export function consider(
   if (!read.ok) return read;
   const work = read.value;
   const { app } = work;
-  const first = stepBeforeWork(app, work, () => planPendingValues(parts, app));
-  if (first === 'ends') return { ok: true, value: first };
+  const before = stepBeforeWork(app, work, () => planPendingValues(parts, app));
+  if (before === 'ends') return { ok: true, value: before };
 
   // The window judges the whole change. What passes its gate is then drafted alone.
   const whole = draftOf(parts, work, null);
   if (!whole.ok) return whole;
+  const cause = causeBeforeTrial(parts, app, whole.value.begun.held, whole.value.trigger);
+  const first = before ?? (cause && backToUndone(app, whole.value.trigger, cause));
   const window = first === null ? windowOf(parts, app, whole.value.begun, whole.value.trigger) : null;
   const draft = window?.gate ? draftOf(parts, work, window.gate) : whole;
   if (!draft.ok) return draft;

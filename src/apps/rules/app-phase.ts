@@ -155,6 +155,8 @@ export interface LastGoodCopy extends ChangeSubject {
   readonly sealed: readonly string[];
   /** No step has run since this state was left: see `confirm-only.ts`. */
   readonly isInForce?: boolean;
+  /** The bad state that a trial has replaced, and that its abort brings back: see `actors/apps/undone-before-trial.ts`. */
+  readonly undone?: { readonly digest: string; readonly cause: AppFailure } | undefined;
 }
 
 /** A step of an app, stored in one transaction. What is absent stays as it is. */

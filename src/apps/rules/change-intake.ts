@@ -10,14 +10,17 @@ import {
   canRestart,
   type Decision,
   decide,
+  isAsked,
+  nextRollbackRun,
   replacesTried,
   rollBack,
   type Trigger,
 } from './app-decisions.ts';
-import { type AppFacts, causeIn } from './app-phase.ts';
+import { changeOf } from './app-outcomes.ts';
+import { type AppFacts, type AppFailure, afterResuming, causeIn, isRollingBack, lacksGoodPrepare, resumed } from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
-import type { WindowGate } from './window-gate.ts';
+import { hasGoodStateInPlace, type WindowGate } from './window-gate.ts';
 
 /** The processing state of the definition that the grove assigns. `seq`: the version that assigned the definition. */
 export type AssignmentState =
@@ -123,6 +126,30 @@ export function keepsValuesWaiting(assignment: AssignmentState | null): boolean 
 function staysUndone({ phase, failedStep }: AppFacts, { ask, assignment, isFetching }: PendingWork): boolean {
   const isUndone = causeIn(phase) !== null || failedStep === 'undo';
   return isUndone && ask === null && (isFetching || assignment?.is === 'offered');
+}
+
+// g[impl change.remembered]
+/**
+ * A trial has ended, and the work leads back to a state that was undone for `cause` before it. The app undoes the trial, and then takes
+ * that state as undone, without a run. Null: an operator wants something else.
+ */
+export function backToUndone(app: AppFacts, trigger: Trigger, cause: AppFailure): Decision | null {
+  if (app.hold !== null || app.isRetryDue || (isAsked(trigger) && trigger.ask !== 'resume')) return null;
+  const phase = resumed(app.phase);
+  if (isRollingBack(phase)) return afterResuming(app, { phase, plan: null, run: nextRollbackRun(app, phase) });
+  const failed = { type: 'change.failed', needsUndo: true } as const;
+  if (!hasGoodStateInPlace(app, phase) || lacksGoodPrepare(app)) return { ...rollBack(app), events: [failed] };
+  const { plan, bringsDefinition } = trigger;
+  const revision = app.revision + (bringsDefinition ? 1 : 0);
+  const change = { ...changeOf(app), generation: plan.generation, revision };
+  return {
+    events: [failed, { type: 'undo.succeeded', isBad: true }],
+    phase: { is: 'undone', change, cause, retry: 'never', templates: null },
+    failure: cause,
+    triedParams: [],
+    plan: { ...plan, told: false, run: null },
+    run: null,
+  };
 }
 
 /** `redefined`: the definition that is stored with the decision, if that differs from the app's. */

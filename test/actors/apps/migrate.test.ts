@@ -332,3 +332,62 @@ describe('an on_change that fails for an outside cause, also in the undo', () =>
     expect(await deploy('3')).toContain('restart 1');
   });
 });
+
+// g[verify change.remembered]
+describe('the abort of a trial that was to mend a bad release', () => {
+  const abort = () => publish({ kind: 'trial', id: leader.store.inForce()?.payload.trial?.id ?? 0, step: 'abort' });
+  const undone = { phase: { is: 'undone' }, failedStep: 'confirm', triedParams: [] };
+
+  it.each([
+    ['has passed', '2-fix', 30_000],
+    ['is on probation', '2-bad-too', 1_000],
+  ])('brings back the last good release until a retry, when the fix %s', async (_what, fix, ms) => {
+    for (const release of ['1', '2-bad']) await deploy(release);
+    await deploy(fix, { isTried: true, ms });
+    expect(await abort()).toEqual(plainly('1'));
+    expect(row()).toMatchObject(undone);
+    expect(await retry()).toEqual([...migrating('2-bad'), ...plainly('1')]);
+  });
+
+  it('runs nothing more after a fix that failed, and holds over a second trial and a reboot', async () => {
+    for (const release of ['1', '2-bad']) await deploy(release);
+    expect(await deploy('2-bad-too', { isTried: true })).toEqual([...migrating('2-bad-too'), ...plainly('1')]);
+    expect(row()).toMatchObject(undone);
+    await deploy('2-fix', { isTried: true });
+    await startFrom(site.store.image());
+    expect(await abort()).toEqual(plainly('1'));
+    await leader.set('motto', 'second');
+    expect(stepsWithin()).toContain('restart 2-bad');
+  });
+
+  it('does not wait for a closed window, and runs nothing when that opens', async () => {
+    adapt = (definition) => ({ ...definition, window: 'hours' });
+    const openIn = (hours: number) => {
+      const time = (later: number) => formatTimestamp(site.clock.now() + later * 3_600_000).slice(11, 16);
+      return leader.set('hours', `${time(hours)}-${time(hours + 2)} UTC`);
+    };
+    await openIn(-1.95);
+    for (const release of ['1', '2-bad']) await deploy(release);
+    expect(await deploy('2-fix', { isTried: true, ms: 300_000 })).toEqual(migrating('2-fix'));
+    expect(await abort()).toEqual(plainly('1'));
+    await openIn(-1);
+    expect(stepsWithin(120_000)).toEqual([]);
+  });
+
+  it.each([false, true])('does the same for a tried value of a held app (secret: %s)', async (secret) => {
+    adapt = (definition) => ({ ...definition, params: [paramOf('motto', { secret })] });
+    await deploy('1');
+    site.hooks.manner = ({ command, environment }) =>
+      environment.PARAM_MOTTO === 'bad' && command[0] === 'health' ? { exitCode: 1 } : behaviourOf(command);
+    await leader.set('motto', 'bad');
+    stepsWithin();
+    const tryOn = { members: [site.fingerprint], bakeSeconds: 3_600, promotes: false };
+    await publish({ kind: 'settings', set: [{ name: 'motto', kind: 'text', value: 'fix' }], tryOn });
+    expect(/^[0-9a-f]+$/.test(row()?.lastGood?.undone?.digest ?? '')).toBe(!secret);
+    await site.askApp('site', { what: 'hold', forMs: null, lastGood: false });
+    expect(await abort()).toEqual([]);
+    await site.askApp('site', { what: 'resume' });
+    expect(stepsWithin()).toEqual(plainly('1'));
+    expect(row()).toMatchObject(undone);
+  });
+});
