@@ -55,7 +55,9 @@ export function causeBeforeTrial(
 }
 
 function digestOf({ definition: { signed: _signed, ...definition }, values }: HeldApp): string {
-  return contentDigest(utf8Bytes(definitionText(definition) + JSON.stringify(effectiveValues(definition, values))));
+  return contentDigest(
+    utf8Bytes(definitionText(definition) + JSON.stringify(effectiveValues(definition, values))),
+  );
 }
 
 function hasSecrets({ definition }: AppRow | HeldApp): boolean {

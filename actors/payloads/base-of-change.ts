@@ -63,12 +63,12 @@ export function baseOfChange(
   return { ok: true, value: { payload, after: { seq: listing.version.seq, hash: listing.version.hash } } };
 }
 
-/** The terms of `held` with the members, values and capacity of an earlier payload. */
+/** The terms of `held` with the members, values, marks of returns and capacity of an earlier payload. */
 function withContentOf(held: Payload, earlier: Payload): Payload {
-  const { members, params, secrets } = earlier;
+  const { members, params, secrets, returns } = earlier;
   // The capacity may have been lowered since, below what the earlier content needs.
   const terms = withCapacity(held, capacityOf(earlier));
-  return withLevels({ ...terms, members, params, secrets }, withoutEndedTrial(earlier, held));
+  return withLevels({ ...terms, members, params, secrets, returns }, withoutEndedTrial(earlier, held));
 }
 
 // g[impl levels.carried]

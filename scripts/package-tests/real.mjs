@@ -7,6 +7,7 @@ import { tryEach } from './machines.mjs';
 import { podmanPackages, tryPodman } from './podman.mjs';
 import { django, knex, tryMigrations } from './real-migrations.mjs';
 import { notes, tryReleases, wiki } from './real-programs.mjs';
+import { trySkippedRelease } from './real-skipped.mjs';
 import { foundGrove } from './recipes.mjs';
 
 export const realPackages = [
@@ -69,6 +70,8 @@ export async function tryReal(site, image, repository) {
         await copyModules(leader, join(site.place, 'knex'), knex.app);
         await tryMigrations(reader, second, knex);
       },
+    'a site that was off rolls back over a Knex migration, and takes a write': () =>
+      trySkippedRelease(reader, member, sites[2], join(site.place, 'knex')),
     'Podman runs a carried image through updates and an undo, and old images go': () =>
       tryPodman(reader, member),
   });

@@ -91,6 +91,7 @@ export function nodeRequestSchema() {
       isAfterFailure: z.boolean(),
       isNewlySigned: z.boolean().optional(),
       isConfirmed: z.boolean().optional(),
+      hasNewerData: z.boolean().optional(),
       isReturn: z.boolean().optional(),
     }),
     z.strictObject({
@@ -167,7 +168,8 @@ export function requestOf(call: Call): AppRequest {
   });
   switch (call.method) {
     case 'change': {
-      const { values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn } = call.request;
+      const { values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn, hasNewerData } =
+        call.request;
       return {
         method: 'change',
         ...task,
@@ -178,6 +180,7 @@ export function requestOf(call: Call): AppRequest {
         isNewlySigned,
         isConfirmed,
         isReturn,
+        hasNewerData,
       };
     }
     case 'undo':
@@ -273,10 +276,19 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
         omitsCommand: request.omitsCommand,
       },
     };
-  const { operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn } = request;
+  const { operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn, hasNewerData } = request;
   return {
     method: 'change',
-    request: { ...news, values, operation, isAfterFailure, isNewlySigned, isConfirmed, isReturn },
+    request: {
+      ...news,
+      values,
+      operation,
+      isAfterFailure,
+      isNewlySigned,
+      isConfirmed,
+      isReturn,
+      hasNewerData,
+    },
   };
 }
 

@@ -68,6 +68,8 @@ export interface ChangeRequest extends AppTask, ChangeNews {
   readonly operation: 'install' | 'on_change';
   /** This machine has confirmed the definition before. */
   readonly isConfirmed?: boolean | undefined;
+  /** A later release has migrated on this machine. With `confirm`, a failed `migrate` is then only a remark. */
+  readonly hasNewerData?: boolean | undefined;
   /** The change before failed or was cut short, so every step runs although no file differs. */
   readonly isAfterFailure: boolean;
   /** A new signed definition runs every step and is judged, also when no file differs. */

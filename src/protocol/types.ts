@@ -168,9 +168,14 @@ export interface Payload extends Succession, Levels {
   readonly secrets: readonly SecretEntry[];
   /** Oldest first. Absent until the leader has asked for a retry. */
   readonly retries?: readonly Retry[];
+  /** Oldest first. Absent while no app is back at an earlier release. */
+  readonly returns?: readonly ReturnMark[] | undefined;
   /** Absent at the default capacity. */
   readonly capacity?: Capacity;
 }
+
+/** An operator has taken `app` back to the release `to`, and has `left` these later ones. Releases are short digests. */
+export type ReturnMark = { readonly app: string; readonly left: readonly string[]; readonly to: string };
 
 /** A raised limit on the size of a grove's payloads. */
 export type Capacity = {
@@ -482,6 +487,7 @@ export interface Widening {
 
 export interface SettingsChange extends SettingsEdit {
   readonly kind: 'settings';
+  readonly returns?: readonly ReturnMark[];
   readonly tryOn?: TrialPlan;
   /** The id of the running trial, which the same version aborts. */
   readonly aborts?: number;

@@ -178,6 +178,20 @@ describe.each([
   ['with a helper', true],
   ['without a helper', false],
 ])('a node %s', (_, hasHelper) => {
+  // g[verify apps.return-mark]
+  it('goes back to a skipped release whose migrate refuses the newer data', async () => {
+    const { assign, followed, fails, run } = await start({ hasHelper });
+    trust(other);
+    await assign(signed('one', { migrate: shell('test ! -e newer') }));
+    await fails('app-untrusted-key');
+    await assign(other.sign(textOf(web('two', { migrate: shell('touch newer') }))));
+    await followed();
+    trust(key);
+    await run('undo', '--force');
+    await followed();
+    expect(runs()).toEqual(['two 0', 'one 0']);
+  });
+
   // g[verify signed.offered] g[verify signed.signers-change] g[verify signed.one-step] g[verify signed.signed-again]
   it('runs an app once its signer is trusted, changes it with its values, and undoes a wrong definition', async () => {
     const { assign, followed, fails, run, row } = await start({ hasHelper });

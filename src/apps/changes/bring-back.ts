@@ -62,7 +62,8 @@ export function* bringBack(run: TaskRun, undo: Undo): Ending {
   const progress = progressOf(run, plan, restored.anyChanged);
   const failure = yield* tellApp(run, plan, progress);
   const isServiceBack =
-    plan.entry.isServiceBack || (plan.reason === 'undo' && (yield* bringServiceBack(run, failure, progress, plan.open)));
+    plan.entry.isServiceBack ||
+    (plan.reason === 'undo' && (yield* bringServiceBack(run, failure, progress, plan.open)));
   const unclosed = writeJournal(run, undoneEntry(plan, failure, isServiceBack));
   if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
   return failure ?? (yield* nameLeft(run));
@@ -176,7 +177,7 @@ function progressOf(run: TaskRun, plan: Plan, anyChanged: boolean): TaskProgress
     isCommandDone: plan.isCommandDone === true && !anyChanged,
     goodInvocation: open?.earlierInvocation,
     migrates: plan.migrates && plan.values !== null,
-    isConfirmed: true,
+    excusesMigrate: true,
   };
 }
 

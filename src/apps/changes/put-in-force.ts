@@ -94,7 +94,8 @@ function* planChange(run: TaskRun, request: ChangeRequest): Steps<Plan | ChangeF
     isAfterFailure: request.isAfterFailure,
     isCommandDone: request.isCommandDone === true && targets.length === 0,
     migrates: request.migrates,
-    isConfirmed: request.isConfirmed === true,
+    excusesMigrate:
+      request.isConfirmed === true || (request.hasNewerData === true && definition.confirm !== undefined),
   };
   const isJudged = definition.confirm !== undefined && operation === 'on_change';
   const isServiceBack = request.isReturn ? open?.tried == null || open.isServiceBack === true : undefined;
@@ -169,7 +170,9 @@ function openingEntry(run: TaskRun, { open, drafts, removable, unit, isServiceBa
 }
 
 function placedEntry(entry: JournalEntry, { isJudged, files, news: { values } }: Plan): JournalEntry | null {
-  return isJudged ? { ...entry, phase: 'placed', tried: values, untoldStart: undefined, placed: { values, files } } : null;
+  return isJudged
+    ? { ...entry, phase: 'placed', tried: values, untoldStart: undefined, placed: { values, files } }
+    : null;
 }
 
 function* replaceFiles(run: TaskRun, { drafts, removable, news }: Plan, rechecks: Rechecks): Ending {

@@ -119,8 +119,8 @@ const stoppedProgram = { kind: 'stopped', message: stoppedMessage } as const;
 export interface TaskProgress extends StepProgress {
   /** An earlier process of the node has run the command, so only the steps after it are left. */
   readonly isCommandDone: boolean;
-  /** This machine has confirmed the definition before. */
-  readonly isConfirmed: boolean;
+  /** The data may be newer than the definition, so a failed `migrate` is only a remark. */
+  readonly excusesMigrate: boolean;
   /** The start of the app's unit that already runs the state of this task. */
   readonly goodInvocation?: string | undefined;
 }
@@ -364,7 +364,7 @@ export class TaskRun {
       this.#begin('migrate', 'migrate') ??
       (yield* this.command('migrate', command, { ...news, operation: 'migrate' })) ??
       (yield* this.flush('migrate', 'migrate', command.timeout_ms));
-    if (failure === null || !progress.isConfirmed || this.#isStopped) return failure;
+    if (failure === null || !progress.excusesMigrate || this.#isStopped) return failure;
     this.remarks.push(failure.message);
     this.noteExit();
     return null;

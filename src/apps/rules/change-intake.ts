@@ -17,7 +17,15 @@ import {
   type Trigger,
 } from './app-decisions.ts';
 import { changeOf } from './app-outcomes.ts';
-import { type AppFacts, type AppFailure, afterResuming, causeIn, isRollingBack, lacksGoodPrepare, resumed } from './app-phase.ts';
+import {
+  type AppFacts,
+  type AppFailure,
+  afterResuming,
+  causeIn,
+  isRollingBack,
+  lacksGoodPrepare,
+  resumed,
+} from './app-phase.ts';
 import type { AppPlan } from './app-plan.ts';
 import type { AppAsk, AppDefinition } from './app-types.ts';
 import { hasGoodStateInPlace, type WindowGate } from './window-gate.ts';
@@ -136,9 +144,11 @@ function staysUndone({ phase, failedStep }: AppFacts, { ask, assignment, isFetch
 export function backToUndone(app: AppFacts, trigger: Trigger, cause: AppFailure): Decision | null {
   if (app.hold !== null || app.isRetryDue || (isAsked(trigger) && trigger.ask !== 'resume')) return null;
   const phase = resumed(app.phase);
-  if (isRollingBack(phase)) return afterResuming(app, { phase, plan: null, run: nextRollbackRun(app, phase) });
+  if (isRollingBack(phase))
+    return afterResuming(app, { phase, plan: null, run: nextRollbackRun(app, phase) });
   const failed = { type: 'change.failed', needsUndo: true } as const;
-  if (!hasGoodStateInPlace(app, phase) || lacksGoodPrepare(app)) return { ...rollBack(app), events: [failed] };
+  if (!hasGoodStateInPlace(app, phase) || lacksGoodPrepare(app))
+    return { ...rollBack(app), events: [failed] };
   const { plan, bringsDefinition } = trigger;
   const revision = app.revision + (bringsDefinition ? 1 : 0);
   const change = { ...changeOf(app), generation: plan.generation, revision };

@@ -46,6 +46,7 @@ import {
 import { findingsOf } from './findings.ts';
 import { refuseGroupEdits } from './group-rights.ts';
 import { leaveOut, withLeftOut } from './left-out.ts';
+import { markReturns } from './mark-returns.ts';
 import { newSources, type SourceOptions, secureSources } from './new-sources.ts';
 import {
   mayAssignApps,
@@ -86,9 +87,11 @@ export async function publishSettings(
     refuseLaterBase(call, held, edit, options) ??
     (edit.set?.some(({ kind }) => kind === 'app') ? await refuseBadApps(held, edit) : null);
   if (refusal !== null) return refusal;
-  const wanted = { ...changeOf(planned), ...triedHoursOf(call.control, held) };
+  const plain = { ...changeOf(planned), ...triedHoursOf(call.control, held) };
   // `applySettings` has prepared a state.
-  if (!isState) await call.control.prepare(wanted, secretValues);
+  if (!isState) await call.control.prepare(plain, secretValues);
+  const wanted =
+    edit.derivedFrom === 'history' ? await markReturns(call.control, held, plain, secretValues) : plain;
   const objections = [...met, refuseFirstSecret(call, held, edit)];
   const members = wantedMembers(held, options);
   if (!members.ok) return members;

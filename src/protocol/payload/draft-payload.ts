@@ -56,6 +56,7 @@ import { describePayloadRefusal, toJson, validatePayload } from './payload.ts';
 import { countedBytes, countedValues, reservedBytes, withoutExcessKeys } from './payload-room.ts';
 import { type Refused, refuse } from './refusal.ts';
 import { withRetry } from './retries.ts';
+import { withReturns } from './returns.ts';
 import { signRoster } from './roster.ts';
 
 /** The change that creates a grove: its first payload lists the leader as the only member. */
@@ -139,7 +140,8 @@ export function draftPayload(
   if (changed.value === null) return { ok: true, value: { unchanged: true } };
   if (current.seq >= integerMax)
     return refuse('requirements_invalid', 'the grove has used its last version number');
-  const dated = withRoster({ ...changed.value, seq, created_at: formatTimestamp(now) }, options.signer);
+  const marked = withReturns(changed.value, change.kind === 'settings' ? change.returns : []);
+  const dated = withRoster({ ...marked, seq, created_at: formatTimestamp(now) }, options.signer);
   const next = options.leavesOut === true ? withNewGroveKey(dated, options.sealer) : dated;
   const size = {
     current,
@@ -246,10 +248,10 @@ function withContent(
   const members = ascending(content.members, 'fp');
   const readers = { members, leader_fp, standby: succession.standby ?? [], seq };
   const secrets = draftSecrets(current, readers, sealer);
-  const { grove_id, created_at, params, retries, capacity } = current;
+  const { grove_id, created_at, params, retries, returns, capacity } = current;
   const payload = { grove_id, seq, created_at, leader_fp, members, params, secrets, ...succession };
   return withLevels<Payload>(
-    { ...payload, ...(retries && { retries }), ...(capacity && { capacity }) },
+    { ...payload, ...(retries && { retries }), ...(returns && { returns }), ...(capacity && { capacity }) },
     levelsOfMembers(levels, members),
   );
 }
@@ -570,9 +572,9 @@ function sizeProblem(payload: Payload, bytes: number, { current, isUrgent, limit
 }
 
 // g[impl levels.readable-by-releases]
-/** Without groups, own values and a trial, the limits on members and params keep the count low enough. */
+/** Without groups, own values, a trial and marks of returns, the limits on members and params keep the count low enough. */
 function countProblem(payload: Payload, json: Json, { current, isUrgent, limits }: Size): Refused | null {
-  if (!usesLevels(payload)) return null;
+  if (!usesLevels(payload) && payload.returns === undefined) return null;
   const count = countedValues(payload, json);
   const countMax = limits.jsonValuesMax - (isUrgent ? 0 : jsonValuesSpare);
   if (count <= countMax || (current !== null && count <= countedValues(current))) return null;

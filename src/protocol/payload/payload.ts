@@ -35,6 +35,7 @@ import {
   labelProblem,
 } from './names.ts';
 import { afterWithRetries, readRetries } from './retries.ts';
+import { readReturns } from './returns.ts';
 
 export type PayloadRefusal =
   | { readonly code: 'payload_too_large'; readonly bytes: number; readonly bytesMax: number }
@@ -167,6 +168,7 @@ function readContent(
       ...succession.value,
       ...readLevels(parsed, members.value, readPlainValue),
       ...(retries && { retries }),
+      ...readReturns(parsed),
       ...(capacity && { capacity }),
     },
   };
@@ -202,8 +204,8 @@ export function toJson(payload: Payload): { readonly [key: string]: Json } {
     seq: payload.seq,
     ...(successionOf(payload) as { readonly [key: string]: Json }),
     ...otherLevels,
-    ...((payload.retries ?? displaced) !== undefined && {
-      after: afterWithRetries(payload.retries ?? [], payload.after, displaced),
+    ...((payload.retries ?? displaced ?? payload.returns) !== undefined && {
+      after: afterWithRetries(payload.retries ?? [], payload.after, displaced, payload.returns),
     }),
   };
 }

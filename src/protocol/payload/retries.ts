@@ -30,29 +30,42 @@ export const retriesMax = 64;
 
 /** Without a later issue, released programs use `after` only as an upper bound of a version's number. This one bounds nothing. */
 const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
+/**
+ * In place of `noBase` beside marks of returns. A standby of 0.8.0 hashes the payload as it has understood it when it takes over, and a
+ * wrong hash sets the history aside. It would drop the marks with `noBase`, and would drop an empty `retries` too.
+ */
+const noBaseWithReturns: Version = { ...noBase, hash: 'f'.repeat(64) };
 
 // g[impl retry.field]
-/** The field `after` of a payload with requests or a displaced trial. Released programs know `noBase` only beside `retries`. */
-export function afterWithRetries(retries: readonly Retry[], after: Version = noBase, displaced?: Json): Json {
+/** The field `after` of a payload with requests, a displaced trial or marks of returns. Released programs know `noBase` only beside `retries`. */
+export function afterWithRetries(
+  retries: readonly Retry[],
+  after?: Version,
+  displaced?: Json,
+  returns?: Json,
+): Json {
   const restarts = retries.flatMap(({ restart, ...request }) => (restart ? [request] : []));
+  const hasOnlyReturns = returns !== undefined && retries.length === 0 && displaced === undefined;
   return {
-    ...after,
-    retries: retries.filter(({ restart }) => !restart),
+    ...(after ?? (returns === undefined ? noBase : noBaseWithReturns)),
+    ...(!hasOnlyReturns && { retries: retries.filter(({ restart }) => !restart) }),
     ...(restarts.length > 0 && { restarts }),
     ...(displaced !== undefined && { displaced }),
+    ...(returns !== undefined && { returns }),
   };
 }
 
-/** Removes the requests, a displaced trial and the placeholder `noBase` from the field `after`. */
+/** Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
-  if (!('retries' in after)) return { after };
+  if (!('retries' in after || 'returns' in after)) return { after };
   const {
     retries: _retries,
     restarts: _restarts,
     displaced: _displaced,
+    returns: _returns,
     ...base
-  } = { restarts: null, displaced: null, ...after };
-  return base.hash === noBase.hash ? {} : { after: base };
+  } = { retries: null, restarts: null, returns: null, displaced: null, ...after };
+  return base.hash === noBase.hash || base.hash === noBaseWithReturns.hash ? {} : { after: base };
 }
 
 // g[impl retry.field]

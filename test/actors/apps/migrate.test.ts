@@ -299,19 +299,23 @@ describe('an on_change that fails for an outside cause, also in the undo', () =>
   it.each<Partial<AppDefinition>>([
     {},
     { restart: { unit: 'shop.service', action: 'reload', timeout_ms: 60_000 } },
-    { restart: null, signal: { pid_file: '/run/shop.pid', signal: 'SIGHUP' } },
-  ])('leaves alone a service that never got the change, until the undo succeeds (case %#)', async (fields) => {
-    adapt = (definition) => ({ ...definition, ...fields });
-    site.hooks.invocation = () => 'first';
-    await deploy('1');
-    faults = { changed: { exitCode: 1 } };
-    for (const release of ['2', '3']) await deploy(release);
-    await retry();
-    expect([told(), row()?.failedStep]).toEqual([1, 'undo']);
-    faults = {};
-    stepsWithin(120_000);
-    expect(told()).toBe(2);
-  });
+    { restart: null, signal: { pid_file: '/run/shop.pid', process_name: null, signal: 'SIGHUP' } },
+  ])(
+    'leaves alone a service that never got the change, until the undo succeeds (case %#)',
+    async (fields) => {
+      adapt = (definition) => ({ ...definition, ...fields });
+      site.hooks.invocation = () => 'first';
+      running = '1';
+      await deploy('1');
+      faults = { changed: { exitCode: 1 } };
+      for (const release of ['2', '3']) await deploy(release);
+      await retry();
+      expect([told(), row()?.failedStep]).toEqual([1, 'undo']);
+      faults = {};
+      stepsWithin(600_000);
+      expect(told()).toBe(2);
+    },
+  );
 
   it.each([
     ['has started since', { invocation: () => `${steps.length}` }],
@@ -335,7 +339,8 @@ describe('an on_change that fails for an outside cause, also in the undo', () =>
 
 // g[verify change.remembered]
 describe('the abort of a trial that was to mend a bad release', () => {
-  const abort = () => publish({ kind: 'trial', id: leader.store.inForce()?.payload.trial?.id ?? 0, step: 'abort' });
+  const abort = () =>
+    publish({ kind: 'trial', id: leader.store.inForce()?.payload.trial?.id ?? 0, step: 'abort' });
   const undone = { phase: { is: 'undone' }, failedStep: 'confirm', triedParams: [] };
 
   it.each([
@@ -351,7 +356,10 @@ describe('the abort of a trial that was to mend a bad release', () => {
 
   it('runs nothing more after a fix that failed, and holds over a second trial and a reboot', async () => {
     for (const release of ['1', '2-bad']) await deploy(release);
-    expect(await deploy('2-bad-too', { isTried: true })).toEqual([...migrating('2-bad-too'), ...plainly('1')]);
+    expect(await deploy('2-bad-too', { isTried: true })).toEqual([
+      ...migrating('2-bad-too'),
+      ...plainly('1'),
+    ]);
     expect(row()).toMatchObject(undone);
     await deploy('2-fix', { isTried: true });
     await startFrom(site.store.image());
