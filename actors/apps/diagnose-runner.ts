@@ -19,15 +19,18 @@ import {
   utf8Length,
   withFailedRun,
 } from '../../src/protocol/index.ts';
+import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
-import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { failedOutput } from './app-list.ts';
 import { knownSecrets, lostSecret, readApp } from './app-values.ts';
 import { runningValues } from './last-good.ts';
 import { memberSecrets } from './member-secrets.ts';
 
-export type DiagnoseNeeds = Needs<'log', 'store' | 'secrets' | 'changes' | 'clock' | 'signer' | 'host'>;
+export type DiagnoseNeeds = {
+  readonly log: GroveLog;
+  readonly ports: Pick<NodePorts, 'store' | 'secrets' | 'changes' | 'clock' | 'signer' | 'host'>;
+};
 type Done = (result: DiagnosisResult) => void;
 
 /** For each app. */

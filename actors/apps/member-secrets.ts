@@ -4,11 +4,11 @@
  */
 import type { AppDefinition } from '../../src/apps/rules/index.ts';
 import { isParamKind, isSecretKind } from '../../src/protocol/index.ts';
-import type { Needs } from '../node-resources.ts';
+import type { NodePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';
 
-type SecretNeeds = Needs<never, 'store' | 'secrets' | 'signer'>;
+type SecretNeeds = { readonly ports: Pick<NodePorts, 'store' | 'secrets' | 'signer'> };
 
 // g[impl diagnose.hidden]
 export function memberSecrets(needs: SecretNeeds): readonly string[] {
