@@ -4,20 +4,17 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { createEphemeralIdentity, createNodeSigner } from '../../dist/src/transport/index.js';
 import { FieldNode } from '../field/field-node.mjs';
 import { listening } from '../field/groves.mjs';
 import { openInternet } from '../field/internet.mjs';
-import { Kiosk, newFolder, plainNode, rootOf } from '../files/kiosk.mjs';
+import { Kiosk, newFolder, rootOf } from '../files/kiosk.mjs';
 import { laptopOf } from '../files/resting.mjs';
-import { builds, fileOf } from '../lib/builds.mjs';
+import { builds } from '../lib/builds.mjs';
 import { startDaemon } from '../lib/daemon.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep, until } from '../lib/time.mjs';
-import { found } from '../scale/daily/fleet.mjs';
-import { storeReports } from '../scale/leaders.mjs';
 
-const { rounds, sites, seconds } = JSON.parse(process.argv[3]);
+const { rounds, leaders, seconds } = JSON.parse(process.argv[3]);
 const machine = await openInternet(0);
 const measure = { report: measureReport, restart: measureRestart, bytes: measureBytes }[process.argv[2]];
 // All parts mostly wait, so both builds run at the same time.
@@ -57,33 +54,19 @@ async function measureRestart(build, index) {
   writeFileSync(kiosk.definition, JSON.stringify(definition));
   const release = await startPair(build, kiosk, []);
   return medianSeconds(async (round) => {
-    const program = `require('http').createServer((_, response) => response.end('${round}')).listen(${port}, '127.0.0.1')`;
+    const program = `setTimeout(() => require('http').createServer((_, response) => response.end('${round}')).listen(${port}, '127.0.0.1'), 200)`;
     writeFileSync(join(kiosk.source, 'service.cjs'), program);
     return (await release()) - restartedMs;
   });
 }
 
 async function measureBytes(build) {
-  const [{ startNode }, { openStore }] = await Promise.all(
-    ['daemon', 'store'].map((layer) => import(fileOf(build, `src/${layer}/index.js`))),
-  );
-  const leader = plainNode(machine(), rootOf(build));
-  const signers = Array.from({ length: sites }, () => createNodeSigner(createEphemeralIdentity()));
-  const newcomers = signers.map(({ fingerprint: fp }, index) => ({
-    fp,
-    wanted: `site-${index}`,
-    isNumbered: false,
-  }));
-  storeReports(
-    leader.dataDirectory,
-    await found(startNode, leader.dataDirectory, newcomers),
-    signers,
-    openStore,
-  );
+  const env = { SEEDLING_DATA_DIR: leaders[build] };
+  const leader = new FieldNode(machine(), false, { root: rootOf(build), env });
   await leader.start(listening);
   const { ask, lineBytes } = await laptopOf(leader, machine(), rootOf(build));
   const [before, startMs] = [lineBytes(), performance.now()];
-  const ended = await ask('set', 'greeting', 'hi', '--wait', '--timeout', `${seconds}`).catch(
+  const ended = await ask('set', 'greeting', 'hi', '--force', '--wait', '--timeout', `${seconds}`).catch(
     (error) => error,
   );
   if (ended.code !== 4 || performance.now() - startMs < seconds * 1_000)
