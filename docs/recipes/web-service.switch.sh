@@ -14,7 +14,9 @@ drain_seconds=30   # for open requests and WebSockets of the earlier release
 app='web-service'
 state=/srv/.$app
 units=/etc/systemd/system
-nginx_file=/etc/nginx/conf.d/$app.conf
+# nginx does not read the file that Grove writes, or a reboot or another app's reload would put an unchecked release's file in force.
+next_nginx_file=/etc/nginx/$app.next
+nginx_file=/etc/nginx/conf.d/grove-$app.conf
 
 release() {
   local old='' new=$PARAM_FIRST_PORT why
@@ -25,19 +27,24 @@ release() {
   if [[ $old == "$new" ]]; then new=$PARAM_SECOND_PORT; fi
 
   retire_all_but "$old"
+  claim_ports "$PARAM_PORT" "$PARAM_FIRST_PORT" "$PARAM_SECOND_PORT"
   if [[ $REASON == undo && $old ]] && is_current "$old" && answers "$old"; then
-    load_nginx_file
+    load_nginx_file "$next_nginx_file"
     return
   fi
   check_ports "$new"
+  check_owners
   take_snapshot "$new"
-  systemctl start "$app@$new"
+  systemctl start "$app@$new" || refuse "$new" "$(systemd-analyze verify "$app@$new.service" 2>&1)"
   why=$(becomes_healthy "$new") || refuse "$new" "$why"
   systemctl enable --quiet --no-reload "$app@$new"
-  load_nginx_file
+  load_nginx_file "$next_nginx_file"
   switch_to "$new"
   if ! why=$(stays_healthy "$PARAM_PORT"); then
-    if [[ $old ]]; then switch_to "$old"; fi
+    if [[ $old ]]; then
+      switch_to "$old"
+      load_nginx_file "$state/$old/nginx.conf"
+    fi
     refuse "$new" "$why"
   fi
   retire_all_but "$new"
@@ -51,10 +58,28 @@ is_current() {
     [[ -z $(copy_code "$1" --dry-run --itemize-changes --delete --no-times 2>&1) ]]
 }
 
+# Another app's port may be free now, and needed by its next release.
+claim_ports() {
+  local ports other port
+  ports=$(printf '%s\n' "$@" | sort)
+  [[ -z $(uniq -d <<<"$ports") ]] || fail "the ports in $app.yaml must differ"
+  for other in /srv/.[!.]*/ports; do
+    if [[ $other != "$state/ports" ]] && port=$(grep -Fxm 1 "$ports" "$other"); then
+      fail "port $port is listed in $other: choose another in $app.yaml"
+    fi
+  done
+  echo "$ports" >"$state/ports"
+}
+
+check_owners() {
+  local path
+  path=$(find "/srv/$app/" -path "/srv/$app/data" -prune -o \( ! -user root -o ! -type l -perm /022 \) -print -quit)
+  [[ -z $path ]] || fail "only root may be able to write $path: give the source in $app.yaml no owner"
+}
+
 # Another program would answer the health check in place of the release.
 check_ports() {
   local listener
-  [[ $PARAM_FIRST_PORT != "$PARAM_SECOND_PORT" ]] || fail 'first-port and second-port must differ'
   [[ -z $(ss -Hltn "sport = :$1") ]] || fail "port $1 is in use: choose another in $app.yaml"
   listener=$(ss -Hltnp "sport = :$PARAM_PORT")
   [[ -z $listener || $listener == *'"nginx"'* ]] || fail "port $PARAM_PORT is in use: choose another in $app.yaml"
@@ -64,10 +89,11 @@ take_snapshot() {
   local shared=()
   if [[ -e $state/live ]]; then shared=(--link-dest "$state/live/code"); fi
   mkdir -m 711 "$state/$1"
-  copy_code "$1" "${shared[@]}"
+  copy_code "$1" "${shared[@]}" || refuse "$1" 'the code cannot be copied'
   mkdir "$state/$1/code/data"
   touch "$state/$1/port-$1"
   install -m 600 "/etc/default/$app" "$state/$1/environment"
+  cp "$next_nginx_file" "$state/$1/nginx.conf"
   # With a copy of the unit, the instance keeps its start command when it restarts during a later release.
   cp "$units/$app@.service" "$units/$app@$1.service"
   systemctl daemon-reload
@@ -103,13 +129,24 @@ answers() {
 
 # A reload closes idle connections, so nginx gets one only for a changed file.
 load_nginx_file() {
+  if ! cmp -s "$1" "$nginx_file" || ! cmp -s "$1" "$state/loaded.conf"; then
+    replace_file "$1" "$nginx_file"
+    if ! nginx -qt; then
+      if [[ -e $state/loaded.conf ]]; then replace_file "$state/loaded.conf" "$nginx_file"; else rm "$nginx_file"; fi
+      fail "nginx refuses $app.nginx.conf"
+    fi
+    systemctl try-reload-or-restart nginx
+    # The command ends before nginx has replaced its workers.
+    sleep 2
+    replace_file "$1" "$state/loaded.conf"
+  fi
   systemctl start nginx
-  if cmp -s "$nginx_file" "$state/loaded.conf"; then return; fi
-  : >"$state/loaded.conf"
-  systemctl reload nginx
-  # The command ends before nginx has replaced its workers.
-  sleep 2
-  cp "$nginx_file" "$state/loaded.conf"
+}
+
+replace_file() {
+  cp "$1" "$2.new"
+  sync "$2.new"
+  mv "$2.new" "$2"
 }
 
 switch_to() {
@@ -136,7 +173,8 @@ retire_all_but() {
 retire() {
   if [[ -e $units/$app@$1.service ]]; then
     drain "$1"
-    systemctl stop "$app@$1"
+    # systemd refuses to stop a unit whose file it could not load.
+    if [[ $(systemctl show -P ActiveState "$app@$1") != inactive ]]; then systemctl stop "$app@$1"; fi
     if systemctl is-failed --quiet "$app@$1"; then systemctl reset-failed "$app@$1"; fi
   fi
   rm -f "$units"/*.wants/"$app@$1.service" "$units/$app@$1.service"
@@ -154,9 +192,11 @@ drain() {
 # Takes away the instances and their snapshots. The data and the account stay.
 remove() {
   # An app that was unset and is deployed again has a first undo too, while its earlier release still serves.
-  if [[ $OPERATION == on_first_undo && -e $nginx_file ]]; then return; fi
+  if [[ ${OPERATION-} == on_first_undo && -e $next_nginx_file ]]; then return; fi
+  rm -f "$nginx_file"
   if [[ -e $state/loaded.conf ]]; then systemctl try-reload-or-restart nginx; fi
   retire_all_but ''
+  systemctl daemon-reload
   rm -rf --one-file-system "$state"
 }
 

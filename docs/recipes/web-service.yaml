@@ -9,13 +9,14 @@ params:
   - {name: port, default_value: "8080", pattern: '[1-9][0-9]{1,4}'}          # for visitors
   - {name: first-port, default_value: "8081", pattern: '[1-9][0-9]{3,4}'}    # releases take turns on these two
   - {name: second-port, default_value: "8082", pattern: '[1-9][0-9]{3,4}'}
-  - {name: health-path, default_value: /health, pattern: '/\S*'}             # must answer with 2xx
+  - {name: health-path, default_value: /health, pattern: '/\S*'}             # must answer with 2xx, also for the host 127.0.0.1
   - {name: password, kind: password, default_value: ""}
 follow: {password: web-service-password}
 prepare:
   - sh
   - -ec
   - |
+    test ! -e /lib/systemd/system/web-service@.service || { echo 'a package has this unit: rename the app'; exit 1; }
     systemd-sysusers --inline 'u grove-web-service'
     test -e /srv/web-service/data || install -d -m 700 -o grove-web-service -g grove-web-service /srv/web-service/data
 render:
@@ -25,15 +26,16 @@ render:
     mode: "0640"
     template: |
       NODE_ENV="production"
+      {{#password}}
       PASSWORD={{password | env}}
+      {{/password}}
   - {template_file: web-service@.service, target: /etc/systemd/system/web-service@.service}
-  - {template_file: web-service.nginx.conf, target: /etc/nginx/conf.d/web-service.conf}
+  - {template_file: web-service.nginx.conf, target: /etc/nginx/web-service.next}
   - {template_file: web-service.switch.sh, target: /usr/local/sbin/web-service-switch, mode: "0755"}
-check: [nginx, -qt]
 # The running release must go on working with the migrated data:
 # migrate: {command: [sh, -aec, '. /etc/default/web-service; exec node migrate.js'], working_directory: /srv/web-service, user: grove-web-service}
 on_change: {command: [/usr/local/sbin/web-service-switch, release], timeout_ms: 600000}
-on_first_undo: [sh, -c, 'test ! -e /srv/.web-service/switch || bash /srv/.web-service/switch remove']
+on_first_undo: {command: [sh, -c, 'test ! -e /srv/.web-service/switch || bash /srv/.web-service/switch remove'], timeout_ms: 600000}
 confirm: {command: [/usr/local/sbin/web-service-switch, probe], within: 30s, every: 1m}
 tell_leader: true
 diagnose: [sh, -c, 'df -hl; journalctl -n 200 -u "web-service@*"']

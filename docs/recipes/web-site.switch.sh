@@ -5,6 +5,7 @@
 # The link $state/live names the snapshot that has the visitors, and $state/next the one that is being checked.
 # The live snapshot is always whole and on the disk, so a run may be cut off anywhere.
 set -euo pipefail
+shopt -s nullglob
 
 start_seconds=15   # for a release to become healthy
 healthy_checks=3   # in a row, a second apart
@@ -12,7 +13,9 @@ drain_minutes=10   # an earlier snapshot stays at least this long, for its open 
 
 app='web-site'
 state=/srv/.$app
-nginx_file=/etc/nginx/conf.d/$app.conf
+# nginx does not read the file that Grove writes, or a reboot or another app's reload would put an unchecked release's file in force.
+next_nginx_file=/etc/nginx/$app.next
+nginx_file=/etc/nginx/conf.d/grove-$app.conf
 
 release() {
   local why
@@ -21,10 +24,12 @@ release() {
   install -m 700 "$0" "$state/switch"
 
   delete_unused_snapshots
+  claim_ports "$PARAM_PORT" "$PARAM_CHECK_PORT"
   check_ports
+  check_owners
   take_snapshot
-  systemctl start --all nginx 'php*-fpm.service'
-  load_nginx_file
+  systemctl start --all 'php*-fpm.service'
+  load_nginx_file "$next_nginx_file"
   why=$(becomes_healthy "$PARAM_CHECK_PORT") || refuse "$why"
   switch_to_next
 }
@@ -34,10 +39,28 @@ delete_unused_snapshots() {
   find "$state" -maxdepth 1 -name 'release-*' ! -path "$(readlink "$state/live")" -mmin "+$drain_minutes" -exec rm -rf {} +
 }
 
+# Another app's port may be free now, and needed by its next release.
+claim_ports() {
+  local ports other port
+  ports=$(printf '%s\n' "$@" | sort)
+  [[ -z $(uniq -d <<<"$ports") ]] || fail "the ports in $app.yaml must differ"
+  for other in /srv/.[!.]*/ports; do
+    if [[ $other != "$state/ports" ]] && port=$(grep -Fxm 1 "$ports" "$other"); then
+      fail "port $port is listed in $other: choose another in $app.yaml"
+    fi
+  done
+  echo "$ports" >"$state/ports"
+}
+
+check_owners() {
+  local path
+  path=$(find "/srv/$app/" -path "/srv/$app/data" -prune -o \( ! -user root -o ! -type l -perm /022 \) -print -quit)
+  [[ -z $path ]] || fail "only root may be able to write $path: give the source in $app.yaml no owner"
+}
+
 # Another program would answer the health check in place of the release.
 check_ports() {
   local port listener
-  [[ $PARAM_PORT != "$PARAM_CHECK_PORT" ]] || fail 'port and check-port must differ'
   for port in "$PARAM_PORT" "$PARAM_CHECK_PORT"; do
     listener=$(ss -Hltnp "sport = :$port")
     [[ -z $listener || $listener == *'"nginx"'* ]] || fail "port $port is in use: choose another in $app.yaml"
@@ -50,16 +73,30 @@ take_snapshot() {
   if [[ -e $state/live ]]; then shared=(--link-dest "$state/live/"); fi
   snapshot=$(mktemp -d "$state/release-XXXXXXXX")
   ln -sT "$snapshot" "$state/next"
-  rsync --archive --checksum --exclude /data "${shared[@]}" "/srv/$app/" "$snapshot"
+  rsync --archive --checksum --exclude /data "${shared[@]}" "/srv/$app/" "$snapshot" || refuse 'the files cannot be copied'
   ln -sT "/srv/$app/data" "$snapshot/data"
 }
 
 # A reload closes idle connections, so nginx gets one only for a changed file.
 load_nginx_file() {
-  if cmp -s "$nginx_file" "$state/loaded.conf"; then return; fi
-  : >"$state/loaded.conf"
-  systemctl reload nginx
-  cp "$nginx_file" "$state/loaded.conf"
+  if ! cmp -s "$1" "$nginx_file" || ! cmp -s "$1" "$state/loaded.conf"; then
+    replace_file "$1" "$nginx_file"
+    if ! nginx -qt; then
+      if [[ -e $state/loaded.conf ]]; then replace_file "$state/loaded.conf" "$nginx_file"; else rm "$nginx_file"; fi
+      fail "nginx refuses $app.nginx.conf"
+    fi
+    systemctl try-reload-or-restart nginx
+    # The command ends before nginx has replaced its workers.
+    sleep 2
+    replace_file "$1" "$state/loaded.conf"
+  fi
+  systemctl start nginx
+}
+
+replace_file() {
+  cp "$1" "$2.new"
+  sync "$2.new"
+  mv "$2.new" "$2"
 }
 
 becomes_healthy() {
@@ -96,6 +133,7 @@ switch_to_next() {
 refuse() {
   local snapshot
   snapshot=$(readlink "$state/next")
+  delete_unused_snapshots
   tail -n 200 "/var/log/nginx/$app.error.log" |
     sed -n "\|$snapshot|{s|$snapshot/||g; s/\" while reading .*//; s/.*PHP message: //p}" | tail -n 1
   fail "$1"
@@ -104,9 +142,10 @@ refuse() {
 # Takes away the snapshots. The data stays.
 remove() {
   # An app that was unset and is deployed again has a first undo too, while its earlier release still serves.
-  if [[ $OPERATION == on_first_undo && -e $nginx_file ]]; then return; fi
+  if [[ ${OPERATION-} == on_first_undo && -e $next_nginx_file ]]; then return; fi
+  rm -f "$nginx_file"
   if [[ -e $state/loaded.conf ]]; then systemctl try-reload-or-restart nginx; fi
-  rm -rf "$state"
+  rm -rf "$state" "/var/log/nginx/$app.error.log"*
 }
 
 fail() {

@@ -1,20 +1,20 @@
 # Static files or PHP behind nginx, whose releases fail no request. Visitors get a release all at once, after it has answered on a port of its own.
 #
 # Needs: your site in web-site/. PHP runs as www-data, finds its files with __DIR__, and writes only below data/.
-# Of data/, visitors see only data/uploads/, as /uploads/. Each site on a machine needs two ports of its own.
+# Your own data/ and uploads/ are not served: /uploads/ is the machine's data/uploads/. All else is public, so render secrets into /etc.
+# Each site on a machine needs two ports of its own.
 app: web-site
 user: root
 packages: [nginx, php-fpm, curl, rsync, iproute2]   # static files need no php-fpm
 params:
   - {name: port, default_value: "8090", pattern: '[1-9][0-9]{1,4}'}         # for visitors
   - {name: check-port, default_value: "8091", pattern: '[1-9][0-9]{1,4}'}   # for a release that has no visitors yet
-  - {name: health-path, default_value: /, pattern: '/\S*'}                  # must answer with 2xx
+  - {name: health-path, default_value: /, pattern: '/\S*'}                  # must answer with 2xx, also for the host 127.0.0.1
 prepare: [sh, -c, 'test -e /srv/web-site/data || install -d -m 700 -o www-data -g www-data /srv/web-site/data']
 render:
   - {source: web-site/, target: /srv/web-site/, exclude: [/data, .git, .env]}
-  - {template_file: web-site.nginx.conf, target: /etc/nginx/conf.d/web-site.conf}
+  - {template_file: web-site.nginx.conf, target: /etc/nginx/web-site.next}
   - {template_file: web-site.switch.sh, target: /usr/local/sbin/web-site-switch, mode: "0755"}
-check: [nginx, -qt]
 on_change: {command: [/usr/local/sbin/web-site-switch, release], timeout_ms: 600000}
 on_first_undo: [sh, -c, 'test ! -e /srv/.web-site/switch || bash /srv/.web-site/switch remove']
 confirm: {command: [/usr/local/sbin/web-site-switch, probe], within: 30s, every: 1m}

@@ -113,9 +113,12 @@ async function tryAsWritten(scene) {
 
   const twin = appAt(scene, 'twin', 8070);
   await type('seedling-ctl apps new twin --from web-service');
+  // Nothing listens on the second port of notes, and Debian's default site has port 80.
+  twin.edit('.yaml', /808([01])/g, '807$1');
+  assert.match(await twin.deploy({}, 4), /port 8082 is listed in .*notes/);
+  twin.edit('.yaml', '8082', '8072');
+  twin.edit('.yaml', '8070', '80');
   assert.match(await twin.deploy({}, 4), /duplicate default server/);
-  twin.edit('.yaml', '8080', '8070');
-  assert.match(await twin.deploy({}, 4), /port 8081 is in use/);
   await twin.retire();
   assert.match(await member.run(`curl -fsS ${notes.url} ${wiki.url}`), /Hello from notes.*Hello from wiki/s);
 }
@@ -129,7 +132,10 @@ async function tryGunicorn(scene) {
   await serves(['1', '2'], async () => {
     await deploy(python('2'));
     await deploy(python('bad', 'import missing'), 4);
+    edit('@.service', '=/usr/bin/', '=venv/bin/');
+    assert.match(await deploy({}, 4), /fatal error|bad unit file/);
   });
+  edit('@.service', '=venv/bin/', '=/usr/bin/');
   edit('.yaml', /808([12])/g, '908$1');
   await deploy(python('3'));
   assert.equal(

@@ -72,7 +72,7 @@ describe('apps new', () => {
 
   it('gives apps with long names different accounts that systemd can make', async () => {
     const accounts = new Set();
-    for (const app of ['a', 'b'].map((end) => end.padStart(59, 'x'))) {
+    for (const app of ['a', 'b'].map((end) => end.padStart(54, 'x'))) {
       await create(app, '--from', 'web-service');
       accounts.add(/^User=(.{1,31})$/m.exec(read(`${app}@.service`))?.[1]);
     }
@@ -101,6 +101,7 @@ describe('apps new', () => {
     [['../shop'], '--in'],
     [['x'], '3 to 63'],
     [['x'.repeat(60)], 'too long'],
+    [['x'.repeat(55), '--from', 'web-service'], 'shorter'],
     [['shop', '--from', 'ngnix'], 'did you mean nginx'],
   ])('refuses %j', async (words, text) => {
     expect(await create(...words)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(text) });

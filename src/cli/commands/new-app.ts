@@ -43,11 +43,15 @@ export function addNewCommand(apps: Command, run: Run): void {
 
 // i[impl deploy.new]
 async function newApp({ io, output }: CommandContext, typed: string, options: NewOptions): Promise<void> {
-  const { definitionJsonSchema } = await import('../../apps/index.ts');
+  const { anchorTemplates, definitionJsonSchema, parseDefinitionFile } = await import('../../apps/index.ts');
   const { from } = options;
   const app = appNamed(typed);
   const at = (path: string) => join(expandHome(options.in ?? '.', io.env), path);
   const { definition, templates, sample } = from === undefined ? firstApp(app) : recipeFor(app, from);
+  if (!parseDefinitionFile(anchorTemplates(definition, '/'), 'unsigned').ok)
+    throw usageError(
+      `the recipe's params cannot be named after ${app}: choose another name, or a shorter one`,
+    );
   const file = at(`${app}.yaml`);
   const taken = [file, ...[...templates.keys()].map(at)].find(isTaken);
   if (taken !== undefined)
