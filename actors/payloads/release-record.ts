@@ -37,7 +37,7 @@ interface Published {
   readonly message: string | undefined;
 }
 
-/** What the transaction of a new version writes. Nothing while the record is behind. */
+/** What the transaction of a new version writes. Undefined if the record has missed a version. */
 export function recordStepOf(sources: ReportSources, published: Published): RecordStep | undefined {
   const { request, after, hash, message } = published;
   if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.version.hash)

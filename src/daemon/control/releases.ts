@@ -99,7 +99,7 @@ export async function canRollBack(parts: ControlSources, held: Payload, app: str
   );
 }
 
-/** With what the reports say now. */
+/** The stored record, with the outcomes in the members' newest reports. */
 async function judgedRecord(parts: ControlSources, app: string): Promise<AppRecord> {
   const record = await storedRecord(parts, app);
   const held = currentPayload(parts);

@@ -2,7 +2,7 @@
 import { allValues, isSealed } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 
-/** The name in `after` of each level that is still there. The empty text stands for the grove. */
+/** Maps each remaining level to its name in `after`. The empty text stands for the grove. */
 export function laterLevels(before: Payload, after: Payload): ReadonlyMap<string, string> {
   const levels = successorsIn(before, after).successors.set('', '');
   for (const { name } of after.groups ?? []) levels.set(name, name);

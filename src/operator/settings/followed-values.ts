@@ -20,7 +20,7 @@ import { changeOf, type PlannedEdit } from './planned-edit.ts';
 import { publishSettings } from './publish.ts';
 
 // i[impl release.dropped]
-/** `publishSettings` with those findings. They are made first, because the reports of the new version change the record. */
+/** `publishSettings`, with a finding for changed followed values. The findings are made first, because the reports of the new version change the record. */
 export const publishWayBack: typeof publishSettings = async (call, held, planned, options) => {
   const found = usesApps(held) ? await followedFindings(call.control, withoutTrial(held), planned) : [];
   const published = await publishSettings(call, held, planned, options);

@@ -47,7 +47,7 @@ export function withReturns(payload: Payload, added: readonly ReturnMark[] = [])
   return returns.length === 0 ? rest : { ...rest, returns };
 }
 
-/** The releases that a return to this one has left. */
+/** The short digests of the releases that the marked return to `digest` has left behind. */
 export function leftFor({ returns }: Payload, app: string, digest: string): readonly string[] {
   return returns?.find((mark) => mark.app === app && mark.to === shortDigest(digest))?.left ?? [];
 }
