@@ -41,7 +41,7 @@ await build({
             { name: 'page', tags: ['$initial'] },
             {
               name: 'operator',
-              test: /\/web\/(?:params|members|fleet|history|grove)\/.*\.tsx$/,
+              test: /\/web\/(?:params|members|fleet|history|grove|node)\/.*\.tsx$/,
             },
           ],
         },
