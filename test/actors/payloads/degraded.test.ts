@@ -27,7 +27,7 @@ describe('a member whose disk is full', () => {
   // g[verify membership.degraded]
   it('keeps and claims its old payload while the disk is full, and stores a later one that fits', async () => {
     const directory = grove.directory();
-    const [leader, member] = (await grove.formed(2, secondIs({ directory, databaseBytesMax: 480_000 }))) as [
+    const [leader, member] = (await grove.formed(2, secondIs({ directory, databaseBytesMax: 490_000 }))) as [
       TestNode,
       TestNode,
     ];
