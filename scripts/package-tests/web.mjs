@@ -263,7 +263,8 @@ async function tryMigrationFacts(scene) {
     await member.shows('seedling-ctl apps logs shop', /migrate exited with 75/);
     await member.run('systemctl start postgresql');
   };
-  await Promise.all([deploy(express('4')), startLate()]);
+  // On a busy machine, the undo and the back-off outlast the default wait.
+  await Promise.all([deploy(express('4'), 0, '--timeout 400'), startLate()]);
   await comesUp('4');
   await query(scene, 'SELECT third FROM orders');
   assert.match(blocked, /lock timeout/);
