@@ -6,7 +6,7 @@ import { appDefinitionSchema, createHookRunner, KeptFiles, openAppChanges } from
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { ChangeOutcome } from '../../src/ports/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
-import { appChangesContract } from './app-changes-contract.ts';
+import { appChangesContract } from '../contract/app-changes-contract.ts';
 
 function open(directory: string) {
   const runner = createHookRunner({ clock: systemClock, environment: {}, node: `changes-${process.pid}` });
