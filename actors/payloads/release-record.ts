@@ -45,7 +45,12 @@ export function recordStepOf(sources: ReportSources, published: Published): Reco
   const before = published.before?.payload ?? after;
   const isRollback = request.change.kind === 'settings' && request.change.isRollback === true;
   const version = { before, after, isRollback, origin: originOf(after, message, request.actor) };
-  return stepOf(sources.store, version, hash, (app) => witnessesOf(sources, before, app));
+  return stepOf(sources.store, version, {
+    hash,
+    evidenceOf: (app) => witnessesOf(sources, before, app),
+    // A trial or a new value would hide what the members have run. A version that adds members hides nothing, and such versions come by the hundred.
+    judgesUndecided: !addsMembers(version),
+  });
 }
 
 // i[impl release.completed]
@@ -57,19 +62,28 @@ export function* completeRecord(
   const isBehind = () => hashInForce() !== undefined && store.releases.progress()?.hash !== hashInForce();
   if (!isBehind()) return;
   const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
+  const position = () => `${store.releases.progress()?.hash} ${hashInForce()}`;
+  let turns = takeInMissed(store, publishers);
   // After a failed write, the next request goes on from the same version.
   while (
     isBehind() &&
     whenStoreFails(
-      () => takeInMissed(store, publishers),
+      () => !turns.next().done,
       () => false,
     )
-  )
+  ) {
+    const paused = position();
     yield;
+    // Another request has moved the record or the grove on, so the list of missed versions is stale.
+    if (position() !== paused) turns = takeInMissed(store, publishers);
+  }
 }
 
-/** One turn. Returns whether versions are left. */
-function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, RequestActor>): boolean {
+/** Reads each missed version once. Yields when a turn is used up. */
+function* takeInMissed(
+  store: CompleteStore,
+  publishers: ReadonlyMap<number, RequestActor>,
+): Generator<undefined> {
   const seqs = allHeads(store)
     .map(({ seq }) => seq)
     .reverse();
@@ -80,7 +94,10 @@ function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, Requ
   let before = reached && !isSetAside ? payloadView(reached.signed.payload) : null;
   let bytes = 0;
   for (const seq of seqs.filter((one) => isSetAside || one > reachedSeq)) {
-    if (bytes > turnBytesMax) return true;
+    if (bytes > turnBytesMax) {
+      yield;
+      bytes = 0;
+    }
     const stored = store.payloadAt(seq);
     if (stored === null) continue;
     const after = payloadView(stored.signed.payload);
@@ -89,7 +106,12 @@ function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, Requ
         ? originOf(after, store.messageOf(stored.version.hash), publishers.get(seq))
         : { since_seq: seq };
     const version = { before: before ?? after, after, isRollback: false, origin };
-    const step = stepOf(store, version, stored.version.hash, () => null);
+    const step = stepOf(store, version, {
+      hash: stored.version.hash,
+      evidenceOf: () => null,
+      // Without reports, a version tells only that a release is still in force. The newest version tells that for all of them.
+      judgesUndecided: seq === seqs.at(-1),
+    });
     // The leader has also missed the reports about the releases that this version puts in force.
     const apps = step.apps.map((one) => ({
       ...one,
@@ -99,17 +121,23 @@ function takeInMissed(store: CompleteStore, publishers: ReadonlyMap<number, Requ
     before = after;
     bytes += countedBytes(after) * (1 + apps.length);
   }
-  return false;
+}
+
+interface StepOptions {
+  readonly hash: string;
+  readonly evidenceOf: (app: string) => ReleaseEvidence;
+  /** The step also judges the apps that the version leaves alone, if further reports can still change their standing. */
+  readonly judgesUndecided: boolean;
 }
 
 function stepOf(
   { releases }: CompleteStore,
   version: RecordedVersion,
-  hash: string,
-  evidenceOf: (app: string) => ReleaseEvidence,
+  { hash, evidenceOf, judgesUndecided }: StepOptions,
 ): RecordStep {
   const undecided = new Set(releases.progress()?.undecided);
-  const apps = [...new Set(concernedApps(releases, version, [...undecided]))].map((app) => {
+  const judged = new Set([...concernedApps(releases, version), ...(judgesUndecided ? undecided : [])]);
+  const apps = [...judged].map((app) => {
     const next = nextAppRecord(releases.record(app) ?? noAppRecord, app, version, evidenceOf(app));
     if (next.record.places.some(([, place]) => isUndecided(place))) undecided.add(app);
     else undecided.delete(app);
@@ -118,26 +146,22 @@ function stepOf(
   return { progress: { seq: version.after.seq, hash, undecided: [...undecided] }, apps };
 }
 
-/**
- * The apps whose records a version can change. Reading all reports for all apps at each version would be too slow for a large grove.
- *
- * An undecided app is read at nearly every version, because a trial or a new value would hide what its members have run.
- * A version that adds members hides nothing, and such versions come by the hundred.
- */
-function concernedApps(
-  releases: CompleteStore['releases'],
-  { before, after }: RecordedVersion,
-  undecided: readonly string[],
-): readonly string[] {
+/** The apps whose records a version can change. Reading all reports for all apps at each version would be too slow for a large grove. */
+function concernedApps(releases: CompleteStore['releases'], version: RecordedVersion): readonly string[] {
+  const { before, after } = version;
   const appsOf = (places: readonly Place[]) => places.flatMap(({ name }) => appOfParam(name) ?? []);
   const differs = (field: 'members' | 'groups') =>
     before[field] !== after[field] && JSON.stringify(before[field]) !== JSON.stringify(after[field]);
-  const grows = after.members.length > before.members.length;
+  const grows = addsMembers(version);
   if (after.seq !== before.seq + 1 || (!grows && (differs('members') || differs('groups'))))
     return [...appsOf(appValues(after)), ...releases.apps()];
   const { set, unset } = differenceOf(appValues(withoutTrial(before)), appValues(withoutTrial(after)));
   const tried = [before, after].flatMap(({ trial }) => trial?.set.filter(({ kind }) => kind === 'app') ?? []);
-  return [...appsOf([...set, ...unset]), ...(grows ? [] : [...appsOf(tried), ...undecided])];
+  return [...appsOf([...set, ...unset]), ...(grows ? [] : appsOf(tried))];
+}
+
+function addsMembers({ before, after }: RecordedVersion): boolean {
+  return after.members.length > before.members.length;
 }
 
 export function originOf(

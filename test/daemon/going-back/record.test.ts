@@ -1,5 +1,6 @@
 /** The leader's record of releases, in the situations that random histories lack or seldom reach. */
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { completeRecord } from '../../../actors/index.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
 
 let sites: ReleaseGrove;
@@ -159,6 +160,37 @@ it('after a handover the list comes from the history, and a rollback says that i
   await handOver(1);
   expect(await goBack()).toEqual(['E,E,E', true]);
   expect(await goBack()).toEqual(['B,B,B', undefined]);
+});
+
+describe('a new leader whose history takes several turns', () => {
+  const walk = () => completeRecord(sites.leader.store, () => sites.leader.system.standing?.version.hash);
+
+  beforeEach(async () => {
+    const set = (name: string, value: string) =>
+      sites.publish({ kind: 'params', set: [{ name, kind: 'text', value }], unset: [] });
+    for (const name of ['one', 'two', 'three']) await set(name, 'x'.repeat(60_000));
+    for (const title of 'BC') await sites.deploy(title);
+    for (let count = 0; count < 30; count += 1) await set('count', String(count));
+    await sites.publish({ kind: 'hand-over', fp: own(2) });
+    sites.leaderNumber = 2;
+  });
+
+  it('reads each version once', () => {
+    const reads = vi.spyOn(sites.leader.store, 'payloadAt');
+    expect([...walk()].length).toBeGreaterThan(1);
+    const seqs = reads.mock.calls.map(([seq]) => seq);
+    expect(seqs).toEqual([...new Set(seqs)]);
+    expect(sites.leader.store.releases.progress()?.hash).toBe(sites.leader.system.standing?.version.hash);
+  });
+
+  it('stores each version once when two requests take turns', () => {
+    const writes = vi.spyOn(sites.leader.store.releases, 'keep');
+    const [first, second] = [walk(), walk()];
+    expect([first.next().done, second.next().done]).toEqual([false, false]);
+    Array.from(first);
+    const seqs = writes.mock.calls.map(([{ progress }]) => progress.seq);
+    expect(seqs).toEqual(seqs.map((_, index) => index + Number(seqs[0])));
+  });
 });
 
 it('the fleet says whether an app has a release to go back to', async () => {
