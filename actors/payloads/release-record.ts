@@ -79,7 +79,7 @@ export function* completeRecord(
   }
 }
 
-/** Reads each missed version once. Yields when a turn is used up. */
+/** Reads each missed version once, and yields after every `turnBytesMax` of payloads. */
 function* takeInMissed(
   store: CompleteStore,
   publishers: ReadonlyMap<number, RequestActor>,
@@ -109,7 +109,7 @@ function* takeInMissed(
     const step = stepOf(store, version, {
       hash: stored.version.hash,
       evidenceOf: () => null,
-      // Without reports, a version tells only that a release is still in force. The newest version tells that for all of them.
+      // Without reports, judging an unchanged app only notes that its release is still in force, so the newest version is enough.
       judgesUndecided: seq === seqs.at(-1),
     });
     // The leader has also missed the reports about the releases that this version puts in force.
