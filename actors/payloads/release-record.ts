@@ -16,14 +16,7 @@ import {
   withEvidence,
 } from '../../src/fleet/index.ts';
 import type { CompleteStore, RecordStep } from '../../src/ports/index.ts';
-import {
-  appOfParam,
-  appValues,
-  countedBytes,
-  differenceOf,
-  payloadView,
-  withoutTrial,
-} from '../../src/protocol/index.ts';
+import { appOfParam, appValues, differenceOf, payloadView, withoutTrial } from '../../src/protocol/index.ts';
 import type { Payload, Place, RequestActor } from '../../src/protocol/types.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type ReportSources, witnessesOf } from './release-witnesses.ts';
@@ -60,30 +53,26 @@ export function* completeRecord(
   hashInForce: () => string | undefined,
 ): Generator<undefined> {
   const isBehind = () => hashInForce() !== undefined && store.releases.progress()?.hash !== hashInForce();
-  if (!isBehind()) return;
-  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
   const position = () => `${store.releases.progress()?.hash} ${hashInForce()}`;
-  let turns = takeInMissed(store, publishers);
+  const takeTurn = () => {
+    const paused = pausedWalks.get(store);
+    pausedWalks.delete(store);
+    // If the record or the grove has moved since the pause, the walk's list of missed versions is stale.
+    const walk = paused?.position === position() ? paused.walk : takeInMissed(store);
+    if (walk.next().done) return false;
+    pausedWalks.set(store, { walk, position: position() });
+    return true;
+  };
   // After a failed write, the next request goes on from the same version.
-  while (
-    isBehind() &&
-    whenStoreFails(
-      () => !turns.next().done,
-      () => false,
-    )
-  ) {
-    const paused = position();
-    yield;
-    // Another request has moved the record or the grove on, so the list of missed versions is stale.
-    if (position() !== paused) turns = takeInMissed(store, publishers);
-  }
+  while (isBehind() && whenStoreFails(takeTurn, () => false)) yield;
 }
 
+/** Requests that wait at the same time continue one walk, so that no version is read twice. */
+const pausedWalks = new WeakMap<CompleteStore, { walk: Generator<undefined>; position: string }>();
+
 /** Reads each missed version once, and yields after every `turnBytesMax` of payloads. */
-function* takeInMissed(
-  store: CompleteStore,
-  publishers: ReadonlyMap<number, RequestActor>,
-): Generator<undefined> {
+function* takeInMissed(store: CompleteStore): Generator<undefined> {
+  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
   const seqs = allHeads(store)
     .map(({ seq }) => seq)
     .reverse();
@@ -119,7 +108,8 @@ function* takeInMissed(
     }));
     store.releases.keep({ ...step, apps });
     before = after;
-    bytes += countedBytes(after) * (1 + apps.length);
+    // `countedBytes` would cache the size of every entry, which is slow for a version that is read only once.
+    bytes += JSON.stringify(stored.signed.payload).length * (1 + apps.length);
   }
 }
 

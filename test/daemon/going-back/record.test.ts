@@ -1,6 +1,7 @@
 /** The leader's record of releases, in the situations that random histories lack or seldom reach. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { completeRecord } from '../../../actors/index.ts';
+import { operator } from '../../actors/test-grove.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
 
 let sites: ReleaseGrove;
@@ -183,13 +184,33 @@ describe('a new leader whose history takes several turns', () => {
     expect(sites.leader.store.releases.progress()?.hash).toBe(sites.leader.system.standing?.version.hash);
   });
 
-  it('stores each version once when two requests take turns', () => {
+  it('reads and stores each version once when two requests take turns', () => {
+    const reads = vi.spyOn(sites.leader.store, 'payloadAt');
     const writes = vi.spyOn(sites.leader.store.releases, 'keep');
-    const [first, second] = [walk(), walk()];
-    expect([first.next().done, second.next().done]).toEqual([false, false]);
-    Array.from(first);
-    const seqs = writes.mock.calls.map(([{ progress }]) => progress.seq);
-    expect(seqs).toEqual(seqs.map((_, index) => index + Number(seqs[0])));
+    const second = walk();
+    for (const _turn of walk()) second.next();
+    expect(second.next().done).toBe(true);
+    const read = reads.mock.calls.map(([seq]) => seq);
+    expect(read).toEqual([...new Set(read)]);
+    const stored = writes.mock.calls.map(([{ progress }]) => progress.seq);
+    expect(stored).toEqual(stored.map((_, index) => index + Number(stored[0])));
+    expect(stored.at(-1)).toBe(sites.leader.system.standing?.version.seq);
+  });
+
+  it('takes in a version that was published during a pause', () => {
+    const { store, system } = sites.leader;
+    const paused = walk();
+    expect(paused.next().done).toBe(false);
+    const change = { kind: 'params', set: [], unset: ['count'] } as const;
+    // Unlike `request`, `ask` does not complete the record first.
+    const answer = vi.fn();
+    system.ask(
+      { type: 'publish', requestId: 'meanwhile', change, expectSeq: null, force: false, actor: operator },
+      answer,
+    );
+    expect(answer).toHaveBeenCalledWith(expect.objectContaining({ ok: true }));
+    Array.from(paused);
+    expect(store.releases.progress()?.hash).toBe(system.standing?.version.hash);
   });
 });
 
