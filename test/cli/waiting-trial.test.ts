@@ -177,7 +177,7 @@ describe('the own value of an absent member', () => {
       path,
       ...`${accepting.replace('2', '1')} --timeout 5`.split(' '),
     ]);
-    await expect.poll(() => node.own.seq, { timeout: 20_000 }).toBeGreaterThan(seq);
+    await expect.poll(() => node.own.seq).toBeGreaterThan(seq);
     await westport.stop();
     settle();
     expect(await ended).toMatchObject({

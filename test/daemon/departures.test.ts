@@ -108,7 +108,7 @@ it('the advice for a dead machine replaces it, and keeps its values', async () =
   const [leader, dead] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
   await leader.run('set', 'town', 'Nelson', '--on', 'shop', '--wait');
   await dead.close();
-  await expect.poll(() => leader.run('rollout'), { timeout: 30_000, interval: 250 }).toContain('--replace');
+  await expect.poll(() => leader.run('rollout'), { interval: 250 }).toContain('--replace');
   await leader.run(...advised(await leader.run('rollout'), 'invite').with(1, '1'.repeat(64)));
   expect(payloadOf(leader).values).toMatchObject([{ value: 'Nelson', on: '1'.repeat(64) }]);
 });

@@ -17,7 +17,6 @@ import {
 } from './secret-nodes.ts';
 
 const problem = 'recovery-key-on-node';
-const soon = <Value>(look: () => Value) => expect.poll(look, { timeout: 30_000 });
 
 async function groveWithStandby() {
   const [office, spare] = (await groveOf('spare')) as [OperatedNode, OperatedNode];
@@ -52,11 +51,11 @@ describe('a recovery key that `standby add` made', () => {
     const { office, stick } = await groveWithStandby();
     const late = await operatedNode();
     await late.run('join', (await office.json('invite', late.fingerprint, 'late')).invite);
-    await soon(() => office.control.rollout().is_through).toBe(true);
+    await expect.poll(() => office.control.rollout().is_through).toBe(true);
     await office.run('hand-over', 'late');
-    await soon(() => codesOf(late)).toContain(problem);
+    await expect.poll(() => codesOf(late)).toContain(problem);
     await office.run('recovery-key', 'create', stick);
-    await soon(() => codesOf(late)).not.toContain(problem);
+    await expect.poll(() => codesOf(late)).not.toContain(problem);
   });
 
   it('is no problem of the next leader when it was moved out a moment before', async () => {
@@ -66,7 +65,7 @@ describe('a recovery key that `standby add` made', () => {
       JSON.stringify(
         relayStateOf(spare.system.supervisor.system)?.known.get(office.fingerprint)?.report ?? null,
       );
-    await soon(heard).toContain('"recovery_key":"out"');
+    await expect.poll(heard).toContain('"recovery_key":"out"');
     await office.close();
     await spare.run('take-over');
     expect(codesOf(spare)).not.toContain(problem);
@@ -85,8 +84,8 @@ describe('a recovery key that `standby add` made', () => {
     const [leader, next] = [await upgraded(office), await upgraded(spare)];
     expect(codesOf(leader).includes(problem)).toBe(!isOut);
     await leader.run('hand-over', 'spare');
-    await soon(() => payloadOf(next).leader_fp).toBe(next.fingerprint);
-    await soon(() => codesOf(next).includes(problem)).toBe(!isOut);
+    await expect.poll(() => payloadOf(next).leader_fp).toBe(next.fingerprint);
+    await expect.poll(() => codesOf(next).includes(problem)).toBe(!isOut);
   });
 });
 

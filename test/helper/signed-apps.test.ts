@@ -22,7 +22,7 @@ const read = (name: string) => (existsSync(path(name)) ? readFileSync(path(name)
 const runs = () => read('runs').split('\n').filter(Boolean);
 const trust = ({ publicKey }: SigningKey) => writeFileSync(place.signers, publicKey, { mode: 0o644 });
 const shell = (script: string) => ({ command: ['/bin/sh', '-c', script], working_directory: place.work });
-const soon = <Value>(look: () => Value) => expect.poll(look, { timeout: 60_000, interval: 20 });
+const soon = <Value>(look: () => Value) => expect.poll(look, { interval: 20 });
 
 /** Each run adds the app's file to `runs`. */
 function web(word: string, more: object = {}) {

@@ -9,8 +9,6 @@ import { codesOf, groveOf, type OperatedNode, operatedNode } from '../daemon/sec
 import { ManualClock } from '../machines/manual-clock.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
-const soon = <Value>(read: () => Value) => expect.poll(read, { timeout: 30_000 });
-
 /** A real helper with this app. While `instead` is set, it gets the new connections. */
 function socketFor(app: object) {
   const place = helperPlace();
@@ -46,12 +44,12 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
   await site.run('join', (await leader.json('invite', site.fingerprint, 'site')).invite);
   const row = () => leader.control.rollout().members.find(({ label }) => label === 'site');
   const health = () => site.system.healthRecords?.recordOf('shop')?.verdict;
-  await soon(() => [row()?.state, health()]).toEqual(['up-to-date', 'healthy']);
+  await expect.poll(() => [row()?.state, health()]).toEqual(['up-to-date', 'healthy']);
   expect((await site.attempt('doctor')).stdout).toContain('the root helper answers');
 
   const queued: Socket[] = [];
   front.instead = (socket) => void queued.push(socket);
-  await soon(() => queued.length).toBe(1);
+  await expect.poll(() => queued.length).toBe(1);
   const silent = 'root helper does not answer';
   const [doctor, diagnosis] = await Promise.all([
     site.attempt('doctor'),
@@ -59,7 +57,7 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
   ]);
   expect(doctor.stdout).toContain(silent);
   expect(diagnosis.stderr).toContain(silent);
-  await soon(row).toMatchObject({
+  await expect.poll(row).toMatchObject({
     state: 'failing',
     problems: ['helper-silent'],
     reason: expect.stringContaining(silent),
@@ -72,7 +70,7 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
 
   front.instead = null;
   for (const socket of queued) front.serve(socket);
-  await soon(() => row()?.state).toBe('up-to-date');
+  await expect.poll(() => row()?.state).toBe('up-to-date');
   expect(await site.run('events')).not.toContain('AppUnhealthy');
 });
 
@@ -87,7 +85,7 @@ it('a helper whose command runs for long is not silent', async () => {
     return null;
   });
   for (let round = 0; round < 6; round += 1) {
-    await soon(() => client.state?.()).toBe('answering');
+    await expect.poll(() => client.state?.()).toBe('answering');
     clock.advance(20_000);
   }
   expect([news, answers]).toEqual([[], []]);
@@ -101,7 +99,7 @@ it('a helper that drops connections is silent only after ten seconds, and is fou
   expect(news).toEqual([]);
   front.instead = null;
   clock.advance(10_000);
-  await soon(() => news).toEqual([expect.stringContaining('journalctl'), null]);
+  await expect.poll(() => news).toEqual([expect.stringContaining('journalctl'), null]);
 });
 
 it('a helper that answers pings and ends at each call is silent until a call succeeds', async () => {
@@ -119,6 +117,6 @@ it('a helper that answers pings and ends at each call is silent until a call suc
   for (let call = 0; call < 3; call += 1) await client.installed();
   expect(client.state?.()).toBe('silent');
   front.instead = null;
-  await soon(client.installed).toHaveProperty('apps');
+  await expect.poll(client.installed).toHaveProperty('apps');
   expect(client.state?.()).toBe('answering');
 });

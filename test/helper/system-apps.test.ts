@@ -68,7 +68,7 @@ describe.skipIf(!isRoot)('root', () => {
       return local('apps', 'apply', join(source, 'web.yaml'));
     };
     const shown = async () => JSON.parse((await local('apps', 'show', 'web', '--json')).stdout);
-    const settles = (state: string) => expect.poll(shown, { timeout: 60_000 }).toMatchObject({ state });
+    const settles = (state: string) => expect.poll(shown).toMatchObject({ state });
     await apply('good');
     await settles('idle');
     await local('apps', 'param', 'set', 'web', 'size', '2');

@@ -55,7 +55,7 @@ describe('the package grove-node', () => {
     onTestFinished(() => void program.kill('SIGKILL'));
     const lines: unknown[] = [];
     for (const stream of [program.stdout, program.stderr]) stream.on('data', (line) => lines.push(line));
-    const printed = () => expect.poll(() => lines.join(''), { timeout: deadlineMs });
+    const printed = () => expect.poll(() => lines.join(''));
     await printed().toContain('db-1, with a password of 7 characters');
     await leader.run('set', 'db-host', 'db-2');
     await leader.run('set', 'db-password', 'hunter2345', '--on', 'north');

@@ -38,7 +38,7 @@ longRun.it('released members are up to date without an assigned app, and never w
       text: expect.stringContaining(words),
     });
     await expect
-      .poll(() => leader.ask('rollout'), { timeout: 30_000 })
+      .poll(() => leader.ask('rollout'))
       .toMatchObject({ members: expect.arrayContaining([member]) });
   }
 
@@ -109,7 +109,7 @@ render: [{target: ${target}, template: "${template}"}]
   await leader.ask('set', 'app-shop', `${shop(quoted)}\n`, '--on', 'member 0', '--wait');
   expect(readFileSync(target, 'utf8')).toBe('80');
   const fleet = async () => (await leader.ctl('apps', 'fleet', 'shop')).stdout;
-  await expect.poll(fleet, { timeout: 30_000 }).toContain('shop-port=80 (default)');
+  await expect.poll(fleet).toContain('shop-port=80 (default)');
   await leader.ask('set', 'shop-port', '80', '--wait');
-  await expect.poll(fleet, { timeout: 30_000 }).toMatch(/shop-port=80$/m);
+  await expect.poll(fleet).toMatch(/shop-port=80$/m);
 });

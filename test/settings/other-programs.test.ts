@@ -109,7 +109,7 @@ it('the leader and the member warn of an empty value for a required param', asyn
   const stdin =
     'app: shop\nparams: [{name: host, required: true}, {name: note}, {name: own, required: true, default_value: x}]\nfollow: {host: db-host, note: note}';
   await ctl(['--data-dir', member.dataDir, 'apps', 'apply', '-'], { stdin });
-  const eventually = (read: () => Promise<string>) => expect.poll(read, { timeout: 30_000, interval: 200 });
+  const eventually = (read: () => Promise<string>) => expect.poll(read, { interval: 200 });
   const warning = 'db-host is empty, and is required by an app on clinic';
   await eventually(() => leader.run('set', 'db-host', '', '--dry-run')).toContain(warning);
   const { stderr } = await apply(leader, 'DB_HOST=\nNOTE=');
