@@ -164,8 +164,11 @@ export async function readHeld(path: string): Promise<HeldFile | Failed | null> 
     if (found.size > heldBytesMax)
       return failed('file', `${path} has ${found.size} bytes, which is no configuration: move it away`);
     const bytes = await file.readFile();
+    // After an edit during the read, the bytes may belong to either version of the file, so their seal must match neither.
+    const [before, after] = [sealOf(found), sealOf(await file.stat({ bigint: true }))];
+    const seal = before === after ? before : `${before} edited`;
     const [mode, uid, gid] = [found.mode, found.uid, found.gid].map(Number);
-    return { mode: (mode ?? 0) & 0o7777, uid: uid ?? 0, gid: gid ?? 0, seal: sealOf(found), bytes };
+    return { mode: (mode ?? 0) & 0o7777, uid: uid ?? 0, gid: gid ?? 0, seal, bytes };
   } catch (error) {
     return failedFile(error, 'read', path);
   } finally {

@@ -14,8 +14,9 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema, createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
 import { compareFile, draftFile } from '../../src/apps/render-file.ts';
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
@@ -313,6 +314,25 @@ describe('a missing directory', () => {
     expect(await render({ ...request, known })).toEqual(written);
     expect(readFileSync(target, 'utf8')).toBe('x');
     for (const path of [directory, join(directory, '..')]) expect(statSync(path).mode & 0o777).toBe(0o755);
+  });
+});
+
+// i[verify app.compare]
+it('an edit during a comparison does not count as a changed template', async () => {
+  const target = join(temporaryDirectory(), 'site.conf');
+  const request = wanted({ template: 'rendered\n', target });
+  const outcome = await render(request);
+  if (!outcome.ok) throw new Error(outcome.failure.message);
+  const handle = await open(target);
+  await handle.close();
+  const reading = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'readFile');
+  onTestFinished(() => reading.mockRestore());
+  reading.mockImplementationOnce(function (this: FileHandle) {
+    writeFileSync(target, 'by hand\n');
+    return this.readFile();
+  });
+  expect(await compareFile({ ...request, known: outcome.result.file, stamp: '2.1' })).toMatchObject({
+    result: { state: 'differs', found: 'by hand\n', byOthers: true },
   });
 });
 

@@ -197,7 +197,7 @@ describe('a new leader whose history takes several turns', () => {
     expect(stored.at(-1)).toBe(sites.leader.system.standing?.version.seq);
   });
 
-  it('takes in a version that was published during a pause', () => {
+  it('records a version published between two turns', () => {
     const { store, system } = sites.leader;
     const paused = walk();
     expect(paused.next().done).toBe(false);
