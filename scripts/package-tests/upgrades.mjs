@@ -11,7 +11,7 @@ import { packageOf, servePackage } from './signed-apps.mjs';
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {import('./install-page.mjs').Packages} Packages */
 
-const commits = { '0.1.0': 'ea6f906', '0.5.0': '5100b3b7', '0.8.0': 'bdad23a0' };
+const commits = { '0.1.0': 'ea6f906', '0.5.0': '5100b3b7', '0.9.0': '1d053fa2' };
 /** The last release whose sites download their upgrade. */
 const downloadingRelease = '0.5.0';
 const units = 'usr/lib/systemd/system';

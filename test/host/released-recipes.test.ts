@@ -24,6 +24,7 @@ it.each([
   ['0.6.0', '694e7caf'],
   ['0.7.0', '344fd88c'],
   ['0.8.0', 'bdad23a0'],
+  ['0.9.0', '1d053fa2'],
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (_, commit) => {

@@ -17,6 +17,7 @@ afterEach(() => place.clear());
 it.each(
   variations<Release>(
     '57524ec9',
+    '1d053fa2',
     'bdad23a0',
     '344fd88c',
     '694e7caf',
@@ -43,7 +44,7 @@ it.each(
     expect(healed.fingerprint).toBe(old.fingerprint);
     await publishTo(place, leader, [healed], 'back again');
     // The leader takes the report with its new field, and has no new member.
-    if (['57524ec9', 'aa2637cd', '5100b3b7', '694e7caf', '344fd88c', 'bdad23a0'].includes(release))
+    if (!['f6b46d1', 'ea6f906', '961862f5'].includes(release))
       await leader.ask('grove', 'rollout', '--wait');
     expect(await leader.ask('grove', 'status')).toMatchObject({ members_count: 2, connected_peers: 1 });
   },

@@ -62,6 +62,7 @@ describe('the modules of the releases', () => {
     ['0.6.0', '694e7caf'],
     ['0.7.0', '344fd88c'],
     ['0.8.0', 'bdad23a0'],
+    ['0.9.0', '1d053fa2'],
   ])('export what %s promises', (_version, commit) => {
     const { modules, types = {} } = recorded(commit);
     expect([

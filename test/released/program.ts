@@ -4,7 +4,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** `f6b46d1` has no secrets, tokens or changes of leaders. `ea6f906` is version 0.1.0, `961862f5` 0.2.0, `57524ec9` 0.3.0, `aa2637cd` 0.4.0, `5100b3b7` 0.5.0, `694e7caf` 0.6.0, `344fd88c` 0.7.0, and `bdad23a0` 0.8.0. */
+/** `f6b46d1` has no secrets, tokens or changes of leaders. `ea6f906` is version 0.1.0, `961862f5` 0.2.0, `57524ec9` 0.3.0, `aa2637cd` 0.4.0, `5100b3b7` 0.5.0, `694e7caf` 0.6.0, `344fd88c` 0.7.0, `bdad23a0` 0.8.0, and `1d053fa2` 0.9.0. */
 export type Release =
   | 'f6b46d1'
   | 'ea6f906'
@@ -14,7 +14,8 @@ export type Release =
   | '5100b3b7'
   | '694e7caf'
   | '344fd88c'
-  | 'bdad23a0';
+  | 'bdad23a0'
+  | '1d053fa2';
 
 const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
