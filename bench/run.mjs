@@ -80,7 +80,6 @@ const besideRelease = [
   'convergence',
   'lossy',
   'files',
-  'waiting',
   'lines',
   'traffic',
   'reports',

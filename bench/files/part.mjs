@@ -12,6 +12,7 @@ import {
   measureVersion,
 } from './measures.mjs';
 import { measureIdleSite, measureWait } from './resting.mjs';
+import { measureSmallFiles } from './small-files.mjs';
 
 const parts = {
   clean: measureTimes,
@@ -23,6 +24,7 @@ const parts = {
   'no-files': measureNoFiles,
   'many-changed': measureManyChanged,
   'many-files': measureManyFiles,
+  'small-files': measureSmallFiles,
   program: measureReleases,
   'large-program': measureReleases,
   site: measureReleases,

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { helperThreadFlag } from '../../dist/src/heap/index.js';
 import { FieldNode } from '../field/field-node.mjs';
 import { listening } from '../field/groves.mjs';
-import { builds, fileOf } from '../lib/builds.mjs';
+import { builds, fileOf, release07 } from '../lib/builds.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep } from '../lib/time.mjs';
 import { joinAll, Kiosk, limitMs, newFolder, rootOf, startLeader } from './kiosk.mjs';
@@ -17,20 +17,20 @@ const msPerTick = 10;
 const sampleEveryMs = 500;
 const waiting = ['--wait', '--timeout', `${limitMs / 1_000}s`];
 
-const forEachBuild = async (measure) =>
-  Object.fromEntries(await Promise.all(builds.map(async (build) => [build, await measure(build)])));
+const forEachBuild = async (compared, measure) =>
+  Object.fromEntries(await Promise.all(compared.map(async (build) => [build, await measure(build)])));
 
 /** For each build: the time of a `set --wait` for an app that takes a second, and the laptop's IP bytes in a wait for a member that is off. */
 export async function measureWait(machine, { seconds, rounds }) {
-  const groves = await forEachBuild((build) => startWithLaptop(machine, rootOf(build)));
-  const shortMs = await forEachBuild(() => []);
+  const groves = await forEachBuild(builds, (build) => startWithLaptop(machine, rootOf(build)));
+  const shortMs = await forEachBuild(builds, () => []);
   for (let round = 0; round < rounds; round += 1)
     for (const build of builds) {
       const startMs = performance.now();
       await groves[build].ask('set', 'sign', `${round}`, ...waiting);
       shortMs[build].push(performance.now() - startMs);
     }
-  return forEachBuild(async (build) => {
+  return forEachBuild(builds, async (build) => {
     const { ask, site, lineBytes } = groves[build];
     await site.stop('SIGTERM');
     const [before, startMs] = [lineBytes(), performance.now()];
@@ -70,7 +70,7 @@ export async function laptopOf(leader, machine, root) {
 
 /** For each build: the node, its helper and their children, during the first release of three apps and while those are checked each minute. */
 export function measureIdleSite(machine, { files, calmMs, idleMs }) {
-  return forEachBuild(async (build) => {
+  return forEachBuild([release07, 'grove'], async (build) => {
     const [kiosk, root] = [new Kiosk(), rootOf(build)];
     const env = {
       SEEDLING_HELPER: join(newFolder(), 'helper'),
