@@ -34,7 +34,7 @@ export function addNewCommand(apps: Command, run: Run): void {
     .command('new')
     .description('write the definition of a small service to begin with, or copy a recipe')
     .argument('<name>', 'letters, digits and hyphens')
-    .option('--from <recipe>', 'copy this recipe, such as web-service, web-site or nginx')
+    .option('--from <recipe>', 'copy this recipe, such as web-service, web-site, https or one-off')
     .option('--in <dir>', 'write into this directory (default: the current one)');
   withExamples(command, 'shop', 'shop --from web-service', 'proxy --from nginx --in apps').action(
     run(newApp),
@@ -118,12 +118,13 @@ function recipeFor(app: string, typed: string): Draft {
     );
   const read = (path: string) => readFileSync(join(directory, path), 'utf8');
   const file = `${recipe}.yaml`;
+  const templates = read(file).match(/(?<=template_file: )[\w@.-]+/g) ?? [];
   // A recipe without a sample is named after the software that it sets up, so its paths and units must stay.
   if (!names.includes(recipe)) {
     const definition = read(file)
       .replace(/^app: .*$/m, `app: ${app}`)
       .replace(`apps apply ${file}`, `apps apply ${app}.yaml`);
-    return { definition, templates: new Map(), sample: new Map() };
+    return { definition, templates: new Map(templates.map((path) => [path, read(path)])), sample: new Map() };
   }
   const ownNames = new RegExp(`${accountOf(recipe)}|${recipe}`, 'g');
   const renamed = (text: string) =>
@@ -132,7 +133,7 @@ function recipeFor(app: string, typed: string): Draft {
     new Map(paths.map((path) => [renamed(path), renamed(read(path))]));
   return {
     definition: renamed(read(file)),
-    templates: copies(read(file).match(/(?<=template_file: )[\w@.-]+/g) ?? []),
+    templates: copies(templates),
     sample: copies(readdirSync(join(directory, recipe)).map((name) => `${recipe}/${name}`)),
   };
 }
@@ -156,7 +157,16 @@ function firstDefinition(app: string): string {
 app: ${app}
 user: root                # writes the files; the unit says who runs the service
 packages: [python3]       # from Debian, where it is missing
-prepare: [systemd-sysusers, --inline, u ${account}]   # the service's own account
+prepare:                  # refuses the name of a package's service, and makes the service's own account
+  - sh
+  - -ec
+  - |
+    unit=$(readlink -m /etc/systemd/system/${app}.service)   # follows an alias, such as sshd
+    if {
+      dpkg-query -S /etc/default/${app} /etc/init.d/${app} '*/systemd/system/${app}.service' "*\${unit#/usr}"
+      grep -lP '/etc/default/${app}(?![\\w.-])' /var/lib/dpkg/info/*.postrm   # a file that its package generates
+    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of ${app}: rename the app'; exit 1; fi
+    systemd-sysusers --inline 'u ${account}'
 render:
   - source: ${app}/
     target: /srv/${app}/
