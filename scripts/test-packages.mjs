@@ -23,10 +23,12 @@ import { tryCarriedUpgrade } from './package-tests/carried-upgrade.mjs';
 import { tryDeclared } from './package-tests/declared.mjs';
 import { tryFiles } from './package-tests/files.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
+import { livePackages, tryGoingLive } from './package-tests/going-live.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { tryListedValues } from './package-tests/listed-values.mjs';
 import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
+import { tryOneOff } from './package-tests/one-off.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
 import { fetchModules, realModules, realPackages, tryReal } from './package-tests/real.mjs';
@@ -60,6 +62,8 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
   upgrade          upgrades from 0.8.0 and from this build with a carried package, and one that goes back
   web              the recipes web-service and web-site under load, through good and bad releases
+  going-live       the steps of docs/web-apps.md behind NAT, and its renewal job against Pebble
+  one-off          the recipe one-off, and new services with the names of packages
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -87,6 +91,8 @@ const allParts = [
   'files',
   'real',
   'web',
+  'going-live',
+  'one-off',
   'upgrade',
   'windows',
   'wireguard',
@@ -127,6 +133,7 @@ const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
 const aptRepository = cacheOf([included, ...aptPackages].join());
 const realRepository = cacheOf([included, ...realPackages].join());
+const liveRepository = cacheOf([included, ...livePackages].join());
 const webRepository = cacheOf([included, ...webPackages].join());
 
 if (options.isolated === undefined) await prepare();
@@ -173,6 +180,8 @@ async function prepare() {
     fetchRepository(realRepository, cleanDebian, realPackages);
   if (parts.includes('web') && !existsSync(webRepository))
     fetchRepository(webRepository, cleanDebian, webPackages);
+  if ((parts.includes('going-live') || parts.includes('one-off')) && !existsSync(liveRepository))
+    fetchRepository(liveRepository, cleanDebian, livePackages);
   if (parts.includes('apt') && !existsSync(aptRepository))
     fetchRepository(aptRepository, cleanDebian, aptPackages);
   // Not /tmp, which may be in memory.
@@ -246,6 +255,8 @@ async function test(out) {
     files: () => tryFiles(site, image),
     real: () => tryReal(site, image, realRepository),
     web: () => tryWeb(site, image, webRepository),
+    'going-live': () => tryGoingLive(site, image, liveRepository),
+    'one-off': () => tryOneOff(site, image, liveRepository),
     upgrade: () => tryCarriedUpgrade(site, deb, options.released),
     windows: () => tryWindows(site, image, rolesRepository),
     wireguard: () => tryWireGuard(site, image),

@@ -56,7 +56,7 @@ const bannedInComments: typeof banned = [
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
 /** The reference of the methods is for programmers, and has the comments of the code. */
 const manual =
-  /^README\.md$|^docs\/(?:README|apps|deploying|example-repository|files|inspector|install|monitoring|operating|recipes|reference(?!\/methods)|tutorial|upgrading)\b.*\.md$/;
+  /^README\.md$|^docs\/(?:README|apps|deploying|example-repository|files|inspector|install|monitoring|operating|recipes|reference(?!\/methods)|tutorial|upgrading|web-apps)\b.*\.md$/;
 
 export function checkWords(tree: Tree): readonly Finding[] {
   const inCode = codeFiles(tree)
