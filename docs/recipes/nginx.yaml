@@ -1,5 +1,6 @@
 # A site behind nginx, with its certificate. What `nginx -t` refuses is not put in force, nor is a certificate that has ended or is
 # for another name. A change after which the site does not answer with that certificate is undone.
+# For apps of web-service and web-site, take the recipe https instead.
 #
 # On the leader:
 #   seedling-ctl set site-name clinic.example.org
@@ -53,6 +54,42 @@ render:
         }
       }
 check: [nginx, -t]
+on_change:
+  - bash
+  - -ec
+  - |
+    # nginx ignores a reload that it cannot carry out, and systemctl still succeeds. Only a new worker proves the reload.
+    reload_nginx() {
+      local log=/var/log/nginx/error.log master workers logged reasons
+      master=$(systemctl show -P MainPID nginx)
+      ((master > 0)) || return 0
+      workers=$(children_of "$master")
+      logged=$(stat -c %s "$log") || logged=0
+      systemctl reload nginx || return
+      for _ in {1..30}; do
+        sleep 1
+        if grep -qvxF "$workers" <(children_of "$master"); then return 0; fi
+        reasons=$(tail -c "+$((logged + 1))" "$log" | sed -n "s/^[0-9/: ]*\[emerg\] $master#[0-9]*: //p" | uniq)
+        # nginx tries a taken address five times.
+        [[ -z $reasons || ${reasons##*$'\n'} == 'bind() to '* ]] || break
+      done
+      echo "nginx ignored the reload: ${reasons:-see $log}"
+      return 1
+    }
+
+    children_of() {
+      grep -lsx "PPid:.$1" /proc/[0-9]*/status || true   # a process may end meanwhile
+    }
+
+    # Apps take turns, or one would test another's file, or take another's reload for its own.
+    lock_nginx() {
+      (umask 077 && touch /run/grove-nginx.lock)
+      exec 9</run/grove-nginx.lock
+      flock 9
+    }
+
+    lock_nginx
+    reload_nginx
 restart: {unit: nginx, action: reload-or-restart, enable: true}
 confirm:
   # Name another path when / needs a login.

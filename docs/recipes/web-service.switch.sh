@@ -1,15 +1,18 @@
 #!/bin/bash
 # Starts a release beside the running one, checks it, switches nginx, and drains the earlier release.
 # Grove runs this as root for each change, repair and undo, with the params of web-service.yaml.
+# Leave this file as it is, so that you can overwrite it with a newer one.
 #
 # Each instance runs from a snapshot, $state/PORT. The link $state/live names the one that has the visitors.
 # That snapshot is always whole, on the disk and enabled, so a run may be cut off anywhere: the next run tidies up.
+# Workers and timers use the link $state/checked, which follows "live" once the checks after the switch have passed.
 set -euo pipefail
-shopt -s nullglob
+shopt -s nullglob extglob
 
-start_seconds=30   # for a release to become healthy
-healthy_checks=5   # in a row, a second apart, before the switch and again after it
-drain_seconds=30   # for open requests and WebSockets of the earlier release
+# An older definition lacks these params.
+start_seconds=${PARAM_START_SECONDS:-30}
+healthy_checks=${PARAM_HEALTHY_CHECKS:-5}
+drain_seconds=${PARAM_DRAIN_SECONDS:-30}
 
 app='web-service'
 state=/srv/.$app
@@ -17,40 +20,51 @@ units=/etc/systemd/system
 # nginx does not read the file that Grove writes, or a reboot or another app's reload would put an unchecked release's file in force.
 next_nginx_file=/etc/nginx/$app.next
 nginx_file=/etc/nginx/conf.d/grove-$app.conf
+error_log=/var/log/nginx/$app.error.log
 
 release() {
   local old='' new=$PARAM_FIRST_PORT why
   install -d -m 711 "$state"
-  # "remove" runs when Grove has already deleted this file.
+  # "remove" runs when Grove has already deleted this file, and gets no params.
   install -m 700 "$0" "$state/switch"
+  echo "$drain_seconds" >"$state/drain-seconds"
   if [[ -e $state/live ]]; then old=$(readlink "$state/live"); fi
   if [[ $old == "$new" ]]; then new=$PARAM_SECOND_PORT; fi
 
+  if [[ $old && ! $state/checked -ef $state/live ]]; then point checked "$old"; fi
   retire_all_but "$old"
   claim_ports "$PARAM_PORT" "$PARAM_FIRST_PORT" "$PARAM_SECOND_PORT"
-  if [[ $REASON == undo && $old ]] && is_current "$old" && answers "$old"; then
+  claim_names
+  if [[ $old ]] && needs_no_restart && is_current "$old" && answers "$old"; then
     load_nginx_file "$next_nginx_file"
+    replace_file "$next_nginx_file" "$state/$old/nginx.conf"
     return
   fi
   check_ports "$new"
   check_owners
+  began=$(date +%s.%6N)
   take_snapshot "$new"
   systemctl start "$app@$new" || refuse "$new" "$(systemd-analyze verify "$app@$new.service" 2>&1)"
-  why=$(becomes_healthy "$new") || refuse "$new" "$why"
+  why=$(becomes_healthy "$new") || refuse "$new" "$why$(end_or_limit "$new")"
   systemctl enable --quiet --no-reload "$app@$new"
   load_nginx_file "$next_nginx_file"
-  switch_to "$new"
+  point live "$new"
   if ! why=$(stays_healthy "$PARAM_PORT"); then
     if [[ $old ]]; then
-      switch_to "$old"
+      point live "$old"
       load_nginx_file "$state/$old/nginx.conf"
     fi
     refuse "$new" "$why"
   fi
-  retire_all_but "$new"
+  point checked "$new"
+  if [[ $old ]]; then retire "$old" keep-code; fi
 }
 
-# Whether an instance runs the files that are in place now. An undo then leaves it alone.
+needs_no_restart() {
+  [[ $REASON == undo || ($REASON == @(bound|changed|removed) && ${CHANGED_PARAMS-} == loopback-only) ]]
+}
+
+# Whether an instance runs the files that are in place now.
 is_current() {
   [[ $1 == "$PARAM_FIRST_PORT" || $1 == "$PARAM_SECOND_PORT" ]] &&
     cmp -s "/etc/default/$app" "$state/$1/environment" &&
@@ -70,6 +84,18 @@ claim_ports() {
   done
   echo "$ports" >"$state/ports"
 }
+
+# nginx only warns of a name that two apps have, and gives all its visitors to one of them.
+claim_names() (
+  local names=${PARAM_HOST_NAMES-} other name
+  lock_nginx
+  for other in /srv/.[!.]*/host-names; do
+    if [[ $other != "$state/host-names" ]] && name=$(grep -Fixm 1 -e "$names" "$other"); then
+      fail "$name is listed in $other: take it from that app first"
+    fi
+  done
+  sed '/^$/d' <<<"$names" >"$state/host-names"
+)
 
 check_owners() {
   local path
@@ -128,19 +154,53 @@ answers() {
 }
 
 # A reload closes idle connections, so nginx gets one only for a changed file.
-load_nginx_file() {
+load_nginx_file() (
+  lock_nginx
   if ! cmp -s "$1" "$nginx_file" || ! cmp -s "$1" "$state/loaded.conf"; then
     replace_file "$1" "$nginx_file"
-    if ! nginx -qt; then
+    if ! { nginx -qt && reload_nginx && systemctl start nginx; }; then
       if [[ -e $state/loaded.conf ]]; then replace_file "$state/loaded.conf" "$nginx_file"; else rm "$nginx_file"; fi
       fail "nginx refuses $app.nginx.conf"
     fi
-    systemctl try-reload-or-restart nginx
-    # The command ends before nginx has replaced its workers.
-    sleep 2
     replace_file "$1" "$state/loaded.conf"
   fi
   systemctl start nginx
+)
+
+unload_nginx_file() (
+  lock_nginx
+  rm -f "$nginx_file"
+  if [[ -e $state/loaded.conf ]]; then reload_nginx; fi
+)
+
+# nginx ignores a reload that it cannot carry out, and systemctl still succeeds. Only a new worker proves the reload.
+reload_nginx() {
+  local log=/var/log/nginx/error.log master workers logged reasons
+  master=$(systemctl show -P MainPID nginx)
+  ((master > 0)) || return 0
+  workers=$(children_of "$master")
+  logged=$(stat -c %s "$log") || logged=0
+  systemctl reload nginx || return
+  for _ in {1..30}; do
+    sleep 1
+    if grep -qvxF "$workers" <(children_of "$master"); then return 0; fi
+    reasons=$(tail -c "+$((logged + 1))" "$log" | sed -n "s/^[0-9/: ]*\[emerg\] $master#[0-9]*: //p" | uniq)
+    # nginx tries a taken address five times.
+    [[ -z $reasons || ${reasons##*$'\n'} == 'bind() to '* ]] || break
+  done
+  echo "nginx ignored the reload: ${reasons:-see $log}"
+  return 1
+}
+
+children_of() {
+  grep -lsx "PPid:.$1" /proc/[0-9]*/status || true   # a process may end meanwhile
+}
+
+# Apps take turns, or one would test another's file, or take another's reload for its own.
+lock_nginx() {
+  (umask 077 && touch /run/grove-nginx.lock)
+  exec 9</run/grove-nginx.lock
+  flock 9
 }
 
 replace_file() {
@@ -149,18 +209,33 @@ replace_file() {
   mv "$2.new" "$2"
 }
 
-switch_to() {
-  ln -sfn "$1" "$state/next"
+# Lets the link $1 name the snapshot $2.
+point() {
+  ln -sfn "$2" "$state/next"
   sync -f "$state" "$units"
-  mv -T "$state/next" "$state/live"
+  mv -T "$state/next" "$state/$1"
   sync "$state"
 }
 
 refuse() {
   local log
-  log=$(journalctl -q -o cat -n 40 --since "-$SECONDS s" "_SYSTEMD_UNIT=$app@$1.service")
+  log=$(log_of "$1")
   retire "$1"
   fail "${log:+$log$'\n'}$2"
+}
+
+# What the new instance has printed, and what systemd says of it. Earlier releases had the same unit, so the time matters.
+log_of() {
+  journalctl --sync
+  journalctl -qab -o cat --since "@$began" "_SYSTEMD_UNIT=$app@$1.service" + _PID=1 "UNIT=$app@$1.service" | tail -n 200
+}
+
+# More time can help only a program that is still running.
+end_or_limit() {
+  local end
+  end=$(log_of "$1" | sed -n 's/.*: Main process exited, code=\(.*\), status=/: the program \1 with /p' | tail -n 1)
+  end=${end/@(killed|dumped) with/got signal}
+  echo "${end:- for $start_seconds s (the param start-seconds in $app.yaml)}"
 }
 
 retire_all_but() {
@@ -179,6 +254,11 @@ retire() {
   fi
   rm -f "$units"/*.wants/"$app@$1.service" "$units/$app@$1.service"
   if [[ $state/live -ef $state/$1 ]]; then rm "$state/live"; fi
+  # A worker or a job may still run this code. Its mount follows the move.
+  if [[ ${2-} == keep-code ]]; then
+    rm -rf --one-file-system "$state/earlier-code"
+    mv -T "$state/$1/code" "$state/earlier-code"
+  fi
   rm -rf --one-file-system "${state:?}/$1"
 }
 
@@ -193,11 +273,11 @@ drain() {
 remove() {
   # An app that was unset and is deployed again has a first undo too, while its earlier release still serves.
   if [[ ${OPERATION-} == on_first_undo && -e $next_nginx_file ]]; then return; fi
-  rm -f "$nginx_file"
-  if [[ -e $state/loaded.conf ]]; then systemctl try-reload-or-restart nginx; fi
+  unload_nginx_file
+  if [[ -s $state/drain-seconds ]]; then drain_seconds=$(<"$state/drain-seconds"); fi
   retire_all_but ''
   systemctl daemon-reload
-  rm -rf --one-file-system "$state"
+  rm -rf --one-file-system "$state" "$error_log"*
 }
 
 fail() {

@@ -2,6 +2,8 @@
 #
 # Needs: your program in web-service/, and its start command in web-service@.service. The program listens on 127.0.0.1:$PORT,
 # writes only below data/, and can run twice at once. Each app on a machine needs three ports of its own.
+# For HTTPS, deploy the recipe https, and set web-service-names to the host names, one a line.
+# With web-service-loopback set to yes, the plain port refuses other machines.
 app: web-service
 user: root
 packages: [nodejs, nginx, curl, rsync, iproute2]
@@ -10,13 +12,22 @@ params:
   - {name: first-port, default_value: "8081", pattern: '[1-9][0-9]{3,4}'}    # releases take turns on these two
   - {name: second-port, default_value: "8082", pattern: '[1-9][0-9]{3,4}'}
   - {name: health-path, default_value: /health, pattern: '/\S*'}             # must answer with 2xx, also for the host 127.0.0.1
+  # A release must fit these three times into timeout_ms of on_change.
+  - {name: start-seconds, default_value: "30", pattern: '[1-9][0-9]{0,3}'}   # for a release to become healthy
+  - {name: healthy-checks, default_value: "5", pattern: '[1-9][0-9]{0,2}'}   # in a row, a second apart, before the switch and again after it
+  - {name: drain-seconds, default_value: "30", pattern: '[1-9][0-9]{0,3}'}   # for open requests and WebSockets of the earlier release
+  - {name: host-names, kind: multiline, default_value: "", pattern: '((\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*(\n+|$))*'}
+  - {name: loopback-only, default_value: "no", pattern: 'yes|no|true|false'}
   - {name: password, kind: password, default_value: ""}
-follow: {password: web-service-password}
+follow: {password: web-service-password, host-names: web-service-names, loopback-only: web-service-loopback}
 prepare:
   - sh
   - -ec
   - |
-    test ! -e /lib/systemd/system/web-service@.service || { echo 'a package has this unit: rename the app'; exit 1; }
+    if {
+      dpkg-query -S /etc/default/web-service '*/systemd/system/web-service@.service'
+      grep -lP '/etc/default/web-service(?![\w.-])' /var/lib/dpkg/info/*.postrm   # a file that its package generates
+    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of web-service: rename the app'; exit 1; fi
     systemd-sysusers --inline 'u grove-web-service'
     test -e /srv/web-service/data || install -d -m 700 -o grove-web-service -g grove-web-service /srv/web-service/data
 render:
@@ -26,6 +37,7 @@ render:
     mode: "0640"
     template: |
       NODE_ENV="production"
+      HOME="/srv/web-service/data"
       {{#password}}
       PASSWORD={{password | env}}
       {{/password}}
@@ -38,4 +50,10 @@ on_change: {command: [/usr/local/sbin/web-service-switch, release], timeout_ms: 
 on_first_undo: {command: [sh, -c, 'test ! -e /srv/.web-service/switch || bash /srv/.web-service/switch remove'], timeout_ms: 600000}
 confirm: {command: [/usr/local/sbin/web-service-switch, probe], within: 30s, every: 1m}
 tell_leader: true
-diagnose: [sh, -c, 'df -hl; journalctl -n 200 -u "web-service@*"']
+diagnose:
+  - sh
+  - -c
+  - |
+    df -hl
+    journalctl -n 200 -u 'web-service@*' -u web-service-worker -u web-service-job
+    find /var/log/nginx '(' -name error.log -o -name web-service.error.log ')' -exec tail -n 15 {} +

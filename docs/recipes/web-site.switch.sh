@@ -1,36 +1,39 @@
 #!/bin/bash
 # Takes a snapshot of a release, checks it on a port of its own, and switches nginx to it.
 # Grove runs this as root for each change, repair and undo, with the params of web-site.yaml.
+# Leave this file as it is, so that you can overwrite it with a newer one.
 #
 # The link $state/live names the snapshot that has the visitors, and $state/next the one that is being checked.
 # The live snapshot is always whole and on the disk, so a run may be cut off anywhere.
 set -euo pipefail
 shopt -s nullglob
 
-start_seconds=15   # for a release to become healthy
-healthy_checks=3   # in a row, a second apart
-drain_minutes=10   # an earlier snapshot stays at least this long, for its open requests
+# An older definition lacks these params.
+start_seconds=${PARAM_START_SECONDS:-15}
+healthy_checks=${PARAM_HEALTHY_CHECKS:-3}
+drain_minutes=${PARAM_DRAIN_MINUTES:-10}
 
 app='web-site'
 state=/srv/.$app
 # nginx does not read the file that Grove writes, or a reboot or another app's reload would put an unchecked release's file in force.
 next_nginx_file=/etc/nginx/$app.next
 nginx_file=/etc/nginx/conf.d/grove-$app.conf
+error_log=/var/log/nginx/$app.error.log
 
 release() {
-  local why
   install -d -m 711 "$state"
   # "remove" runs when Grove has already deleted this file.
   install -m 700 "$0" "$state/switch"
 
   delete_unused_snapshots
   claim_ports "$PARAM_PORT" "$PARAM_CHECK_PORT"
+  claim_names
   check_ports
   check_owners
   take_snapshot
   systemctl start --all 'php*-fpm.service'
   load_nginx_file "$next_nginx_file"
-  why=$(becomes_healthy "$PARAM_CHECK_PORT") || refuse "$why"
+  check_next
   switch_to_next
 }
 
@@ -51,6 +54,18 @@ claim_ports() {
   done
   echo "$ports" >"$state/ports"
 }
+
+# nginx only warns of a name that two apps have, and gives all its visitors to one of them.
+claim_names() (
+  local names=${PARAM_HOST_NAMES-} other name
+  lock_nginx
+  for other in /srv/.[!.]*/host-names; do
+    if [[ $other != "$state/host-names" ]] && name=$(grep -Fixm 1 -e "$names" "$other"); then
+      fail "$name is listed in $other: take it from that app first"
+    fi
+  done
+  sed '/^$/d' <<<"$names" >"$state/host-names"
+)
 
 check_owners() {
   local path
@@ -78,25 +93,86 @@ take_snapshot() {
 }
 
 # A reload closes idle connections, so nginx gets one only for a changed file.
-load_nginx_file() {
+load_nginx_file() (
+  lock_nginx
   if ! cmp -s "$1" "$nginx_file" || ! cmp -s "$1" "$state/loaded.conf"; then
     replace_file "$1" "$nginx_file"
-    if ! nginx -qt; then
+    if ! { nginx -qt && reload_nginx && systemctl start nginx; }; then
       if [[ -e $state/loaded.conf ]]; then replace_file "$state/loaded.conf" "$nginx_file"; else rm "$nginx_file"; fi
       fail "nginx refuses $app.nginx.conf"
     fi
-    systemctl try-reload-or-restart nginx
-    # The command ends before nginx has replaced its workers.
-    sleep 2
     replace_file "$1" "$state/loaded.conf"
   fi
   systemctl start nginx
+)
+
+unload_nginx_file() (
+  lock_nginx
+  rm -f "$nginx_file"
+  if [[ -e $state/loaded.conf ]]; then reload_nginx; fi
+)
+
+# nginx ignores a reload that it cannot carry out, and systemctl still succeeds. Only a new worker proves the reload.
+reload_nginx() {
+  local log=/var/log/nginx/error.log master workers logged reasons
+  master=$(systemctl show -P MainPID nginx)
+  ((master > 0)) || return 0
+  workers=$(children_of "$master")
+  logged=$(stat -c %s "$log") || logged=0
+  systemctl reload nginx || return
+  for _ in {1..30}; do
+    sleep 1
+    if grep -qvxF "$workers" <(children_of "$master"); then return 0; fi
+    reasons=$(tail -c "+$((logged + 1))" "$log" | sed -n "s/^[0-9/: ]*\[emerg\] $master#[0-9]*: //p" | uniq)
+    # nginx tries a taken address five times.
+    [[ -z $reasons || ${reasons##*$'\n'} == 'bind() to '* ]] || break
+  done
+  echo "nginx ignored the reload: ${reasons:-see $log}"
+  return 1
+}
+
+children_of() {
+  grep -lsx "PPid:.$1" /proc/[0-9]*/status || true   # a process may end meanwhile
+}
+
+# Apps take turns, or one would test another's file, or take another's reload for its own.
+lock_nginx() {
+  (umask 077 && touch /run/grove-nginx.lock)
+  exec 9</run/grove-nginx.lock
+  flock 9
 }
 
 replace_file() {
   cp "$1" "$2.new"
   sync "$2.new"
   mv "$2.new" "$2"
+}
+
+check_next() {
+  local logged=0 crash why
+  if [[ -e $error_log ]]; then logged=$(stat -c %s "$error_log"); fi
+  crash=$(last_crash)
+  if why=$(becomes_healthy "$PARAM_CHECK_PORT"); then return; fi
+  if [[ -e $error_log ]]; then tail -c "+$((logged + 1))" "$error_log" | errors_of_next; fi
+  if [[ $why == *502 && $(last_crash) != "$crash" ]]; then refuse "$why: PHP got $(last_crash | grep -o 'signal [^)]*)')"; fi
+  refuse "$why for $start_seconds s (the param start-seconds in $app.yaml)"
+}
+
+# Picks the errors of the health checks from nginx's log, which also has those of the live release's visitors.
+# An entry may have several lines. nginx cuts the host off a long one, which is then known by the snapshot's path.
+errors_of_next() (
+  local snapshot
+  snapshot=$(readlink "$state/next")
+  export LC_ALL=C
+  sed -E 's|^[0-9/]{10} [0-9:]{8} \[\w+\] [0-9#]+: (\*[0-9]+ )?|\x00|' |
+    sed -zE "\%$snapshot|, host: \"127.0.0.1:$PARAM_CHECK_PORT\"\n$%!d
+      s%(\" while reading [a-z ]*)?, client: 127.*%\n%; s%^FastCGI sent in stderr: \"(PHP message: )?%%
+      s%(; )?PHP message: %\n%g; s%$snapshot/%%g" |
+    tail -zn 5 | uniq -z | tr -d '\0'
+)
+
+last_crash() {
+  sed -n '/ exited on signal /p' /dev/null /var/log/php*-fpm.log | tail -n 1
 }
 
 becomes_healthy() {
@@ -129,13 +205,8 @@ switch_to_next() {
   sync "$state"
 }
 
-# Prints PHP's last error in this snapshot, which no visitor has seen.
 refuse() {
-  local snapshot
-  snapshot=$(readlink "$state/next")
   delete_unused_snapshots
-  tail -n 200 "/var/log/nginx/$app.error.log" |
-    sed -n "\|$snapshot|{s|$snapshot/||g; s/\" while reading .*//; s/.*PHP message: //p}" | tail -n 1
   fail "$1"
 }
 
@@ -143,9 +214,8 @@ refuse() {
 remove() {
   # An app that was unset and is deployed again has a first undo too, while its earlier release still serves.
   if [[ ${OPERATION-} == on_first_undo && -e $next_nginx_file ]]; then return; fi
-  rm -f "$nginx_file"
-  if [[ -e $state/loaded.conf ]]; then systemctl try-reload-or-restart nginx; fi
-  rm -rf "$state" "/var/log/nginx/$app.error.log"*
+  unload_nginx_file
+  rm -rf "$state" "$error_log"*
 }
 
 fail() {

@@ -3,6 +3,8 @@
 # Needs: your site in web-site/. PHP runs as www-data, finds its files with __DIR__, and writes only below data/.
 # Your own data/ and uploads/ are not served: /uploads/ is the machine's data/uploads/. All else is public, so render secrets into /etc.
 # Each site on a machine needs two ports of its own.
+# For HTTPS, deploy the recipe https, and set web-site-names to the host names, one a line.
+# With web-site-loopback set to yes, the plain port refuses other machines.
 app: web-site
 user: root
 packages: [nginx, php-fpm, curl, rsync, iproute2]   # static files need no php-fpm
@@ -10,7 +12,18 @@ params:
   - {name: port, default_value: "8090", pattern: '[1-9][0-9]{1,4}'}         # for visitors
   - {name: check-port, default_value: "8091", pattern: '[1-9][0-9]{1,4}'}   # for a release that has no visitors yet
   - {name: health-path, default_value: /, pattern: '/\S*'}                  # must answer with 2xx, also for the host 127.0.0.1
-prepare: [sh, -c, 'test -e /srv/web-site/data || install -d -m 700 -o www-data -g www-data /srv/web-site/data']
+  - {name: start-seconds, default_value: "15", pattern: '[1-9][0-9]{0,3}'}  # for a release to become healthy, within timeout_ms of on_change
+  - {name: healthy-checks, default_value: "3", pattern: '[1-9][0-9]{0,2}'}  # in a row, a second apart
+  - {name: drain-minutes, default_value: "10", pattern: '[1-9][0-9]{0,3}'}  # an earlier release stays at least this long, for its open requests
+  - {name: host-names, kind: multiline, default_value: "", pattern: '((\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*(\n+|$))*'}
+  - {name: loopback-only, default_value: "no", pattern: 'yes|no|true|false'}
+follow: {host-names: web-site-names, loopback-only: web-site-loopback}
+prepare:
+  - sh
+  - -ec
+  - |
+    test -e /srv/web-site/data || install -d -m 700 -o www-data -g www-data /srv/web-site/data
+    runuser -u www-data -- mkdir -p /srv/web-site/data/uploads
 render:
   - {source: web-site/, target: /srv/web-site/, exclude: [/data, .git, .env]}
   - {template_file: web-site.nginx.conf, target: /etc/nginx/web-site.next}
@@ -19,4 +32,4 @@ on_change: {command: [/usr/local/sbin/web-site-switch, release], timeout_ms: 600
 on_first_undo: [sh, -c, 'test ! -e /srv/.web-site/switch || bash /srv/.web-site/switch remove']
 confirm: {command: [/usr/local/sbin/web-site-switch, probe], within: 30s, every: 1m}
 tell_leader: true
-diagnose: [sh, -c, 'df -hl; tail -n 40 /var/log/nginx/web-site.error.log']
+diagnose: [sh, -c, 'df -hl; tail -n 10 /var/log/nginx/error.log; tail -n 40 /var/log/nginx/web-site.error.log']
