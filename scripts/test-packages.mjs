@@ -39,7 +39,7 @@ import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-te
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryTwoMachines } from './package-tests/two-machines.mjs';
 import { tryUnits } from './package-tests/units.mjs';
-import { tryWeb, webModules, webPackages } from './package-tests/web.mjs';
+import { webModules, webPackages, webParts } from './package-tests/web.mjs';
 import { tryWindows } from './package-tests/windows.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--debian 13] [PART...]
@@ -61,7 +61,12 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
   upgrade          upgrades from 0.8.0 and from this build with a carried package, and one that goes back
-  web              the recipes web-service and web-site under load, through good and bad releases
+  web              the recipes web-service, web-site and https: the next five parts
+  web-releases     good and bad releases under load, migrations and power cuts
+  web-https        two apps by name under load, with a worker and a timer, through releases and certificates
+  web-php          Slim, WordPress and a static site
+  web-failures     each failed release shows its own cause, and so does a reload that nginx ignores
+  web-upgrade      from the recipes of 0.9.0 to these, under load
   going-live       the steps of docs/web-apps.md behind NAT, and its renewal job against Pebble
   one-off          the recipe one-off, and new services with the names of packages
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
@@ -90,7 +95,7 @@ const allParts = [
   'apt',
   'files',
   'real',
-  'web',
+  ...Object.keys(webParts),
   'going-live',
   'one-off',
   'upgrade',
@@ -126,8 +131,9 @@ const { values: options, positionals } = parseArgs({
     isolated: { type: 'string' },
   },
 });
-if (positionals.some((part) => !allParts.includes(part))) fail(usage);
-const parts = positionals.length === 0 ? allParts : positionals;
+const named = positionals.flatMap((part) => (part === 'web' ? Object.keys(webParts) : part));
+if (named.some((part) => !allParts.includes(part))) fail(usage);
+const parts = named.length === 0 ? allParts : named;
 const release = releases[options.debian] ?? fail(usage);
 const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
@@ -178,7 +184,7 @@ async function prepare() {
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
   if (parts.includes('real') && !existsSync(realRepository))
     fetchRepository(realRepository, cleanDebian, realPackages);
-  if (parts.includes('web') && !existsSync(webRepository))
+  if (parts.some((part) => part in webParts) && !existsSync(webRepository))
     fetchRepository(webRepository, cleanDebian, webPackages);
   if ((parts.includes('going-live') || parts.includes('one-off')) && !existsSync(liveRepository))
     fetchRepository(liveRepository, cleanDebian, livePackages);
@@ -189,7 +195,7 @@ async function prepare() {
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
     if (parts.includes('real')) fetchModules(out, realModules);
-    if (parts.includes('web')) fetchModules(out, webModules);
+    if (parts.includes('web-releases')) fetchModules(out, webModules);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
       fileURLToPath(import.meta.url),
@@ -254,7 +260,9 @@ async function test(out) {
     apt: () => tryApt(site, image, aptRepository),
     files: () => tryFiles(site, image),
     real: () => tryReal(site, image, realRepository),
-    web: () => tryWeb(site, image, webRepository),
+    ...Object.fromEntries(
+      Object.entries(webParts).map(([part, run]) => [part, () => run(site, image, webRepository)]),
+    ),
     'going-live': () => tryGoingLive(site, image, liveRepository),
     'one-off': () => tryOneOff(site, image, liveRepository),
     upgrade: () => tryCarriedUpgrade(site, deb, options.released),

@@ -35,9 +35,8 @@ release() {
   retire_all_but "$old"
   claim_ports "$PARAM_PORT" "$PARAM_FIRST_PORT" "$PARAM_SECOND_PORT"
   claim_names
-  if [[ $old ]] && needs_no_restart && is_current "$old" && answers "$old"; then
+  if [[ $REASON == undo && $old ]] && is_current "$old" && answers "$old"; then
     load_nginx_file "$next_nginx_file"
-    replace_file "$next_nginx_file" "$state/$old/nginx.conf"
     return
   fi
   check_ports "$new"
@@ -60,11 +59,7 @@ release() {
   if [[ $old ]]; then retire "$old" keep-code; fi
 }
 
-needs_no_restart() {
-  [[ $REASON == undo || ($REASON == @(bound|changed|removed) && ${CHANGED_PARAMS-} == loopback-only) ]]
-}
-
-# Whether an instance runs the files that are in place now.
+# Whether an instance runs the files that are in place now. An undo then leaves it alone.
 is_current() {
   [[ $1 == "$PARAM_FIRST_PORT" || $1 == "$PARAM_SECOND_PORT" ]] &&
     cmp -s "/etc/default/$app" "$state/$1/environment" &&

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Agent, request } from 'node:http';
+import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 
 const requestEveryMs = 200;
@@ -20,9 +21,10 @@ const wholeAnswer = /^code (\w+), file \1\n$/;
  *
  * @param {string} url
  * @param {() => Promise<unknown>} work
+ * @param {{ readonly host: string, readonly ca: string }} [tls] for HTTPS: the server's address, and the authority
  */
-export async function underLoad(url, work) {
-  const agent = new Agent({ keepAlive: true });
+export async function underLoad(url, work, tls) {
+  const agent = tls ? new TlsAgent({ keepAlive: true, ...tls }) : new Agent({ keepAlive: true });
   /** @type {Promise<{ order: string | null, answer: string }>[]} */
   const visits = [];
   const visit = () => {
@@ -62,7 +64,7 @@ function send(url, agent, order = null) {
     const fail = (/** @type {unknown} */ cause) => resolve(`${method} failed: ${cause}`);
     const headers = { 'content-type': 'text/plain', 'content-length': order?.length ?? 0 };
     const options = { method, agent, headers, signal: AbortSignal.timeout(requestMsMax) };
-    const sent = request(url, options, (response) =>
+    const sent = (agent instanceof TlsAgent ? tlsRequest : request)(url, options, (response) =>
       text(response).then(
         (body) => (response.statusCode === 200 ? resolve(body) : fail(response.statusCode)),
         fail,

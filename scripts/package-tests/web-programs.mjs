@@ -1,4 +1,4 @@
-/** The programs that web.mjs releases. Each function gives the files of one release, whose answers are those that web-load.mjs expects. */
+/** The programs that the tests of the web recipes release. Each function gives the files of one release, whose answers are those that web-load.mjs expects. */
 
 /**
  * Express with Knex, PostgreSQL and WebSockets. The environment names the database, and has its password.
@@ -83,5 +83,44 @@ if ($_SERVER['REQUEST_METHOD'] === 'POST') {
 }
 echo 'code ${release}, file ';
 require __DIR__ . '/release.php';
+`,
+});
+
+/**
+ * Node without modules, with a worker and a job that note their release in `data/`. The job lasts as long as `data/hold` exists.
+ *
+ * @param {string} release
+ * @param {string} [fault] a statement that runs for each request
+ */
+export const bare = (release, fault = '') => ({
+  release: `${release}\n`,
+  'worker.js': `const fs = require('node:fs');
+const note = () => fs.appendFileSync('data/worker', 'code ${release}, file ' + fs.readFileSync('release'));
+note();
+setInterval(note, 500);
+`,
+  'job.js': `const fs = require('node:fs');
+const timer = setInterval(() => {
+  if (fs.existsSync('data/hold')) return fs.writeFileSync('data/held', '');
+  fs.appendFileSync('data/job', 'code ${release}, file ' + fs.readFileSync('release'));
+  clearInterval(timer);
+}, 100);
+`,
+  'server.js': `const fs = require('node:fs');
+const server = require('node:http').createServer(async (request, response) => {
+  ${fault}
+  const body = await require('node:stream/consumers').text(request);
+  if (request.url === '/orders/') return response.end(fs.readFileSync('data/orders'));
+  if (request.url === '/events') return response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: first\\n\\n');
+  if (request.url === '/seen') {
+    response.setHeader('set-cookie', ['a', 'b', 'c'].map((name) => name + '=' + 'x'.repeat(3000)));
+    fs.writeFileSync(process.env.HOME + '/.settings', '');
+    return response.end(JSON.stringify({ ...request.headers, bytes: body.length }));
+  }
+  if (request.method === 'POST') fs.appendFileSync('data/orders', body + '\\n');
+  response.end('code ${release}, file ' + fs.readFileSync('release'));
+});
+server.on('upgrade', (_, socket) => socket.write('HTTP/1.1 101 OK\\r\\nUpgrade: websocket\\r\\nConnection: upgrade\\r\\n\\r\\n', () => socket.pipe(socket)));
+server.listen(process.env.PORT, '127.0.0.1');
 `,
 });
