@@ -118,13 +118,12 @@ function recipeFor(app: string, typed: string): Draft {
     );
   const read = (path: string) => readFileSync(join(directory, path), 'utf8');
   const file = `${recipe}.yaml`;
-  const templates = read(file).match(/(?<=template_file: )[\w@.-]+/g) ?? [];
   // A recipe without a sample is named after the software that it sets up, so its paths and units must stay.
   if (!names.includes(recipe)) {
     const definition = read(file)
       .replace(/^app: .*$/m, `app: ${app}`)
       .replace(`apps apply ${file}`, `apps apply ${app}.yaml`);
-    return { definition, templates: new Map(templates.map((path) => [path, read(path)])), sample: new Map() };
+    return { definition, templates: new Map(), sample: new Map() };
   }
   const ownNames = new RegExp(`${accountOf(recipe)}|${recipe}`, 'g');
   const renamed = (text: string) =>
@@ -133,7 +132,7 @@ function recipeFor(app: string, typed: string): Draft {
     new Map(paths.map((path) => [renamed(path), renamed(read(path))]));
   return {
     definition: renamed(read(file)),
-    templates: copies(templates),
+    templates: copies(read(file).match(/(?<=template_file: )[\w@.-]+/g) ?? []),
     sample: copies(readdirSync(join(directory, recipe)).map((name) => `${recipe}/${name}`)),
   };
 }
