@@ -1,7 +1,8 @@
 # Runs a command once on each machine, as a service's user, with its environment and its live release. Nothing undoes the command.
 # A machine that is new or replaced runs it too, up to the last day. Only `diagnose` shows the output, which may hold secrets.
 #
-# Needs: an app of web-service, or a unit SERVICE.service. Fill in the top of the script. These values are not params, so the leader cannot change them.
+# Needs: an app of web-service or web-site, or a unit SERVICE.service.
+# Fill in the top of the script. These values are not params, so the leader cannot change them.
 app: one-off
 user: root
 # Unlike on_change, migrate runs in no undo and no restart.
@@ -25,28 +26,37 @@ migrate:
 
       fail() { echo "error: $1"; exit "${2-1}"; }
 
-      start() {
-        local unit=$service.service properties
-        [[ $(date -ud "$last_day" +%F 2>&1) == "$last_day" ]] || fail 'write last_day as a date, such as 2030-12-31'
-        [[ ! $(date -u +%F) > $last_day ]] ||
-          fail "$id did not run: it is $(date -u +%F) here, after its last day. Give a later day, or unset app-$APP"
-        if [[ -e /srv/.$service/live ]]; then unit=$service@$(readlink "/srv/.$service/live").service; fi
+      # Sets the properties that make a unit run like the service.
+      copy_service() {
+        local unit=$service.service release=/srv/.$service/checked shown
+        [[ -e $release ]] || release=/srv/.$service/live
+        case $(readlink "$release") in
+          /*) properties=(User=www-data "WorkingDirectory=$(readlink "$release")" NoNewPrivileges=yes); return ;;   # web-site
+          ?*) unit=$service@$(readlink "$release").service ;;                                                       # web-service
+        esac
         # A new machine may get this app before the service. 75 asks for a later try.
         systemctl is-active --quiet "$unit" || [[ $(systemctl is-enabled "$unit" 2>&1) == enabled ]] ||
           fail "$id did not run yet: the service $service is neither running nor enabled" 75
-        properties=$(systemctl show "$unit" -p User,Group,SupplementaryGroups,DynamicUser,StateDirectory,UMask,WorkingDirectory \
+        shown=$(systemctl show "$unit" -p User,Group,SupplementaryGroups,DynamicUser,StateDirectory,UMask,WorkingDirectory \
           -p Environment,EnvironmentFiles,BindPaths,BindReadOnlyPaths,PrivateTmp,NoNewPrivileges)
-        mapfile -t properties < <(sed -E '/=$/d; s/^WorkingDirectory=!/WorkingDirectory=-/
+        mapfile -t properties < <(sed -E '/^\w+=$/d; s/^WorkingDirectory=!/WorkingDirectory=-/
           s/^EnvironmentFiles=(.*) \(ignore_errors=no\)$/EnvironmentFile=\1/
-          s/^EnvironmentFiles=(.*) \(ignore_errors=yes\)$/EnvironmentFile=-\1/' <<<"$properties")
+          s/^EnvironmentFiles=(.*) \(ignore_errors=yes\)$/EnvironmentFile=-\1/' <<<"$shown")
+        properties+=("After=$unit")
+      }
 
+      start() {
+        [[ $(date -ud "$last_day" +%F 2>&1) == "$last_day" ]] || fail 'write last_day as a date, such as 2030-12-31'
+        [[ ! $(date -u +%F) > $last_day ]] ||
+          fail "$id did not run: it is $(date -u +%F) here, after its last day. Give a later day, or unset app-$APP"
+        copy_service
         install -d -m 700 "$records"
         mkdir "$record"
         echo "$service: $command" >"$record/command"
         sync -f "$record"
         # In a unit of its own, the command outlasts a restart of the node. systemd reads $$ as one dollar sign.
         systemd-run --quiet --unit "$job" --description "one-off $id" --remain-after-exit --no-block "${properties[@]/#/--property=}" \
-          -p Type=oneshot -p TimeoutStartSec=1h -p "After=$unit" -p "StandardOutput=append:$record/output" \
+          -p Type=oneshot -p TimeoutStartSec=1h -p "StandardOutput=append:$record/output" \
           /bin/sh -ec "${command//\$/\$\$}"
       }
 

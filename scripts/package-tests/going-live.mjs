@@ -15,7 +15,7 @@ import { save } from './tutorial.mjs';
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {Awaited<ReturnType<typeof setUp>>} Scene */
 
-export const livePackages = ['nodejs', 'python3', 'rsync', 'lego', 'pebble', 'bind9'];
+export const livePackages = ['nodejs', 'python3', 'rsync', 'php-fpm', 'lego', 'pebble', 'bind9'];
 
 const directoryUrl = 'https://localhost:14000/dir';
 const providerVariables = 'export LEGO_CA_CERTIFICATES=/etc/pebble.crt RFC2136_NAMESERVER=127.0.0.1\n';
@@ -120,7 +120,8 @@ async function trySteps(scene) {
   const page = new PageBlocks('docs/web-apps.md');
   const next = () => type(providerVariables + page.take('on your computer'));
   await next();
-  await next();
+  const naming = page.take('on your computer, for the host names');
+  for (const { name } of sites) await type(naming.replaceAll('site-1', name));
   await save(leader, 'certificates.yaml', page.take('certificates.yaml'));
   await save(leader, 'renew.sh', page.take('renew.sh').replace(/(?<=--server )\S+/, directoryUrl));
   for (const member of sites)

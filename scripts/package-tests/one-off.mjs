@@ -30,6 +30,7 @@ export async function tryOneOff(site, image, repository) {
     'a command outlasts a restart of the node, and no power cut repeats it': () => tryInterruptions(scene),
     'a past or malformed last day, a malformed id and a used id run nothing': () => tryRefusals(scene),
     'a command runs beside a plain unit': () => tryPlainUnit(scene),
+    "a command runs in a site's live snapshot": () => trySite(scene),
     "a new service refuses a package's unit and environment file": () => tryNamesOfPackages(scene),
   });
 }
@@ -133,6 +134,15 @@ async function tryPlainUnit(scene) {
     seedling-ctl apps deploy hello.yaml --on sites`);
   define(scene, 'plain', 'echo "$(id -un) $PWD $PYTHONUNBUFFERED $WORDS"', { service: 'hello' });
   assert.match((await scene.type(`${deploy}; ${diagnose}`)).output, /grove-hello \/srv\/hello 1 a b/);
+}
+
+/** @param {Scene} scene */
+async function trySite(scene) {
+  await scene.type(
+    'seedling-ctl apps new blog --from web-site; seedling-ctl apps deploy blog.yaml --on sites',
+  );
+  define(scene, 'site', 'touch data/note; echo "$(id -un) $PWD"', { service: 'blog' });
+  assert.match((await scene.type(`${deploy}; ${diagnose}`)).output, /www-data \/srv\/.blog\/release-/);
 }
 
 /** @param {Scene} scene */
