@@ -36,7 +36,8 @@ export function recordStepOf(sources: ReportSources, published: Published): Reco
   if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.version.hash)
     return undefined;
   const before = published.before?.payload ?? after;
-  const isRollback = request.change.kind === 'settings' && request.change.isRollback === true;
+  const { change } = request;
+  const isRollback = change.kind === 'settings' && (change.isRollback ?? change.derivedFrom === 'history');
   const version = { before, after, isRollback, origin: originOf(after, message, request.actor) };
   return stepOf(sources.store, version, {
     hash,
@@ -94,7 +95,7 @@ function* takeInMissed(store: CompleteStore): Generator<undefined> {
       seq === (before?.seq ?? 0) + 1
         ? originOf(after, store.messageOf(stored.version.hash), publishers.get(seq))
         : { since_seq: seq };
-    const version = { before: before ?? after, after, isRollback: false, origin };
+    const version = { before: before ?? after, after, isRollback: null, origin };
     const step = stepOf(store, version, {
       hash: stored.version.hash,
       evidenceOf: () => null,

@@ -54,7 +54,8 @@ export type ReleaseEvidence = ReadonlyMap<string, Witness> | null;
 export interface RecordedVersion {
   readonly before: Payload;
   readonly after: Payload;
-  readonly isRollback: boolean;
+  /** The version comes from `rollback`, `undo` or `revert`. Null if the record has missed it. */
+  readonly isRollback: boolean | null;
   readonly origin: ReleaseOrigin;
 }
 
@@ -85,6 +86,13 @@ export function placeRecordAt(record: AppRecord, app: string, held: Payload, lev
   return new AppLevels(held, app).nearest(new Map(record.places), level);
 }
 
+/** Whether the app's values on two levels concern a common member. */
+export function shareMembers(held: Payload, app: string, level = '', other = ''): boolean {
+  const levels = new AppLevels(held, app);
+  const members = new Set(levels.members(level));
+  return level === other || levels.members(other).some((member) => members.has(member));
+}
+
 // i[impl release.record]
 /** The record after a version, and the signed texts of that version by their digests. */
 export function nextAppRecord(
@@ -113,13 +121,19 @@ export function nextAppRecord(
 
   const releases = releasesIn(after, values);
   const labels = new Set(after.members.map(({ label }) => label));
+  const hasGap = origin.seq === undefined || after.seq > before.seq + 1;
   const places = [...lists].map(([level, place]) => {
     const tried = is.tried.find(({ on = '' }) => on === level);
-    const next = withVersion(place, {
-      release: releases.get(is.value(level)?.value ?? ''),
+    const { value = '', on: source = '' } = is.value(level) ?? {};
+    const release = releases.get(value);
+    // Other releases may have come and gone in a gap, so the list no longer leads to the previous one.
+    const isOutdated = hasGap && release?.digest !== place.inForce?.digest;
+    const next = withVersion(isOutdated ? { entries: [] } : place, {
+      release,
       tried: releases.get(tried?.value ?? ''),
       membersCount: is.members(level).length,
-      isRollback,
+      isRollback: (release !== undefined && release.digest === lists.get(source)?.returnsTo) || isRollback,
+      keepsTrial: triedText(before, app, level) === triedText(after, app, level),
     });
     // Removed members stop counting, unless the place has no others.
     return [level, next.inForce?.membersCount ? withOutcomesOf(next, labels) : next] as const;
@@ -138,6 +152,11 @@ export function nextAppRecord(
 
 export function recordedEntries({ places }: Pick<AppRecord, 'places'>) {
   return places.flatMap(([, { entries }]) => entries);
+}
+
+function triedText({ trial, displaced }: Payload, app: string, level: string): string | undefined {
+  const tried = [...(trial?.set ?? []), ...(displaced?.set ?? [])];
+  return tried.find(({ name, on = '' }) => name === paramOfApp(app) && on === level)?.value;
 }
 
 /** By signed text. An empty value exempts its members, and is no release. */

@@ -43,6 +43,8 @@ interface Outcomes {
   readonly membersCount: number;
   /** Members may have run the release without the leader's knowledge. */
   readonly isUnclear?: boolean | undefined;
+  /** The newest release to which failing members went back, and whether all of those report it unhealthy. */
+  readonly fallback?: { readonly digest: string; readonly isUnhealthy: boolean } | undefined;
 }
 
 /** What a member's last report says about one app. Releases are named by their short digests. */
@@ -50,6 +52,9 @@ export interface Witness {
   readonly runs?: string | undefined;
   readonly failedWith?: string | undefined;
   readonly awaits?: string | undefined;
+  /** The earlier release that is in place after the failure. */
+  readonly backOn?: string | undefined;
+  readonly isUnhealthy?: boolean;
   /** The version whose values the app runs. */
   readonly seq?: number | null;
   /** The report cannot tell, because it had no room for the app, or the app is held. */
@@ -65,15 +70,37 @@ function isListedRelease({ standing }: ReleaseEntry): boolean {
   return standing === 'worked' || standing === 'unknown';
 }
 
+/** Neither a rollback nor a member's own undo changes the standing of such a release. */
+function isRuledOut(standing: ReleaseEntry['standing']): boolean {
+  return standing === 'failed' || standing === 'unpromoted';
+}
+
 // i[impl release.rollback]
-/** The newest listed entry that is not in force, and the entries after it, newest first. A known failure rules out an unknown entry. */
-export function wayBack({ entries, inForce }: PlaceRecord, knownFailures: readonly string[] = []) {
-  const others = entries.filter(({ digest }) => digest !== inForce?.digest);
-  const index = others.findLastIndex(
+/**
+ * The newest listed entry that is not in force, the listed entry before it, and the entries after it, newest first.
+ * A known failure rules out an unknown entry.
+ */
+export function wayBack(place: PlaceRecord, knownFailures: readonly string[] = []) {
+  const others = entriesAt(place).filter(({ digest }) => digest !== place.inForce?.digest);
+  const listed = others.filter(
     ({ standing, digest }) =>
       standing === 'worked' || (standing === 'unknown' && !knownFailures.includes(digest)),
   );
-  return { target: others[index], passed: others.slice(index + 1).reverse() };
+  const [target, fallback] = [listed.at(-1), fallbackAt(place)];
+  const passed = others.slice(target ? others.indexOf(target) + 1 : 0).reverse();
+  const isUnhealthy = fallback?.isUnhealthy && fallback.digest === target?.digest;
+  return { target, isUnhealthy, earlier: listed.at(-2), passed };
+}
+
+/** The entries. Once the release in force has failed, the release to which its members went back is listed too. */
+export function entriesAt(place: PlaceRecord): readonly ReleaseEntry[] {
+  const digest = fallbackAt(place)?.digest;
+  return place.entries.map((entry) => (entry.digest === digest ? { ...entry, standing: 'worked' } : entry));
+}
+
+function fallbackAt(place: PlaceRecord): Outcomes['fallback'] {
+  const entry = place.entries.find(({ digest }) => digest === place.inForce?.digest);
+  return entry && standingAt(place, entry) === 'failed' ? place.inForce?.fallback : undefined;
 }
 
 /** Adds what the place's members report now. A member that has run the release keeps that outcome. */
@@ -84,13 +111,13 @@ export function withReports(place: PlaceRecord, members: readonly PlaceMember[])
     const workedSeq = Math.max(entry.workedSeq ?? 0, ...seqs);
     if (entry.digest === place.inForce?.digest) return { ...entry, workedSeq };
     // The reports of a release's success can arrive after the next release.
-    const isLate = entry.standing === 'never-ran' && 2 * seqs.length > members.length;
+    const isLate = entry.standing === 'never-ran' && 2 * seqs.length >= Math.max(1, members.length);
     return isLate ? { ...entry, workedSeq, standing: 'worked' } : entry;
   });
-  return { ...place, entries, inForce: place.inForce && addOutcomes(place.inForce, members) };
+  return { ...place, entries, inForce: place.inForce && addOutcomes(place.inForce, place, members) };
 }
 
-function addOutcomes(known: Outcomes, members: readonly PlaceMember[]): Outcomes {
+function addOutcomes(known: Outcomes, { entries }: PlaceRecord, members: readonly PlaceMember[]): Outcomes {
   const digest = shortDigest(known.digest);
   const labels = (field: keyof Witness) =>
     members.filter((one) => one[field] === digest).map((one) => one.label);
@@ -100,7 +127,15 @@ function addOutcomes(known: Outcomes, members: readonly PlaceMember[]): Outcomes
   );
   const isAwaited = members.length > 0 && labels('awaits').length === members.length;
   const isUnclear = !isAwaited && (known.isUnclear || members.some((one) => one.isUnclear));
-  return { ...known, ranOn: [...ranOn], failedOn, membersCount: members.length, isUnclear };
+  let { fallback } = known;
+  for (const entry of entries.filter(({ standing }) => !isRuledOut(standing))) {
+    const back = members.filter(
+      (one) => one.failedWith === digest && one.backOn === shortDigest(entry.digest),
+    );
+    if (back.length > 0)
+      fallback = { digest: entry.digest, isUnhealthy: back.every((one) => one.isUnhealthy) };
+  }
+  return { ...known, ranOn: [...ranOn], failedOn, membersCount: members.length, isUnclear, fallback };
 }
 
 // i[impl release.completed]
@@ -114,11 +149,10 @@ export function withoutReports(place: PlaceRecord, seq: number): PlaceRecord {
 }
 
 /** The part of the record that a lower level begins with. A failure here need not have been a failure there. */
-export function inherited({ entries, inForce }: PlaceRecord): PlaceRecord {
-  return {
-    entries: entries.filter((entry) => isListedRelease(entry) || entry.digest === inForce?.digest),
-    inForce,
-  };
+export function inherited(place: PlaceRecord): PlaceRecord {
+  const { inForce } = place;
+  const entries = entriesAt(place).filter((one) => isListedRelease(one) || one.digest === inForce?.digest);
+  return { entries, inForce };
 }
 
 /** Keeps only the outcomes of the members with these labels. */
@@ -141,7 +175,7 @@ export function isUndecided({ inForce }: PlaceRecord): boolean {
 export function standingAt({ inForce }: PlaceRecord, entry: ReleaseEntry): ReleaseEntry['standing'] {
   if (inForce?.digest !== entry.digest) return entry.standing;
   const { ranOn, failedOn, membersCount, isUnclear } = inForce;
-  if (ranOn.length > failedOn.length) return 'worked';
+  if (ranOn.length >= Math.max(1, failedOn.length)) return 'worked';
   const isJudged = entry.standing === 'worked' || entry.standing === 'failed';
   if (failedOn.length === 0) return isUnclear && !isJudged ? 'unknown' : entry.standing;
   // For a release that has worked here before, members without an outcome still count in its favour.
@@ -152,18 +186,23 @@ interface PlaceVersion {
   readonly release: SignedRelease | undefined;
   readonly tried: SignedRelease | undefined;
   readonly membersCount: number;
-  readonly isRollback: boolean;
+  /** Null for a missed version, which counts as a rollback if it returns to a listed release. */
+  readonly isRollback: boolean | null;
+  /** The place's trial began in an earlier version, and still runs or waits. */
+  readonly keepsTrial: boolean;
 }
 
 // i[impl release.record]
 /** The record after a version. */
 export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRecord {
-  const { release, tried, membersCount, isRollback } = version;
+  const { release, tried, membersCount, isRollback, keepsTrial } = version;
   const stays = release?.digest === place.inForce?.digest;
-  const isReturn = isRollback || (release !== undefined && release.digest === place.returnsTo);
+  const isReturn = (to: SignedRelease | undefined) =>
+    isRollback ?? place.entries.some((entry) => entry.digest === to?.digest && isListedRelease(entry));
+  const returnsTo = isReturn(tried) ? tried?.digest : undefined;
   const entries = stays
     ? place.entries.map((entry) => (entry.digest === release?.digest ? { ...entry, ...release } : entry))
-    : replacedBy(place, release, isReturn);
+    : replacedBy({ ...place, entries: entriesAt(place) }, release, isReturn(release));
   if (tried !== undefined && !entries.some(({ digest }) => digest === tried.digest))
     entries.push({ ...tried, standing: 'unpromoted' });
   const earlier = entries.filter(({ digest }) => digest !== release?.digest);
@@ -179,12 +218,12 @@ export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRec
       ...(stays && place.inForce),
       membersCount,
     },
-    returnsTo: isRollback || tried?.digest === place.returnsTo ? tried?.digest : undefined,
+    returnsTo: keepsTrial ? place.returnsTo : returnsTo,
   };
 }
 
 /**
- * Judges the release in force, and puts the next one at the end. A return to a listed release takes back all entries after it.
+ * Judges the release in force, and puts the next one at the end. A rollback to a listed release takes back all entries after it.
  * A rollback to an unlisted release takes back only the release that it leaves. A failed or unpromoted entry keeps that better reason.
  */
 function replacedBy(
@@ -198,12 +237,9 @@ function replacedBy(
     .filter((entry) => entry !== known)
     .map((entry): ReleaseEntry => {
       const standing = standingAt(place, entry);
-      const isLeft = isRollback && entry.digest === place.inForce?.digest && !isListedRelease(entry);
-      const keepsReason = standing === 'failed' || standing === 'unpromoted';
-      return {
-        ...entry,
-        standing: (isLeft || dropped.includes(entry)) && !keepsReason ? 'taken-back' : standing,
-      };
+      const isLeft = entry.digest === place.inForce?.digest && !isListedRelease(entry);
+      const isTakenBack = isRollback && (isLeft || dropped.includes(entry)) && !isRuledOut(standing);
+      return { ...entry, standing: isTakenBack ? 'taken-back' : standing };
     });
   if (next === undefined) return others;
   const standing = known === undefined || known.standing === 'unpromoted' ? 'never-ran' : known.standing;

@@ -2,10 +2,12 @@
 
 import type { Finding } from '../../apps/rules/index.ts';
 import {
+  entriesAt,
   type PassedOver,
   type PlaceRecord,
   placeRecordAt,
   type ReleaseEntry,
+  shareMembers,
   wayBack,
 } from '../../fleet/index.ts';
 import {
@@ -30,7 +32,7 @@ import {
   withoutTrial,
 } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, Value } from '../../protocol/types.ts';
-import { didYouMean, releaseName, releaseTitle } from '../../text/index.ts';
+import { didYouMean, releaseId, releaseName, releaseTitle } from '../../text/index.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { RolledBack } from '../contract/results.ts';
@@ -120,8 +122,6 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
   const held = version.value;
   if (held.leader_fp !== control.ownFingerprint)
     return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
-  const tried = refuseTried(held, ({ name }) => name === paramOfApp(app));
-  if (tried !== null) return tried;
   const releases = await control.releases(app);
   if (releases.length === 0) {
     const apps = appValues(held).flatMap(({ name }) => appOfParam(name) ?? []);
@@ -129,6 +129,13 @@ async function searchFor(call: Caller, request: RollbackRequest): Promise<Result
     return refuse('not_found', `the history has no release of ${app}: ${hint}`);
   }
   const level = levelOf(held, request);
+  // An app whose first release is on trial has no place yet.
+  const isConcerned = ({ name, on }: Place) =>
+    level.ok
+      ? shareMembers(held, app, level.value.on, on)
+      : !allValues(held).some((one) => one.name === name);
+  const tried = refuseTried(held, (one) => one.name === paramOfApp(app) && isConcerned(one));
+  if (tried !== null) return tried;
   if (!level.ok) return level;
   const place = placeOf({ name: paramOfApp(app), on: level.value.on });
   const { record, textOf } = await control.recordedReleases(app);
@@ -168,10 +175,12 @@ function previous(search: Search): Result<Target, Refusal> {
     const reason = standing === 'unknown' ? 'failed' : standing;
     return [{ release, reason, text: `passes over ${releaseTitle(release)}: ${passedWords[standing]}` }];
   });
-  const target = targetOf(
-    search,
-    releases.find(({ digest }) => digest === way.target?.digest),
-  );
+  const releaseOf = (entry?: ReleaseEntry) => releases.find(({ digest }) => digest === entry?.digest);
+  const target = targetOf(search, releaseOf(way.target));
+  if (target !== undefined && way.isUnhealthy) {
+    const why = `the members that failed are back on ${releaseTitle(target.release)} of ${app}, and report it unhealthy`;
+    return offerChoice(search, why, releaseOf(way.earlier));
+  }
   if (target !== undefined) return { ok: true, value: { ...target, passedOver } };
   const reasons = passedOver.map(({ text }) => text);
   const none = `the history has no earlier good release of ${app} for ${levelText(held, place)}`;
@@ -213,7 +222,7 @@ function releaseIn(releases: readonly Release[], payload: Payload, { value }: Va
 /** A definition may have been signed again, so the text that this place had comes first. */
 function targetOf({ here, textOf }: Search, release: Release | undefined): Target | undefined {
   if (release === undefined) return undefined;
-  const entry = here.entries.find(({ digest }) => digest === release.digest);
+  const entry = entriesAt(here).find(({ digest }) => digest === release.digest);
   const value = textOf(release.digest, entry?.valueDigest);
   return value === undefined ? undefined : { ...entry, release, value };
 }
@@ -224,12 +233,13 @@ function unprovenFinding({ held, app, place }: Search, release: Release): Findin
   return { code: 'definition', app, name: place.name, message };
 }
 
-function offerChoice({ held, app, place }: Search, why: string): Refused {
-  const rollback = ctlStep('apps rollback', app, '--to', 'N', ...levelArguments(held, place));
-  return refuseWithSteps(
-    'not_found',
-    say`${why}. Choose a release from ${ctlStep('grove history', app)}, and run ${rollback}`,
-  );
+function offerChoice({ held, app, place }: Search, why: string, earlier?: Release): Refused {
+  const to = earlier ? releaseId(earlier) : 'N';
+  const rollback = ctlStep('apps rollback', app, '--to', to, ...levelArguments(held, place));
+  const wording = earlier
+    ? say`${why}. To go back to ${releaseTitle(earlier)}, run ${rollback}`
+    : say`${why}. Choose a release from ${ctlStep('grove history', app)}, and run ${rollback}`;
+  return refuseWithSteps('not_found', wording);
 }
 
 // i[impl release.failed]

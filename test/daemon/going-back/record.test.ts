@@ -53,12 +53,121 @@ it('a later failure on staging does not stop a rollback to a release that worked
   expect(served()).toBe('A,A,A');
 });
 
-it('a listed release that fails on its return leaves the list', async () => {
+it('a listed release that fails on its return leaves the list, and the one that runs enters it again', async () => {
   for (const title of 'BC') await sites.deploy(title);
   sites.brokenOn.set('B', places.sites);
   await sites.rollBack();
   await sites.deploy('D');
-  expect(await sites.wayBack()).toEqual(['A', 'B failed', 'C taken-back']);
+  expect(await sites.wayBack()).toEqual(['C', 'B failed']);
+});
+
+it('a release that has failed at a place stays off the list when a member goes back to it', async () => {
+  sites.brokenOn.set('B', [3, 4]).set('X', places.sites);
+  for (const title of 'BX') await sites.deploy(title);
+  expect([served(), await sites.wayBack()]).toEqual(['A,A,B', ['A', 'B failed']]);
+});
+
+it('a release that one of two sites runs has worked', async () => {
+  await sites.publish({ kind: 'revoke', fp: own(5) });
+  sites.brokenOn.set('B', [4]);
+  for (const title of 'BC') await sites.deploy(title);
+  expect(await sites.wayBack()).toEqual(['B']);
+});
+
+it('a rollback refuses the unhealthy release that the sites are back on, and names the one before', async () => {
+  const to = sites.leader.seq;
+  sites.fields = { ...sites.fields, confirm: { command: ['/bin/ask', 'health'], every: '10s' } };
+  await sites.deploy('X');
+  sites.isSick = true;
+  sites.settle();
+  await sites.deploy('fix');
+  const message = expect.stringMatching(`"X" of shop, and report it unhealthy.*shop --to ${to} --on sites`);
+  expect(await sites.rollBack()).toMatchObject({ reason: { message } });
+  await sites.rollBack({ to });
+  expect(served()).toBe('A,A,A');
+});
+
+it('a deploy of an old release keeps the later ones on the list', async () => {
+  for (const title of 'BCB') await sites.deploy(title);
+  await sites.rollBack();
+  expect([served(), await sites.wayBack()]).toEqual(['C,C,C', ['A', 'B taken-back']]);
+});
+
+it('a promoted rollback drops the later releases, also for a member that inherits it', async () => {
+  await sites.deploy('A', own(4));
+  await sites.publish({ kind: 'settings', unset: [{ name: 'app-shop', on: own(4) }] });
+  for (const title of 'BC') await sites.deploy(title);
+  await sites.rollBack({ try_on: ['node-3'] });
+  await sites.leader.set('count', '1');
+  await sites.endTrial('promote');
+  for (const on of ['sites', 'node-4']) expect(await sites.wayBack(on)).toEqual(['A', 'C taken-back']);
+});
+
+it('a trial stops the rollback only for the members that it concerns, and stays a deploy', async () => {
+  await sites.deploy('B');
+  await sites.deploy('S', 'staging');
+  await sites.deploy('T', 'staging', [2]);
+  for (const on of ['staging', 'node-2']) expect(await sites.wayBack(on)).toEqual(['operation_in_progress']);
+  await sites.rollBack();
+  expect([served(), sites.served.get(2), await sites.endTrial('promote')]).toEqual(['A,A,A', 'T', true]);
+  expect(await sites.wayBack('staging')).toEqual(['S']);
+});
+
+it('a release has worked if the reports of its success arrive after the next release', async () => {
+  const settle = vi.spyOn(sites, 'settle').mockImplementation(() => {});
+  await sites.deploy('B');
+  for (let ms = 0; ms < 5_000 && served() !== 'B,B,B'; ms += 1) sites.grove.advance(1);
+  await sites.setHours('never');
+  await sites.deploy('C');
+  settle.mockRestore();
+  sites.settle();
+  expect([served(), await sites.wayBack()]).toEqual(['B,B,B', ['B']]);
+});
+
+it('a release has worked although a later value keeps it from starting', async () => {
+  await sites.deploy('B');
+  sites.brokenOn.set('B', places.sites);
+  await sites.leader.set('greeting', 'wrong');
+  sites.settle();
+  await sites.deploy('C');
+  expect(await sites.wayBack()).toEqual(['B']);
+});
+
+it('a restored leader empties the list only where the release has changed since its backup', async () => {
+  for (const title of 'ST') await sites.deploy(title, 'staging');
+  const restore = await sites.backUp();
+  for (const title of 'BCD') await sites.deploy(title);
+  await restore();
+  expect([await sites.wayBack(), await sites.wayBack('staging')]).toEqual([['not_found'], ['S']]);
+  await sites.deploy('E');
+  expect(await sites.wayBack()).toEqual(['D']);
+});
+
+it('a new leader that has missed releases does not go back behind them', async () => {
+  await sites.node(2).stop();
+  for (const title of 'BCD') await sites.deploy(title);
+  sites.start(2);
+  sites.settle();
+  await sites.publish({ kind: 'hand-over', fp: own(2) });
+  sites.leaderNumber = 2;
+  expect(await sites.wayBack()).toEqual(['not_found']);
+});
+
+// i[verify release.completed]
+it('a former leader takes in the versions that have replaced its own after a takeover', async () => {
+  await sites.publish({ kind: 'standby', add: true, fp: own(2) });
+  for (const number of [2, ...places.sites]) await sites.node(number).stop();
+  for (const title of 'UVWXYZ') await sites.deploy(title);
+  await sites.leader.stop();
+  for (const number of [2, ...places.sites]) sites.start(number);
+  sites.leaderNumber = 2;
+  await sites.publish({ kind: 'take-over' });
+  sites.start(1);
+  sites.settle();
+  for (const title of 'BC') await sites.deploy(title);
+  await sites.publish({ kind: 'hand-over', fp: own(1) });
+  sites.leaderNumber = 1;
+  expect(await sites.wayBack()).toEqual(['B']);
 });
 
 it('a release that a rollback leaves for an unlisted one does not enter the list', async () => {

@@ -1,4 +1,5 @@
 /** A leader, one member in the group `staging` and three in `sites`, on the virtual clock. Each release of `shop` starts with its title. */
+import { cpSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
 import { assignedDefinition } from '../../../src/apps/index.ts';
 import type { ParamsOf } from '../../../src/operator/contract/methods.ts';
@@ -25,6 +26,8 @@ export class ReleaseGrove {
   readonly brokenOn = new Map<string, readonly number[]>();
   leaderNumber = 1;
   isSick = false;
+  /** By digest. A leader knows only the messages of its own versions. */
+  readonly #titles = new Map<string, string>();
   /** Further fields of the next releases. */
   fields: object = { params: [{ name: 'text' }], follow: { text: 'greeting' } };
   readonly #key = makeSigningKey(this.grove.directory(), 'signer');
@@ -88,6 +91,19 @@ export class ReleaseGrove {
     this.settle();
   }
 
+  /** Copies the leader's directory, and returns the function that restores it. */
+  async backUp(): Promise<() => Promise<void>> {
+    const backup = this.grove.directory();
+    const restart = async (meanwhile: () => void) => {
+      await this.leader.stop();
+      meanwhile();
+      this.start(1);
+      this.settle();
+    };
+    await restart(() => cpSync(this.#directories.get(1) ?? '', backup, { recursive: true }));
+    return () => restart(() => this.#directories.set(1, backup));
+  }
+
   settle(): void {
     this.grove.advance(120_000);
   }
@@ -107,10 +123,13 @@ export class ReleaseGrove {
       ...this.fields,
     };
     const members = testers?.map((number) => this.node(number).fingerprint);
+    const value = this.#key.sign(`${JSON.stringify(shop)}\n`);
+    const read = readSignedApp(value);
+    if (read.ok) this.#titles.set(read.value.digest, title);
     return this.publish({
       kind: 'settings',
       message: title,
-      set: [{ name: 'app-shop', kind: 'app', value: this.#key.sign(`${JSON.stringify(shop)}\n`), on }],
+      set: [{ name: 'app-shop', kind: 'app', value, on }],
       ...(members && { tryOn: { members, bakeSeconds: 3_600, promotes: false } }),
     });
   }
@@ -138,7 +157,10 @@ export class ReleaseGrove {
     const answer = await this.rollBack({ on, dry_run: true });
     if (!answer.ok) return [answer.reason.code];
     const { release, passed_over = [] } = answer.value;
-    return [`${release.message}`, ...passed_over.map((one) => `${one.release.message} ${one.reason}`)];
+    return [
+      `${this.#titles.get(release.digest)}`,
+      ...passed_over.map((one) => `${this.#titles.get(one.release.digest)} ${one.reason}`),
+    ];
   }
 }
 
