@@ -95,7 +95,7 @@ export async function setUpAuthority({ leader, member, type }, apps) {
   const request = 'openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
   leader.write(
     `${home}/authority.cnf`,
-    'database=issued\nnew_certs_dir=.\ndefault_md=sha256\ncopy_extensions=copy\npolicy=any\n[any]\ncommonName=supplied\n',
+    'database=issued\nserial=serial\nnew_certs_dir=.\ndefault_md=sha256\ncopy_extensions=copy\npolicy=any\n[any]\ncommonName=supplied\n',
   );
   await type(`touch issued; ${request} -x509 -subj /CN=authority -keyout authority.key -out authority.crt
     seedling-ctl apps new https --from https`);
