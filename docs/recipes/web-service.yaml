@@ -17,7 +17,7 @@ params:
   - {name: healthy-checks, default_value: "5", pattern: '[1-9][0-9]{0,2}'}   # in a row, a second apart, before the switch and again after it
   - {name: drain-seconds, default_value: "30", pattern: '[1-9][0-9]{0,3}'}   # for open requests and WebSockets of the earlier release
   - {name: host-names, kind: multiline, default_value: "", pattern: '((\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*(\n+|$))*'}
-  - {name: loopback-only, default_value: "no", pattern: 'yes|no|true|false'}
+  - {name: loopback-only, default_value: "", pattern: '(yes|no|true|false)?'}
   - {name: password, kind: password, default_value: ""}
 follow: {password: web-service-password, host-names: web-service-names, loopback-only: web-service-loopback}
 prepare:

@@ -154,8 +154,9 @@ check_next() {
   crash=$(last_crash)
   if why=$(becomes_healthy "$PARAM_CHECK_PORT"); then return; fi
   if [[ -e $error_log ]]; then tail -c "+$((logged + 1))" "$error_log" | errors_of_next; fi
-  if [[ $why == *502 && $(last_crash) != "$crash" ]]; then refuse "$why: PHP got $(last_crash | grep -o 'signal [^)]*)')"; fi
-  refuse "$why for $start_seconds s (the param start-seconds in $app.yaml)"
+  if [[ $why == *502 && $(last_crash) != "$crash" ]]; then why+=": PHP got $(last_crash | grep -o 'signal [^)]*)')"; fi
+  if [[ $why == *'no answer' || $why == *503 ]]; then why+=" for $start_seconds s (the param start-seconds in $app.yaml)"; fi
+  refuse "$why"
 }
 
 # Picks the errors of the health checks from nginx's log, which also has those of the live release's visitors.

@@ -16,7 +16,7 @@ params:
   - {name: healthy-checks, default_value: "3", pattern: '[1-9][0-9]{0,2}'}  # in a row, a second apart
   - {name: drain-minutes, default_value: "10", pattern: '[1-9][0-9]{0,3}'}  # an earlier release stays at least this long, for its open requests
   - {name: host-names, kind: multiline, default_value: "", pattern: '((\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*(\n+|$))*'}
-  - {name: loopback-only, default_value: "no", pattern: 'yes|no|true|false'}
+  - {name: loopback-only, default_value: "", pattern: '(yes|no|true|false)?'}
 follow: {host-names: web-site-names, loopback-only: web-site-loopback}
 prepare:
   - sh

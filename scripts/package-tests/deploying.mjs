@@ -85,7 +85,7 @@ export async function tryGuide({ leader, sites, type }, express) {
   await assertSecondRelease();
   assert.match((await next()).stdout, /Cannot find module 'expres'/);
   for (const site of sites.slice(1)) assert.doesNotMatch(await site.run('journalctl -u shop'), /expres'/);
-  // real-migrations.mjs and web.mjs run these.
+  // real-migrations.mjs and web-releases.mjs run these.
   for (const comment of ['for Django', 'for Knex', 'for Knex with PostgreSQL']) page.take(comment);
   page.assertAllTaken();
 }

@@ -1,9 +1,30 @@
-/** The scripts of the recipes web-service and web-site. `npm run test:packages -- web` runs them. */
+/** The scripts of the recipes web-service, web-site and https. `npm run test:packages -- web` runs them. */
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 
-it.each(['web-service', 'web-site'])('the switch of %s passes ShellCheck', (recipe) => {
-  const script = fileURLToPath(new URL(`../../docs/recipes/${recipe}.switch.sh`, import.meta.url));
-  expect(spawnSync('shellcheck', [script], { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
+const read = (name: string) => readFileSync(new URL(`../../docs/recipes/${name}`, import.meta.url), 'utf8');
+const https = parse(read('https.yaml'));
+const reloading = {
+  'web-service': read('web-service.switch.sh'),
+  'web-site': read('web-site.switch.sh'),
+  https: https.render.at(-1).template,
+  nginx: parse(read('nginx.yaml')).on_change.at(-1),
+};
+
+it.each(Object.entries({ ...reloading, 'the check of https': https.render[0].check[2] }))(
+  'the script of %s passes ShellCheck',
+  (_, input) => {
+    expect(spawnSync('shellcheck', ['--shell=bash', '-'], { input, encoding: 'utf8' })).toMatchObject({
+      status: 0,
+      stdout: '',
+    });
+  },
+);
+
+// A recipe is copied alone, so each has these functions.
+it('the recipes reload nginx with the same functions', () => {
+  const copies = Object.values(reloading).map((script) => /^reload_nginx\(\).*flock 9$/ms.exec(script)?.[0]);
+  expect([...new Set(copies)]).toEqual([expect.any(String)]);
 });
