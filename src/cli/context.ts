@@ -18,6 +18,8 @@ export interface CtlIo {
   readonly signal?: AbortSignal;
   /** Called when `signal` finds a change under way. Only the node's answer tells whether that change is published. */
   readonly onWithdrawal?: (note: (text: string) => void) => void;
+  /** Called when a question has been written, before its answer is read. */
+  readonly onQuestion?: () => void;
   /** Aborted when nobody reads `stdout` any more. */
   readonly readerGone?: AbortSignal;
   /** Called before an upload, whose garbage would make the heap grow. */

@@ -89,6 +89,7 @@ export async function askToGoOn(
 
 /** Reads one line at a terminal. Every answer other than yes declines. */
 export async function readsYes(io: CtlIo): Promise<boolean> {
+  io.onQuestion?.();
   let text = '';
   // Leaving a `for await` would close the input, and a command may ask a second question.
   const chunks = io.stdin[Symbol.asyncIterator]();

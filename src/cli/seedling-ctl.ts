@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The program `seedling-ctl`: the command line around this process's own streams. */
 import { exitCodes } from './exit.ts';
+import { copyingQuestions } from './hidden-questions.ts';
 import { terminalColumns } from './output.ts';
 import { runCtl } from './program.ts';
 
@@ -30,8 +31,7 @@ process.stderr.on('error', () => {});
 
 const { stdout, stderr, stdin, env } = process;
 process.exitCode = await runCtl(process.argv.slice(2), {
-  stdout,
-  stderr,
+  ...(stdin.isTTY ? copyingQuestions({ stdout, stderr }) : { stdout, stderr }),
   stdin,
   env,
   columns: terminalColumns(env.COLUMNS, stdout.columns ?? stderr.columns),

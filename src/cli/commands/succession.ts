@@ -8,6 +8,7 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showCommand, showNotes } from '../output.ts';
+import { readsYes } from '../read-input.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
 import { allValues } from './read-params.ts';
@@ -99,8 +100,7 @@ async function isMeant({ request, output, io }: CommandContext): Promise<boolean
     `${count(linked, 'other member')} linked with this node will accept it as leader at once, the others when they get its first version`,
   );
   output.line('lead the grove from this node? Type yes:');
-  for await (const chunk of io.stdin) return /^\s*y(es)?\s*$/i.test(String(chunk));
-  return false;
+  return readsYes(io);
 }
 
 /** Prints which content a recovery or a new grove kept, and which it dropped. */
