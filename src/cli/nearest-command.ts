@@ -7,6 +7,15 @@ import { safe } from './output.ts';
 const suggestionsMax = 3;
 /** No command has a longer name. */
 const wordCharactersMax = 32;
+/** The commands of other tools, each with Grove's command for that job. */
+const foreignCommands = new Map([
+  ['releases', 'history APP'],
+  ['ps', 'apps fleet'],
+  ['nodes', 'members'],
+  ['secrets', 'set NAME --kind password --file FILE'],
+  ['config', 'params'],
+  ['ui', 'page'],
+]);
 
 // i[impl ctl.nearest]
 /** `program` has all commands. Null when the words name a command. */
@@ -15,10 +24,11 @@ export function unknownCommand(program: Command, argv: readonly string[]): strin
   const [word, next] = operands;
   if (word === undefined || command.commands.length === 0) return null;
   const typed = word.toLowerCase().slice(0, wordCharactersMax);
-  const nearest = nearestTo(typed, command, program).map((found) => {
-    const path = pathOf(found.commands.find((child) => child.name() === next) ?? found);
-    return `\`seedling-ctl ${path}\``;
-  });
+  const paths = nearestTo(typed, command, program).map((found) =>
+    pathOf(found.commands.find((child) => child.name() === next) ?? found),
+  );
+  const meant = ['', 'apps', 'grove'].includes(pathOf(command)) && foreignCommands.get(typed);
+  const nearest = (meant ? [meant] : paths).map((path) => `\`seedling-ctl ${path}\``);
   const help = `see ${`seedling-ctl ${pathOf(command)}`.trim()} --help`;
   return `unknown command '${safe(word)}': ${nearest.length === 0 ? help : `did you mean ${nearest.join(' or ')}?`}`;
 }

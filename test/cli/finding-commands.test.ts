@@ -110,6 +110,13 @@ describe('a mistyped command', () => {
     ['grove set a b', 'set'],
     ['logs shop', 'apps logs'],
     ['deploy shop.yaml', 'apps deploy'],
+    ['releases shop', 'history APP'],
+    ['apps ps', 'apps fleet'],
+    ['nodes', 'members'],
+    ['secrets', 'set NAME --kind password --file FILE'],
+    ['config', 'params'],
+    ['keys config', 'keys confirm'],
+    ['ui', 'page'],
     ['apps LIST', 'apps list'],
   ])('%s suggests %s', async (typed, meant) => {
     const { exitCode, stderr } = await ctl(typed.split(' '));
