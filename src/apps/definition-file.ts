@@ -13,7 +13,13 @@ import {
   definitionSchemas,
 } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
-import { definitionFileBytesMax, fieldsWith, laterInnerFields, writtenName } from './rules/index.ts';
+import {
+  commandsOf,
+  definitionFileBytesMax,
+  fieldsWith,
+  laterInnerFields,
+  writtenName,
+} from './rules/index.ts';
 import { everyPart, readTemplate } from './template-syntax.ts';
 
 export type DefinitionFile =
@@ -74,6 +80,13 @@ export function parseDefinitionFile(
     ...(deployingField !== undefined && { deployingField }),
     ...(migratingField !== undefined && { migratingField }),
   };
+}
+
+// i[impl settings.named-refusals]
+/** Whether a text that is given as a params file can only be meant as an app. A flat map may have params called `app` and `user`. */
+export function isWholeDefinition(text: string): boolean {
+  const file = parseDefinitionFile(text, 'unsigned');
+  return file.ok && file.definition.render.length + commandsOf(file.definition).length > 0;
 }
 
 // i[impl text.param-names]

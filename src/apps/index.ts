@@ -27,7 +27,7 @@ export { type CopyAccess, ownCopies, type WantedCopy } from './copy-file.ts';
 export { dataLosses, dataWarnings, keepDoubts, ownerWarnings } from './data-warnings.ts';
 export { definitionDoubts } from './definition-doubts.ts';
 export { nameField } from './definition-fields.ts';
-export { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
+export { type DefinitionFile, isWholeDefinition, parseDefinitionFile } from './definition-file.ts';
 export { definitionJsonSchema } from './definition-json-schema.ts';
 export { definitionNotes, mergeMarker, sourceModeNotes } from './definition-notes.ts';
 export {

@@ -1,4 +1,5 @@
 /** `/grove/export` and `/grove/apply-file`: the params file for clients that cannot read or write one themselves, such as the page. */
+import { isWholeDefinition } from '../../apps/index.ts';
 import { withAllTried } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import {
@@ -37,6 +38,8 @@ export const settingsFileMethods = [
   }),
   implement('/grove/apply-file', async (call, params) => {
     const { text, flatten, prune, secret, plain, on, expect_seq, ...options } = params;
+    const problem = 'is the definition of an app: run `seedling-ctl apps deploy FILE --on GROUP`';
+    if (isWholeDefinition(text)) return refuseFile('invalid_request', [{ line: 1, field: 'file', problem }]);
     const version = call.control.version();
     const parsed = parseSettingsFile(text, { flatten, payload: version.ok ? version.value : undefined });
     if (parsed.problems.length > 0)
