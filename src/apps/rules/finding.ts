@@ -15,6 +15,7 @@ export interface Finding {
     | 'window'
     | 'split-secret'
     | 'plain-secret'
+    | 'failed-release'
     | 'false-section'
     | 'shared-file'
     | 'definition'

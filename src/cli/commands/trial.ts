@@ -115,5 +115,5 @@ async function takeStep(
   // A needless resume also succeeds after the promotion, so it does not show that the trial runs.
   const isRunning = step === 'widen' || (step === 'resume' && changes.length > 0);
   const followsTrial = isRunning || (step !== 'abort' && options.wait === true);
-  await finishPublish(context, answer, seq, options, [], followsTrial ? id : null);
+  await finishPublish(context, answer, seq, options, answerWarnings(answer), followsTrial ? id : null);
 }

@@ -60,7 +60,14 @@ export async function findingsOf(
   changed: Changed,
 ): Promise<Pick<Published, 'findings'>> {
   const edit: SettingsEdit = wanted.kind === 'settings' ? wanted : {};
+  const names = changed.changes.flatMap((one) => ('name' in one ? [one.name] : []));
+  const movesMembers = changed.changes.some(({ change }) => /^(group|trial)-/.test(change));
   const findings = [
+    ...call.control.changes.repeatedFailures(
+      changed.before,
+      changed.after,
+      movesMembers ? undefined : new Set(names),
+    ),
     ...emptyGroups(call, changed),
     ...(edit.derivedFrom === 'history'
       ? droppedByGoingBack(asPromoted(changed.before), asPromoted(changed.after))
@@ -71,10 +78,7 @@ export async function findingsOf(
       : []),
     ...(edit.derivedFrom === 'history' ? [] : plainSecrets(call, edit, changed)),
     ...doubtsOf(edit),
-    ...call.control.changes.windowFindings(
-      changed.after,
-      changed.changes.flatMap((one) => ('name' in one ? [one.name] : [])),
-    ),
+    ...call.control.changes.windowFindings(changed.after, names),
     ...(usesApps(changed.after) ? await appFindings(call, edit, changed) : []),
   ];
   return findings.length === 0 ? {} : { findings: findings.slice(0, findingsMax) };
