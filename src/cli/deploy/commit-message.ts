@@ -1,4 +1,4 @@
-/** The message of a deploy without `--message`: the git commit that it was made from. */
+/** The message of a deploy without `--message`: the git commit that it was made from. A later deploy looks for that commit. */
 import { realpathSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { errorText } from '../../protocol/index.ts';
@@ -15,6 +15,7 @@ interface ReleaseFiles {
 }
 
 const commitCharactersMax = 200;
+const uncommittedMark = ' (with uncommitted changes)';
 
 // i[impl deploy.message]
 /** Undefined without git or a repository. Any other failure of git is a note, because a release needs no message. */
@@ -24,9 +25,29 @@ export function commitMessage({ io, output }: CommandContext, files: ReleaseFile
     const [commit] = git(dirname(files.path), io.env, words);
     if (commit === undefined) return undefined;
     const line = [...commit.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')].slice(0, commitCharactersMax).join('');
-    return hasUncommitted(files, io.env) ? `${line} (with uncommitted changes)` : line;
+    return hasUncommitted(files, io.env) ? line + uncommittedMark : line;
   } catch (error) {
     showNotes(output, [`the release gets no message from git: ${errorText(error)}`]);
+    return undefined;
+  }
+}
+
+// i[impl deploy.stale]
+/** Whether the checkout of `file` has the commit that a release's message names, or an equal patch. Undefined where git cannot tell. */
+export function hasCommitOf({ io, output }: CommandContext, file: string, message = ''): boolean | undefined {
+  const [hash] = /^[0-9a-f]{7,64}(?= |$)/.exec(message) ?? [];
+  if (hash === undefined || message.endsWith(uncommittedMark)) return undefined;
+  const ask = (...words: string[]) => git(dirname(file), io.env, words).join().trim();
+  try {
+    if (ask('rev-parse', '--is-shallow-repository') !== 'false') return undefined;
+    const commit = ask('rev-parse', '--quiet', '--verify', `${hash}^{commit}`);
+    // A message by hand may begin with a date, such as 20260314.
+    if (commit === '') return /^\d{8,}$/.test(hash) ? undefined : false;
+    // `cherry` lists the commits that HEAD lacks, with `-` if it has an equal patch. A merge has no patch, so its commits decide.
+    const lacked = ask('cherry', 'HEAD', commit);
+    return lacked.includes(`- ${commit}`) || !lacked.includes('+');
+  } catch (error) {
+    showNotes(output, [`git cannot say whether this checkout has the commit ${hash}: ${errorText(error)}`]);
     return undefined;
   }
 }

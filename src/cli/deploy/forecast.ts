@@ -9,6 +9,7 @@ import { levelText } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
 import { labelList } from '../output.ts';
 import { readUnverified } from '../signed-files.ts';
+import { hasCommitOf } from './commit-message.ts';
 import type { Target } from './target.ts';
 
 type Release = AnswerOf<'/grove/releases'>['releases'][number];
@@ -61,23 +62,28 @@ async function compareReleases(
   // The history lacks a release that is very old, and also one that `apps sign` has just made for this deploy.
   const isPruned =
     !earlier && earlierDigest !== undefined && earlierDigest !== digest && (await hasGap(context, releases));
-  const newer = releases.filter(
-    (release) => release.digest !== digest && (earlier ? release.since_seq > earlier.since_seq : isPruned),
-  );
+  const whyLacked = (release: Release | undefined) => {
+    if (release === undefined || [digest, earlierDigest].includes(release.digest)) return null;
+    const isNewer = earlier ? release.since_seq > earlier.since_seq : isPruned;
+    if (hasCommitOf(context, file, release.message) ?? !isNewer) return null;
+    return isNewer ? `is newer than the release in ${file}` : 'has a commit that this checkout lacks';
+  };
   // Once the file is signed anew, it no longer shows that this clone lacks those releases.
-  const elsewhere = newer
+  const elsewhere = releases
     .filter((release) => changed && release.places.length > 0 && release.digest !== inForce?.digest)
-    .slice(0, elsewhereMax)
-    .map(
-      (release) =>
-        `${described(release, releases)}, which is set for ${labelList(release.places.map((place) => levelText(place)))}, is newer than the release in ${file}: pull before you deploy there`,
-    );
+    .flatMap((release) => {
+      const why = whyLacked(release);
+      return why === null
+        ? []
+        : `${described(release, releases)}, which is set for ${labelList(release.places.map((place) => levelText(place)))}, ${why}: pull before you deploy there`;
+    })
+    .slice(0, elsewhereMax);
   if (inForce === null || inForce.digest === digest) return { warnings: [], elsewhere, notes: [] };
   const replaces = `this replaces ${described(inForce, releases)}`;
-  const stale = `${replaces}, which is newer than the release in ${file}, so more may change than is listed: pull first, unless you mean to take that release back`;
-  return newer.some((release) => release.digest === inForce.digest)
-    ? { warnings: [stale], elsewhere, notes: [] }
-    : { warnings: [], elsewhere, notes: [replaces] };
+  const why = whyLacked(releases.find((release) => release.digest === inForce.digest));
+  if (why === null) return { warnings: [], elsewhere, notes: [replaces] };
+  const stale = `${replaces}, which ${why}, so more may change than is listed: pull first, unless you mean to take that release back`;
+  return { warnings: [stale], elsewhere, notes: [] };
 }
 
 // i[impl deploy.overtaken]
