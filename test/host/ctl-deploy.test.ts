@@ -20,6 +20,10 @@ let laptop: ReturnType<typeof temporaryDirectory>;
 let node: OperatorNode;
 const at = (path: string) => join(laptop.path, 'apps', path);
 const write = (path: string, content: string) => writeFileSync(at(path), content);
+const gitAsUser =
+  'git() { command git -c user.name=a -c user.email=a@example.org -c protocol.file.allow=always "$@"; }';
+const shell = (script: string) =>
+  execFileSync('sh', ['-ec', `${gitAsUser}\n${script}`], { cwd: at(''), stdio: 'pipe' });
 async function ask(...words: string[]) {
   const { stdout, stderr } = await ctl(['--data-dir', node.directory, '--json', ...words]);
   return JSON.parse(stdout || expect.fail(stderr));
@@ -185,7 +189,6 @@ it.each([
 
 // i[verify sources.doubts]
 it('stops at a new directory of ./ that git does not track, and only warns without an earlier list', async () => {
-  const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: at('') });
   const project = (exclude = '') =>
     write(
       'shop.yaml',
@@ -257,4 +260,100 @@ it('warns that a release moves the published target, also if that release is sig
   await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
   const { signing } = await deploy('--dry-run');
   expect(signing.warnings).toEqual([expect.stringContaining('would stay in /srv/shop/')]);
+});
+
+// i[verify deploy.stale]
+it.each([
+  ['holds the commit', 'git merge job', false],
+  ['holds an equal patch', 'git cherry-pick job', false],
+  ['has only fetched the commit', '', true],
+  ['has only its subject', 'git commit --allow-empty -m two', true],
+  [
+    'has never seen the commit',
+    'git branch -D job; git reflog expire --expire=now --all; git gc --prune=now',
+    true,
+  ],
+])('asks git about a checkout that %s, whatever its signed file says', async (_title, script, isWarned) => {
+  const warns = async () => /pull first/.test((await deploy('--dry-run')).warnings);
+  shell('git init -b main; git add .; git commit -m one');
+  await deploy();
+  shell('git add .; git commit -m signed; git switch -c job; echo two >conf; git commit -am two');
+  await deploy();
+  shell(`cp shop.yaml.signed ..; git switch -f main; echo 3 >shop/page; git commit -am three; ${script}`);
+  expect(await warns()).toBe(isWarned);
+  shell('rm shop.yaml.signed');
+  expect(await warns()).toBe(isWarned);
+  shell('cp ../shop.yaml.signed .');
+  expect(await warns()).toBe(false);
+});
+
+it.each([
+  ['abc1234 Fix', 'git rev-parse HEAD >.git/shallow'],
+  ['abc1234 Fix (with uncommitted changes)', ''],
+  ['20260314 nightly', ''],
+])('goes by the signed file where git cannot tell: %s %s', async (message, script) => {
+  await deploy();
+  shell(`git init; git add .; git commit -m one; echo two >conf; ${script}`);
+  await deploy('--message', message);
+  shell('git checkout .');
+  expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('is newer')]);
+  shell('rm shop.yaml.signed');
+  expect(await deploy('--dry-run')).not.toHaveProperty('warnings');
+});
+
+// i[verify sources.doubts]
+it.each([
+  ['lib/', 'git submodule deinit -f shop/lib'],
+  ['lib/inner/', 'git -C shop/lib submodule deinit -f inner'],
+])('stops at the missing submodule %s, and only warns without an earlier list', async (name, script) => {
+  const excluding = (more: string) => write('shop.yaml', definition.replace('notes', `.git${more}`));
+  excluding('');
+  shell(`for name in inner lib; do git init ../$name; (cd ../$name; touch code
+      [ $name = inner ] || git submodule add ../inner; git add .; git commit -m one); done
+    git init; git submodule add ../lib shop/lib; git submodule update --init --recursive; git add .; git commit -m one`);
+  expect((await deploy()).signing.warnings).toBeUndefined();
+  shell(script);
+  makeSigningKey(laptop.path, 'ben');
+  for (const key of ['../key', '../ben'])
+    await expect(deploy('--key', at(key))).rejects.toThrow(
+      new RegExp(`submodule ${name}, .*doubtful-source`),
+    );
+  excluding(`, "/${name}**"`);
+  expect((await deploy('--dry-run')).signing.warnings).toBeUndefined();
+  shell('rm shop.yaml.signed*');
+  expect((await deploy('--dry-run')).signing.warnings).toBeUndefined();
+  for (const source of ['shop/', `shop/${name}`]) {
+    write('shop.yaml', definition.replace('notes', '.git').replace('shop/', source));
+    expect((await deploy('--dry-run', '--accept', 'doubtful-source')).signing.warnings).toContainEqual(
+      expect.stringContaining('git submodule update'),
+    );
+  }
+  excluding('');
+  expect(await deploy()).toHaveProperty('seq');
+});
+
+// i[verify settings.named-refusals]
+it('refuses to apply a definition, but applies params that are named like its fields', async () => {
+  for (const text of [definition, '{"app": "motd", "on_change": ["/bin/true"]}']) {
+    write('my app.yaml', text);
+    await expect(ask('apply', at('my app.yaml'), '--on', 'sites')).rejects.toThrow(
+      /apps deploy '.*my app.yaml' --on sites/,
+    );
+  }
+  for (const more of ['migrate: true', 'check: strict', 'user: root, diagnose: true, confirm: true']) {
+    write('values.yaml', `{app: till, ${more}}`);
+    expect((await ask('apply', at('values.yaml'))).changes).not.toEqual([]);
+  }
+});
+
+// i[verify deploy.counted]
+it('shortens the hashes of a deploy only on a terminal', async () => {
+  await deploy();
+  write('shop/page', 'two');
+  const { stdout } = await atTerminal('sites', { stdin: 'y\n' });
+  expect(stdout).toMatch(/grove-source:\w{12}…\n.* by SHA256:.{12}…\n/s);
+  write('shop/page', 'three');
+  expect((await atTerminal('sites', { terminal: false })).stdout).toMatch(
+    /grove-source:\w{64}:.*\nsigner: \S{50}\n/s,
+  );
 });

@@ -1,6 +1,7 @@
 /** Asks git for files that are seldom part of a build, and that no clone has: ignored ones beside tracked ones, and untracked ones. */
 import { spawnSync } from 'node:child_process';
-import { basename, dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { isCode } from '../../files/index.ts';
 import type { CtlIo } from '../context.ts';
 
@@ -51,10 +52,25 @@ export function ignoredBesideTracked(
   return git(root, env, ['check-ignore', '-z', '--stdin'], asked.join('')).map((path) => path.slice(2));
 }
 
+/** The submodules below `root` that are not checked out, also nested ones, each with its slash. `./` is `root` itself. */
+export function absentSubmodules(root: string, env: CtlIo['env']): readonly string[] {
+  return git(root, env, ['ls-files', '-z', '--stage']).flatMap((entry) => {
+    const path = /^160000 .*?\t(.*)/s.exec(entry)?.[1];
+    if (path === undefined) return [];
+    const inner =
+      path !== './' && existsSync(join(root, path, '.git'))
+        ? absentSubmodules(join(root, path), env)
+        : ['./'];
+    return inner.map((one) => join(path, one));
+  });
+}
+
 /** The entries of the output, which `-z` separates. None without git or a repository. */
 export function git(cwd: string, env: CtlIo['env'], words: readonly string[], input = ''): readonly string[] {
   // A source may look like a bare repository, whose configuration could name a program to run.
   const settings = ['-c', 'core.fsmonitor=', '-c', 'safe.bareRepository=explicit'];
+  // A partial clone would fetch the objects that it lacks.
+  settings.push('-c', 'protocol.allow=never');
   // Without this flag, `status` writes the index.
   const { error, status, stdout, stderr } = spawnSync('git', ['--no-optional-locks', ...settings, ...words], {
     cwd,
