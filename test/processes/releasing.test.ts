@@ -22,6 +22,7 @@ cd ${machine}
 [ -e pid ] && kill "$(cat pid)"
 rm -f pid socket
 [ "$1" = disable ] && exit
+cp password started-with
 setsid node shop/server.js </dev/null >/dev/null 2>&1 &
 echo $! >pid
 `;
@@ -113,7 +114,17 @@ it('runs on every site the release that apps fleet names, after each step of the
   const shop = {
     app: 'shop',
     user: 'root',
-    render: [{ source: 'shop/', target: at('machine/shop/'), keep: ['/orders'] }],
+    render: [
+      { source: 'shop/', target: at('machine/shop/'), keep: ['/orders'] },
+      { target: at('machine/password'), template: '{{password}}', mode: '0600' },
+    ],
+    params: [{ name: 'password', kind: 'password' }],
+    follow: { password: 'shop-password' },
+    // Like Knex, this refuses data whose migration is missing.
+    migrate: {
+      command: ['sh', '-c', 'cp shop/migrations/1 migrated || test ! -e migrated'],
+      working_directory: at('machine'),
+    },
     on_change: ['systemctl', 'restart', 'shop.service'],
     confirm: { command: ['systemctl', 'is-active', 'shop.service'] },
   };
@@ -123,12 +134,15 @@ it('runs on every site the release that apps fleet names, after each step of the
   write('ana/clone/shop/package-lock.json', '{"lockfileVersion": 3, "packages": {}}');
   write('ana/test-password.txt', 'k8Zq-Vw3x');
 
+  await leader.ask('set', 'shop-password', 'made-up-old', '--kind', 'password', '--on', 'sites');
+
   // Staging
   await leader.ask(...page.take('on the leader').trim().split(' ').slice(1));
   await type('ana', `${commit('Open')}\n${page.take('on your computer')}`);
   await expectRunning('Open', undefined, undefined);
   expect(await type('ana', page.take('on your computer, when staging is right'))).not.toContain('warning:');
   await expectRunning('Open', 'Open', 'Open');
+  await type('ana', page.take('on your computer, without a trial'));
   expect((await leader.ctl('apps', 'logs', 'shop')).stderr).toContain('diagnose shop --on site-1');
 
   // A second colleague, whose key is not trusted at first. One site is off for his release.
@@ -154,6 +168,11 @@ it('runs on every site the release that apps fleet names, after each step of the
     exitCode: 1,
     stderr: expect.stringMatching(/replaces release \d+ "\w+ Add receipts" \(ben, .*nothing was published/s),
   });
+  // i[verify ctl.hidden-question]
+  const redirected =
+    "echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites >~/log 2>&1' /dev/null";
+  for (const shown of [await type('ana', redirected), readFileSync(at('ana/log'), 'utf8')])
+    expect(shown.match(/pull first|\[y\/N\]/g)).toEqual(['pull first', '[y/N]']);
   await type('ana', `git pull${commit('Fix totals')}`);
   await expect.poll(() => leader.ask('members', 'site-1')).toMatchObject({ state: 'up-to-date' });
   expect(await deploy('ana', 'y')).toMatchObject({
@@ -182,17 +201,61 @@ it('runs on every site the release that apps fleet names, after each step of the
   expect(ofJob).toMatch(/^note: this replaces release \d+ "\w+ Open"/m);
   await expectRunning('Add coupons', 'Add receipts', 'Add receipts');
 
+  // Ana promotes the job's release, whose files she does not have.
+  const promotion = [
+    'in an empty directory',
+    'there, for a release that CI signed',
+    'there, in both cases',
+  ].map((title) => page.take(title));
+  await type(
+    'ana',
+    `cp ${at('job/.ssh/grove-apps.pub')} ~/ci.pub; mkdir ~/empty; cd ~/empty\n${promotion.join('')}`,
+  );
+  await expectRunning('Add coupons', 'Add coupons', 'Add coupons');
+
+  const passwords = () => labels.slice(1).map((label) => readFileSync(at(label, 'started-with'), 'utf8'));
+  write('ana/new-password.txt', 'made-up-new');
+  await type('ana', `git fetch ${at('job/clone')}; git reset --hard FETCH_HEAD`);
+  const head = async () => (await type('ana', 'git rev-parse --short HEAD')).trim();
+  const RUNNING = await head();
+  expect(await type('ana', page.take('on your computer, forward'))).not.toContain('pull');
+  expect(passwords()).toEqual(['made-up-new', 'made-up-new']);
+  await type('ana', page.take('on your computer, back'));
+  expect(passwords()).toEqual(['made-up-old', 'made-up-old']);
+
+  // A hotfix during a trial that has migrated the data of one site
+  await type('ana', 'mkdir shop/migrations; touch shop/migrations/1; git add .; git commit -m Migrate');
+  const TRIED = await head();
+  await type(
+    'ana',
+    `seedling-ctl apps deploy shop.yaml --on sites --try-on site-1 --bake 1s; git commit -am Try${commit('Fix tax')}`,
+  );
+  // i[verify deploy.guard]
+  expect((await deploy('ana', '', '--json')).stderr).toContain('operation_in_progress');
+  expect(await type('ana', 'git status --short')).toBe('');
+  await type('ana', page.take('on your computer, with everything committed'), {
+    RUNNING,
+    TRIED,
+    FIX: await head(),
+  });
+  await expectRunning('Add coupons', 'Fix tax', 'Fix tax');
+  expect(await type('ana', 'git switch -; ! git merge hotfix')).toContain('conflict in shop.yaml.signed');
+  await type('ana', `${page.take('on your computer, during the merge or rebase')}git commit -m 'Fix tax'`);
+  expect(await deploy('ana', '')).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('pull') });
+  expect(passwords()).toEqual(['made-up-new', 'made-up-new']);
+
   write('ana/clone/retired.yaml', page.take('retired.yaml'));
   await type('ana', page.take('on your computer'));
   await expectRunning(undefined, undefined, undefined);
   expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
   page.assertAllTaken();
-});
+}, 600_000);
 
-/** For each site, the subject of the commit that a terminal shows in its row. */
+/** For each site, the subject of the commit whose release a terminal shows in its row. */
 async function namedByFleet({ dataDir }: Daemon): Promise<(string | undefined)[]> {
   const { stdout } = await ctl(['--data-dir', dataDir, 'apps', 'fleet', 'shop'], { terminal: true });
-  return labels.map(
-    (label) => new RegExp(`^${label} .* release \\d+\\W+\\w+ ([\\w ()]+)`, 'm').exec(stdout)?.[1],
-  );
+  return labels.map((label) => {
+    const name = new RegExp(`^${label} .* (release \\d+)`, 'm').exec(stdout)?.[1];
+    return name && new RegExp(`${name} "\\w+ ([\\w ()]+)`).exec(stdout)?.[1];
+  });
 }
