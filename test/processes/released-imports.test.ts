@@ -84,7 +84,8 @@ describe('the modules of the releases', () => {
 
   it('are all that the table names, and what it calls gone is gone', () => {
     const named = [movedModules, movedExports, gone].flatMap(Object.keys);
-    expect(named.filter((path) => !(path in released.modules || path in first.modules))).toEqual([]);
+    const known = [...kept, ...Object.keys(first.modules), ...Object.values(movedModules)];
+    expect(named.filter((path) => !known.includes(path))).toEqual([]);
     const stillThere = Object.entries(gone).filter(([path, { exports }]) =>
       exports === undefined
         ? existsSync(join(dist, `${path}.js`))
