@@ -143,7 +143,7 @@ export type JumpSettled = {
   readonly requestId: string;
   readonly refusal: Refusal | null;
 };
-export type ApplierToSupervisor =
+export type FromApplier =
   | CandidateJudged
   | PayloadReceived
   | PayloadApplied
@@ -169,13 +169,7 @@ export type JumpAccept = {
   readonly seq: number;
   readonly actor: RequestActor;
 };
-export type SupervisorToApplier =
-  | Candidate
-  | StandingChanged
-  | JoinBegan
-  | StandingLost
-  | ClockMoved
-  | JumpAccept;
+export type ToApplier = Candidate | StandingChanged | JoinBegan | StandingLost | ClockMoved | JumpAccept;
 
 // Supervisor → publisher (StandingChanged too).
 /** Change the grove: one publish. */

@@ -1,5 +1,5 @@
 /** Chooses the payload that a change builds on. It is the one in force, except for a recovery and for a removed node. */
-import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import type { GroveStore, Signer } from '../../src/ports/index.ts';
 import {
   capacityOf,

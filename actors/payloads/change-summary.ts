@@ -1,5 +1,5 @@
 /** A change as one line of the audit log. Values of params are not repeated there. */
-import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import { describeRetry, isFingerprint, shortFingerprint } from '../../src/protocol/index.ts';
 import type { Place, SettingsEdit } from '../../src/protocol/types.ts';
 

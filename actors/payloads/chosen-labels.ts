@@ -7,7 +7,7 @@
  *
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
-import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import type { CompleteStore } from '../../src/ports/index.ts';
 import type { LabelOrigin } from '../../src/protocol/index.ts';
 import type { Member, Payload } from '../../src/protocol/types.ts';

@@ -1,5 +1,5 @@
 /** The guards that only the publisher can decide, because they depend on the version on top of which a change is published. */
-import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import type { GroveNotes } from '../../src/ports/index.ts';
 import {
   capacityOf,

@@ -4,7 +4,7 @@
  */
 
 import { overridesMembers } from '../../machines/index.ts';
-import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishDone, PublishInput, PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import {
   assert,
   draftPayload,

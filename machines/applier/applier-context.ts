@@ -17,7 +17,7 @@ import {
   versionOf,
 } from '../../src/protocol/index.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { ApplierToSupervisor, JoinPin, PayloadApplied, RefusedHash, Standing } from '../events.ts';
+import type { FromApplier, JoinPin, PayloadApplied, RefusedHash, Standing } from '../events.ts';
 import type { CandidateOutcome } from '../peer/peer-events.ts';
 import type {
   ApplierInput,
@@ -273,7 +273,7 @@ export function queueWithParked(
  * Reports a rejected payload to the supervisor and the candidate's outcome to its link. `null`: the payload is in
  * force.
  */
-export function answers(context: ApplierContext, outcome: CandidateOutcome | null): ApplierToSupervisor[] {
+export function answers(context: ApplierContext, outcome: CandidateOutcome | null): FromApplier[] {
   const { linkId, fingerprint, acceptedBy } = candidateOf(context);
   if (acceptedBy !== undefined) return [jumpSettled(acceptedBy, jumpRefusal(outcome, context.verdict))];
   // A parked payload that is judged again has no waiting link and was reported before.

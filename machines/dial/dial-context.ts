@@ -19,7 +19,7 @@ import {
 } from '../../src/protocol/index.ts';
 import { inTurn } from '../changes.ts';
 import { dialDelays } from './dial-delays.ts';
-import type { DialLoopToSupervisor } from './dial-events.ts';
+import type { FromDialLoop } from './dial-events.ts';
 
 export interface DialInput {
   /** This node's fingerprint. */
@@ -112,7 +112,7 @@ export type DialEffect =
   /** Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked. */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
   | { readonly do: 'save-later' | 'save-never' | 'tell-later' | 'want-round' | 'stop-probe' }
-  | { readonly do: 'send'; readonly event: DialLoopToSupervisor };
+  | { readonly do: 'send'; readonly event: FromDialLoop };
 
 export interface DialStep {
   readonly changes: Partial<DialContext>;

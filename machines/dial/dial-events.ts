@@ -78,7 +78,7 @@ export type RevocationSuspected = { readonly type: 'revocation.suspected'; reado
 export type BookFlush = { readonly type: 'book.flush' };
 /** A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended. */
 export type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
-export type SupervisorToDialLoop =
+export type ToDialLoop =
   | MembersSeek
   | MembershipChanged
   | LinkUp
@@ -131,7 +131,7 @@ export type PeersChanged = {
 };
 /** The answer to `members.seek`: every member that can be reached is linked. */
 export type MembersSought = { readonly type: 'members.sought' };
-export type DialLoopToSupervisor = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
+export type FromDialLoop = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
 // Address → attempt.
 /** The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the link. */

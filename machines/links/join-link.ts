@@ -2,7 +2,7 @@
 
 import { closeCodes } from '../../src/protocol/index.ts';
 import type { LinkAccepted } from '../events.ts';
-import type { JoinDropped, JoinReached, SupervisorToJoin } from '../supervisor/join-events.ts';
+import type { JoinDropped, JoinReached, ToJoin } from '../supervisor/join-events.ts';
 import { greetPeer, turnAway } from './link-steps.ts';
 import { callersOf, type LinkFacts, type LinkStep, nothing } from './links-context.ts';
 
@@ -35,7 +35,7 @@ export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped
 
 // g[impl membership.rejoin]
 /** The join hears of its own link only. Links of the grove that the node just left may close at the same time. */
-export function tellJoin({ join }: LinkFacts, event: SupervisorToJoin): LinkStep {
+export function tellJoin({ join }: LinkFacts, event: ToJoin): LinkStep {
   if (join === null || join.linkId !== event.linkId) return nothing;
   const changes = event.type === 'peer.closed' ? { join: { ...join, linkId: null } } : {};
   return { changes, effects: [{ do: 'join', event }] };

@@ -20,10 +20,10 @@ import type { LinkAccepted, Publish, Standing } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
 import type {
   CandidateJudged,
+  LinksToPeer,
   PeerClosed,
   PeerGreeted,
   PeerHints,
-  SupervisorToPeer,
 } from '../peer/peer-events.ts';
 import {
   doubtOf,
@@ -195,7 +195,7 @@ function goOnAbove(
   return [{ do: 'publisher', event }];
 }
 
-function tellOf(entries: readonly PeerEntry[]): SupervisorToPeer {
+function tellOf(entries: readonly PeerEntry[]): LinksToPeer {
   return { type: 'peer.say', message: { type: 'peers', entries } };
 }
 

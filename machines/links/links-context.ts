@@ -1,14 +1,14 @@
 /** The context of the links actor, and the type of its steps. The context is plain JSON. */
 import { isLater, isListed, isSameLine } from '../../src/protocol/index.ts';
 import type { PeerEntry, RequestActor, Version } from '../../src/protocol/types.ts';
-import type { SupervisorToDialLoop } from '../dial/dial-events.ts';
+import type { ToDialLoop } from '../dial/dial-events.ts';
 import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
-import type { LinkEnded, LinkReady, SupervisorToPeer } from '../peer/peer-events.ts';
-import type { ToPublisher } from '../publisher-machine.ts';
-import type { SupervisorToJoin } from '../supervisor/join-events.ts';
+import type { LinkEnded, LinkReady, LinksToPeer } from '../peer/peer-events.ts';
+import type { ToPublisher } from '../publisher/publisher-events.ts';
+import type { ToJoin } from '../supervisor/join-events.ts';
 
 export interface LinkRecord {
   readonly linkId: string;
@@ -86,13 +86,13 @@ export type LinksInput = LinkMemory & Pick<LinkFacts, 'input'>;
 
 export type LinkEffect =
   | { readonly do: 'tree'; readonly event: SupervisorToTree }
-  | { readonly do: 'dialLoop'; readonly event: SupervisorToDialLoop }
+  | { readonly do: 'dialLoop'; readonly event: ToDialLoop }
   | { readonly do: 'publisher'; readonly event: ToPublisher }
-  | { readonly do: 'join'; readonly event: SupervisorToJoin }
+  | { readonly do: 'join'; readonly event: ToJoin }
   | { readonly do: 'endpoint'; readonly event: TrustSet | LinkReject }
   | { readonly do: 'reports'; readonly event: LinkEnded }
   | { readonly do: 'enrolments'; readonly event: LinkReady | LinkEnded }
-  | { readonly do: 'peer'; readonly linkId: string; readonly event: SupervisorToPeer }
+  | { readonly do: 'peer'; readonly linkId: string; readonly event: LinksToPeer }
   | { readonly do: 'spawn-peer'; readonly input: PeerInput }
   | { readonly do: 'stop'; readonly id: string }
   | { readonly do: 'forgive-later'; readonly fingerprint: string }
@@ -129,7 +129,7 @@ export function chain<Event>(...steps: readonly ((context: LinkFacts, event: Eve
 /** Sends the event to every link except the given ones. */
 export function toLinks(
   context: LinkFacts,
-  event: SupervisorToPeer,
+  event: LinksToPeer,
   except: readonly string[] = [],
 ): LinkEffect[] {
   return Object.keys(context.links)

@@ -14,13 +14,13 @@ import { type DoneActorEvent, type ErrorActorEvent, setup } from 'xstate';
 import { peerName, toSupervisor } from '../actor-of-node.ts';
 import { expectType, hasChanges } from '../changes.ts';
 import { supervisorDelays } from '../delays.ts';
-import type { BookSave, DialLoopToSupervisor } from '../dial/dial-events.ts';
+import type { BookSave, FromDialLoop } from '../dial/dial-events.ts';
 import type { LinkAccepted } from '../events.ts';
 import { interpreter, type Step, toNamesake } from '../interpreter.ts';
 import type { LinksNotice } from '../notices.ts';
-import type { CandidateJudged, PeerToSupervisor } from '../peer/peer-events.ts';
+import type { CandidateJudged, PeerToLinks } from '../peer/peer-events.ts';
 import { peerMachine } from '../peer/peer-machine.ts';
-import type { JoinToSupervisor } from '../supervisor/join-events.ts';
+import type { JoinToLinks } from '../supervisor/join-events.ts';
 import { unprovidedAction } from '../unprovided.ts';
 import * as duplicates from './duplicates.ts';
 import * as joins from './join-link.ts';
@@ -41,9 +41,9 @@ import * as gate from './trust-gate.ts';
 export type LinksEvent =
   | SupervisorToLinks
   | LinkAccepted
-  | Exclude<DialLoopToSupervisor, BookSave>
-  | JoinToSupervisor
-  | PeerToSupervisor
+  | Exclude<FromDialLoop, BookSave>
+  | JoinToLinks
+  | PeerToLinks
   | CandidateJudged
   | DoneActorEvent<unknown, `peer.${string}`>
   | ErrorActorEvent<unknown, `peer.${string}`>

@@ -2,7 +2,7 @@
 
 import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
 import type { ToReports } from '../gossip-events.ts';
-import type { LinkEnd, PeerToApplier, PeerToSupervisor, PeerToTree, PeerToWire } from './peer-events.ts';
+import type { LinkEnd, PeerToApplier, PeerToLinks, PeerToTree, PeerToWire } from './peer-events.ts';
 
 export interface PeerInput {
   readonly linkId: string;
@@ -31,7 +31,7 @@ export interface PeerContext extends PeerInput {
 
 export type PeerEffect =
   | { readonly do: 'say'; readonly event: PeerToWire }
-  | { readonly do: 'tell'; readonly event: PeerToSupervisor }
+  | { readonly do: 'tell'; readonly event: PeerToLinks }
   | { readonly do: 'tree'; readonly event: PeerToTree }
   | { readonly do: 'reports'; readonly event: ToReports }
   | { readonly do: 'applier'; readonly event: PeerToApplier }

@@ -32,6 +32,6 @@ export interface JoinDialled {
   readonly address: string;
 }
 
-export type JoinToSupervisor = JoinReached | JoinDropped;
+export type JoinToLinks = JoinReached | JoinDropped;
 /** Events of the join's link. */
-export type SupervisorToJoin = JoinDialled | PeerAnswered | CandidateJudged | PeerClosed;
+export type ToJoin = JoinDialled | PeerAnswered | CandidateJudged | PeerClosed;

@@ -11,13 +11,7 @@ import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { JoinRequest } from '../events.ts';
 import { unprovidedActor } from '../unprovided.ts';
-import type {
-  ArrivalInput,
-  JoinDropped,
-  JoinReached,
-  LinkReceiving,
-  SupervisorToJoin,
-} from './join-events.ts';
+import type { ArrivalInput, JoinDropped, JoinReached, LinkReceiving, ToJoin } from './join-events.ts';
 import {
   failureOfDial,
   failureOfEnd,
@@ -47,7 +41,7 @@ export interface JoinContext extends JoinInput {
 }
 
 type DialsDone = { readonly type: 'xstate.done.actor.dial.invite'; readonly output: DialAttemptOutput };
-export type JoinEvent = SupervisorToJoin | LinkReceiving | DialsDone;
+export type JoinEvent = ToJoin | LinkReceiving | DialsDone;
 
 /** Refusals by a member that may not have received the payload with our invitation yet. */
 const earlyKinds: readonly string[] = ['unauthorised', 'not-listed'];

@@ -1,7 +1,8 @@
-/** The setup of the supervisor's chart: its children, its guards, and the handlers of its steps' effects. */
+/** The setup of the supervisor's chart: its children, its guards, the handlers of its effects, and the step behind each action. */
 import { type InputFrom, or, setup, stateIn } from 'xstate';
+import { errorText } from '../../src/protocol/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
-import { linksName, orphansOf, peerName, replacedName, reportsName } from '../actor-of-node.ts';
+import { dialLoopName, linksName, orphansOf, peerName, replacedName, reportsName } from '../actor-of-node.ts';
 import { applierMachine } from '../applier/applier-machine.ts';
 import { actuatorMachine } from '../apps/actuator-machine.ts';
 import { supervisorDelays } from '../delays.ts';
@@ -23,7 +24,7 @@ import type {
   LinkReady,
   ProbeHeard,
 } from '../peer/peer-events.ts';
-import { publisherMachine } from '../publisher-machine.ts';
+import { publisherMachine } from '../publisher/publisher-machine.ts';
 import { concernsReplaced, type ToReplaced } from '../replaced-events.ts';
 import { trialMachine } from '../trial/trial-machine.ts';
 import { unprovidedAction, unprovidedActor, unprovidedLogic } from '../unprovided.ts';
@@ -39,9 +40,11 @@ import type {
   SupervisorInput,
   SupervisorStep,
 } from './supervisor-context.ts';
+import { inSequence, nothing } from './supervisor-context.ts';
 import * as healing from './supervisor-healing.ts';
 import * as joins from './supervisor-join.ts';
 import * as links from './supervisor-links.ts';
+import * as payloads from './supervisor-payloads.ts';
 import * as requests from './supervisor-requests.ts';
 import * as services from './supervisor-services.ts';
 import * as takeOvers from './supervisor-take-over.ts';
@@ -194,6 +197,143 @@ export const { take, on } = interpreter(base).withEffects<SupervisorEffect>(
   },
   (before, step) => shared(healing.withWaitingApps(before, changes.withChangeOfGroves(before, step))),
 );
+
+const newPayload = ['payload.applied', 'payload.published'] as const;
+
+export const supervisorSetup = base.extend({
+  actions: {
+    startServices: take(services.startServices),
+    startPublisher: take(services.startPublisher),
+    dropPublisher: take(services.dropPublisher),
+    stopPublisher: take(services.stopPublisher),
+    dismissPublisher: take(services.dismissPublisher),
+    startTrial: take(trials.startTrial),
+    stopTrial: take(trials.stopTrial),
+    tellTrial: on(newPayload, trials.tellTrial),
+    passTrialRefusal: on('publish.refused', trials.passRefusal),
+    reportTrial: on('trial.happened', trials.reportTrial),
+    replaceChild: take((context, event) =>
+      isBroken(event) ? services.replaceChild(context, event.actorId) : nothing,
+    ),
+    noteFailure: take((context, event) =>
+      isBroken(event) ? services.noteFailure(context, event.actorId, event.error) : nothing,
+    ),
+    forgiveRestart: take(services.forgiveRestart),
+
+    noteLinks: on('links.changed', links.noteLinks),
+    closeLinks: base.sendTo(linksName, { type: 'links.close' }),
+    suspectRevocation: take((context) => links.suspect(context, true)),
+    clearSuspicion: take((context) => links.suspect(context, false)),
+    passWorldChange: on('world.changed', links.passWorldChange),
+    saveBook: on('book.save', links.saveBook),
+    learnAddresses: on(['join', 'addresses.learn'], joins.learnAddresses),
+    askFormerMembers: take(links.askFormerMembers),
+    restDialling: take(links.restDialling),
+    dialLeader: take(links.dialLeader),
+    // Clears the applier's queue. Payloads for the former member would find no receiver and block later ones.
+    restApplier: take(links.restApplier),
+    /** Retries a takeover that failed or that a restart interrupted. */
+    retryTakeOver: base.enqueueActions(({ context, enqueue }) => {
+      if (!takeOvers.isNext(context.standing, context.input.ownFingerprint)) return;
+      enqueue.raise({ type: 'take-over.due' }, { delay: 'takeOverRetry' });
+    }),
+    // Queues `book.flushed` behind the dial loop's `book.save`, which would be dropped if the supervisor stopped first.
+    awaitFlushed: base.sendTo(({ self }) => self, { type: 'book.flushed' }),
+    flushBook: base.sendTo(dialLoopName, { type: 'book.flush' }),
+
+    reportReceived: on('payload.received', payloads.reportReceived),
+    takeApplied: on('payload.applied', payloads.takeApplied),
+    followApplied: on('payload.applied', (context, event) =>
+      inSequence(
+        payloads.takeApplied(context, event),
+        payloads.reportRecovered(context, event),
+        requests.actuate(event),
+      ),
+    ),
+    takePublished: on('payload.published', payloads.takePublished),
+    followPublished: on('payload.published', (context, event) =>
+      inSequence(
+        payloads.takePublished(context, event),
+        payloads.settlePublished(context, event),
+        requests.actuate(event),
+      ),
+    ),
+    reportRecovered: on('payload.applied', payloads.reportRecovered),
+    reportRejected: on('payload.rejected', payloads.reportRejected),
+    reportFork: on('fork.detected', payloads.reportFork),
+    noteDegraded: on('store.degraded', payloads.noteDegraded),
+    noteRecovered: on('store.recovered', payloads.noteRecovered),
+    settlePublished: on('payload.published', payloads.settlePublished),
+    settleRefused: on('publish.refused', payloads.settleRefusedPublish),
+    settleUnchanged: on('publish.unchanged', payloads.settleUnchanged),
+
+    refuseUnfitting: base.enqueueActions(({ context, event, enqueue, check }) => {
+      const row = requests.unfitting.find(({ state }) => check(stateIn(state)));
+      if (row === undefined || !requests.isRequest(event)) return;
+      const why = event.type === 'found' || event.type === 'join' ? row.toEnter : row.others;
+      for (const answer of requests.refuseRequest(context, event, why)) enqueue.emit(answer);
+    }),
+    refuseAsLeader: refuse('leader'),
+    refuseSecondJump: refuse('accepting'),
+    refuseTakeOver: refuse('removed'),
+    refuseForNow: refuse('takingOver'),
+
+    passAppRequest: on('app.request', requests.passAppRequest),
+    settleApp: on('app.settled', requests.settleApp),
+    reportApp: on('app.happened', requests.reportApp),
+    refuseApp: on('app.request', requests.refuseApp),
+    actuate: on(newPayload, (_context, event) => requests.actuate(event)),
+
+    foundGrove: on('found', requests.foundGrove),
+    takeOver: on('publish', takeOvers.takeOver),
+    takeHandedOver: take(takeOvers.takeHandedOver),
+    endSeeking: take(takeOvers.endSeeking),
+    refuseAsRemoved: take(takeOvers.refuseAsRemoved),
+    reportFounded: on('payload.published', requests.reportFounded),
+    passPublish: on('publish', requests.passPublish),
+    passWithdrawal: on('request.withdraw', requests.passWithdrawal),
+    acceptJump: on('jump.accept', payloads.acceptJump),
+    settleJump: on('jump.settled', payloads.settleJump),
+    beginJoin: on('join', joins.beginJoin),
+    settleJoined: on('payload.applied', joins.settleJoined),
+    failJoin: on('xstate.done.actor.join', (context, { output }) => joins.failJoin(context, output)),
+    noteRemoval: on('xstate.done.actor.join', (context, { output }) => healing.noteRemoval(context, output)),
+    withdrawJoin: take(joins.withdrawJoin),
+    abandonJoin: take(joins.abandonJoin),
+    beginRejoin: take(healing.beginRejoin),
+    passCaller: take(healing.passCaller),
+    resumeReopened: on('store.reopened', healing.resumeReopened),
+    refuseWaitingApp: on('app.request', requests.refuseWaitingApp),
+    resumeGrove: on('grove.resume', services.resumeGrove),
+    requestNext: base.sendTo(
+      ({ self }) => self,
+      ({ context }) => changes.changeOf(context).next,
+    ),
+    settleReturned: take(changes.settleReturned),
+    noteLeaving: on('leave', requests.noteLeaving),
+    settleLeft: on('grove.departed', requests.settleLeft),
+    settleLeaveFailed: on('depart.failed', (context, { detail }) =>
+      requests.settleLeaveFailed(context, detail),
+    ),
+    settleLeaveBroken: take((context, event) =>
+      isBroken(event) ? requests.settleLeaveFailed(context, errorText(event.error)) : nothing,
+    ),
+  },
+});
+
+/** The action of a state that refuses a request. */
+function refuse(why: requests.Unfitting) {
+  return on(['publish', 'leave', 'jump.accept'], (context, request) => ({
+    changes: {},
+    effects: requests.refuseRequest(context, request, why).map((event) => ({ do: 'emit', event })),
+  }));
+}
+
+function isBroken(
+  event: SupervisorEvent,
+): event is Extract<SupervisorEvent, { type: `xstate.error.actor.${string}` }> {
+  return event.type.startsWith('xstate.error.actor.');
+}
 
 /** Adds effects before a step's own: post changed facts on the notice board, and tell the links actor if a publisher starts or stops. */
 function shared(step: SupervisorStep): SupervisorStep {

@@ -1,7 +1,8 @@
 /** What the model of the publisher leaves out: the length of its wait, and the fields and words of its answers. */
 import { describe, expect, it } from 'vitest';
 import type { Publish } from '../../machines/events.ts';
-import { type PublishInput, publisherMachine } from '../../machines/publisher-machine.ts';
+import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
+import { publisherMachine } from '../../machines/publisher/publisher-machine.ts';
 import { publishQueueMax } from '../../src/protocol/index.ts';
 import { leader } from '../protocol/fixtures.ts';
 import { operator, own, second, standingOf, third } from './grove-fixtures.ts';

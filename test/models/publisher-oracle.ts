@@ -5,7 +5,7 @@
 import type { EventFrom } from 'xstate';
 import type { Standing } from '../../machines/events.ts';
 import type { publisherMachine } from '../../machines/index.ts';
-import type { PublishInput } from '../../machines/publisher-machine.ts';
+import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
 import type { Version } from '../../src/protocol/types.ts';
 import type { Row } from '../machines/transition-rows.ts';
 import { demand, type Happening, to } from './model.ts';

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { NodePorts } from '../../../actors/grove-ports.ts';
 import { failuresKnown, scanHistory, trialNotesAfter } from '../../../actors/trial/trial-memory.ts';
-import type { PublishRequest } from '../../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../../machines/publisher/publisher-events.ts';
 import { toJson } from '../../../src/protocol/index.ts';
 import type { Payload } from '../../../src/protocol/types.ts';
 import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';

@@ -5,10 +5,11 @@ import type { DialContext, DialInput } from '../../../machines/dial/dial-context
 import type {
   AddressToAttempt,
   DialAddressInput,
-  DialLoopToSupervisor,
+  FromDialLoop,
   LinkUp,
 } from '../../../machines/dial/dial-events.ts';
-import { type DialEvent, dialMachine } from '../../../machines/dial/dial-machine.ts';
+import { dialMachine } from '../../../machines/dial/dial-machine.ts';
+import type { DialEvent } from '../../../machines/dial/dial-setup.ts';
 import type { DialTarget } from '../../../src/protocol/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 
@@ -139,7 +140,7 @@ export function startLoop(
 ) {
   const network = fakeNetwork();
   prepare(network);
-  const sent: DialLoopToSupervisor[] = [];
+  const sent: FromDialLoop[] = [];
   const dialAttempt = dialAttemptMachine.provide({
     actors: { dialAddress: fakeDialAddress(network, clock) },
   });
@@ -157,7 +158,7 @@ export function startLoop(
     },
     actions: {
       note: ({ event }) => {
-        sent.push(event as DialLoopToSupervisor);
+        sent.push(event as FromDialLoop);
       },
     },
   }).createMachine({
@@ -189,10 +190,9 @@ export function startLoop(
     row: (index: number) => context().book[fingerprintOf(index)],
     send: (event: DialEvent) => actor.send({ type: 'to.loop', event }),
     /** The events of one type that the loop sent to its parent since the last call. */
-    take<Type extends DialLoopToSupervisor['type']>(type: Type) {
-      const isOfType = (
-        event: DialLoopToSupervisor,
-      ): event is Extract<DialLoopToSupervisor, { type: Type }> => event.type === type;
+    take<Type extends FromDialLoop['type']>(type: Type) {
+      const isOfType = (event: FromDialLoop): event is Extract<FromDialLoop, { type: Type }> =>
+        event.type === type;
       const taken = sent.filter(isOfType);
       sent.splice(0, sent.length, ...sent.filter((event) => !isOfType(event)));
       return taken;

@@ -1,6 +1,6 @@
 /** The supervisor's states over the life of a node, with the outputs of each step. */
 import { describe, expect, it } from 'vitest';
-import type { SupervisorToDialLoop } from '../../../machines/dial/dial-events.ts';
+import type { ToDialLoop } from '../../../machines/dial/dial-events.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, own, second, standingOf, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
@@ -199,7 +199,7 @@ describe('joining', () => {
     const more = { ...join, targets: [first, { ...first, address: '192.0.2.7:7891' }, third] } as typeof join;
     const arrived = walk(pair, outside, more, joinReached, greeted('9', second));
     const { rows } = step(pair, arrived, applied(held, { membersAdded: members }));
-    const events = rows.flatMap((row) => ('to' in row ? [row.event as SupervisorToDialLoop] : []));
+    const events = rows.flatMap((row) => ('to' in row ? [row.event as ToDialLoop] : []));
     const sent = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
     expect(sent.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
       [address, '192.0.2.7:7891'],

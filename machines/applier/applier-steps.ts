@@ -1,0 +1,129 @@
+/** The steps of the applier: pure functions from the context and an event to changes of the context and events for other actors. */
+import { candidateQueueMax, forkEvidenceMax, isLater, parkedPayloadsMax } from '../../src/protocol/index.ts';
+import type { FromApplier, StandingChanged } from '../events.ts';
+import { changing, nothing, type Step, sending } from '../interpreter.ts';
+import type { Candidate } from '../peer/peer-events.ts';
+import type { PayloadStored } from './applier-actors.ts';
+import {
+  type ApplierContext,
+  answers,
+  candidateOf,
+  isUnreportedReceipt,
+  judgedOf,
+  parkedKey,
+  screenNext,
+} from './applier-context.ts';
+import {
+  jumpGivenUp,
+  jumpMissing,
+  jumpNotStored,
+  jumpSettled,
+  screen,
+  screenedOutcome,
+  verdictOutcome,
+} from './applier-judgement.ts';
+
+type ApplierStep = Step<ApplierContext, FromApplier>;
+
+export function queueCandidate({ queue }: ApplierContext, arrival: Candidate): ApplierStep {
+  const { linkId, fingerprint, boot, message } = arrival;
+  return changing({ queue: [...queue, { linkId, fingerprint, boot, message }].slice(-candidateQueueMax) });
+}
+
+/** Bypasses the queue, which is always empty in the state `idle`. */
+export function takeArrival(context: ApplierContext, arrival: Candidate): ApplierStep {
+  const { linkId, fingerprint, boot, message } = arrival;
+  return changing({ candidate: { linkId, fingerprint, boot, message }, screened: screen(context, message) });
+}
+
+export function takeCandidate(context: ApplierContext): ApplierStep {
+  const [candidate = null, ...queue] = context.queue;
+  return changing({ candidate, screened: screenNext(context), queue, verdict: null });
+}
+
+export function requeue({ candidate, queue }: ApplierContext): ApplierStep {
+  return candidate === null ? nothing : changing({ queue: [...queue, candidate].slice(-candidateQueueMax) });
+}
+
+export function answerScreening(context: ApplierContext): ApplierStep {
+  const { screened } = context;
+  if (screened === null || screened.kind === 'verify') return nothing;
+  return sending(...answers(context, screenedOutcome(screened)));
+}
+
+export function answerVerdict(context: ApplierContext): ApplierStep {
+  return context.verdict === null ? nothing : sending(...answers(context, verdictOutcome(context.verdict)));
+}
+
+/** After a commit, the new standing replaces the join's pin, and the payload is no longer parked. */
+export function takeStored({ parked }: ApplierContext, { standing }: PayloadStored): ApplierStep {
+  const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(standing.version.hash));
+  return changing({ standing, pin: null, parked: left });
+}
+
+/** Ignores a delayed event with an older standing than the current one. */
+export function takeStanding({ standing: held }: ApplierContext, { standing }: StandingChanged): ApplierStep {
+  return held !== null && isLater(held.version, standing.version) ? nothing : changing({ standing });
+}
+
+export function reportFork(context: ApplierContext): ApplierStep {
+  const { verdict, forks, standing } = context;
+  if (verdict?.kind !== 'fork' || forks.includes(verdict.version.hash)) return nothing;
+  const { fingerprint } = candidateOf(context);
+  const hashes = [standing?.version.hash ?? '', verdict.version.hash];
+  // Remembers both hashes of the fork, because peers with the replaced payload will send it again.
+  return {
+    changes: { forks: [...forks, ...hashes].slice(-forkEvidenceMax) },
+    effects: [{ type: 'fork.detected', seq: verdict.version.seq, hashes: hashes.toSorted(), fingerprint }],
+  };
+}
+
+export function noteParked(context: ApplierContext): ApplierStep {
+  const verdict = judgedOf(context);
+  if (verdict.kind !== 'park') return nothing;
+  const { hash } = verdict.version;
+  const others = context.parked.filter((key) => !key.endsWith(hash));
+  return changing({ parked: [...others, parkedKey(verdict.why, hash)].slice(-parkedPayloadsMax) });
+}
+
+/** Refuses the operator's request to accept a jump if no parked payload has that number. */
+export function answerMissing({ accepting, queue }: ApplierContext): ApplierStep {
+  if (accepting === null) return nothing;
+  const { requestId, seq } = accepting;
+  const isFound = queue.some(({ acceptedBy }) => acceptedBy === requestId);
+  return { changes: { accepting: null }, effects: isFound ? [] : [jumpSettled(requestId, jumpMissing(seq))] };
+}
+
+export function giveUpJump({ accepting, candidate, queue }: ApplierContext): ApplierStep {
+  const waiting = [accepting?.requestId, candidate?.acceptedBy, ...queue.map((held) => held.acceptedBy)];
+  const requestId = waiting.find((id) => id !== undefined);
+  return requestId === undefined ? nothing : sending(jumpSettled(requestId, jumpGivenUp));
+}
+
+export function noteDegraded(context: ApplierContext, { detail }: { detail: string }): ApplierStep {
+  const candidate = candidateOf(context);
+  const { fingerprint, message, acceptedBy } = candidate;
+  const effects: FromApplier[] = [];
+  if (isUnreportedReceipt(candidate))
+    effects.push({ type: 'payload.received', fingerprint, seq: Number(message.payload.seq) });
+  if (!context.degraded) effects.push({ type: 'store.degraded', detail });
+  if (acceptedBy !== undefined) effects.push(jumpSettled(acceptedBy, jumpNotStored(detail)));
+  return { changes: { degraded: true, candidate: { ...candidate, receiptTold: true } }, effects };
+}
+
+export function noteRecovered({ degraded }: ApplierContext): ApplierStep {
+  return degraded ? { changes: { degraded: false }, effects: [{ type: 'store.recovered' }] } : nothing;
+}
+
+export function forgetGrove(): ApplierStep {
+  return changing({
+    standing: null,
+    pin: null,
+    queue: [],
+    parked: [],
+    accepting: null,
+    forks: [],
+    refused: [],
+    degraded: false,
+  });
+}

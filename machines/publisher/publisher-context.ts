@@ -1,0 +1,74 @@
+/** The publisher's context, which is plain JSON, and the functions that read it. */
+import { accepts, isLater, isListed, publishHearingsMin } from '../../src/protocol/index.ts';
+import type { Version } from '../../src/protocol/types.ts';
+import type { RequestWithdraw, Standing } from '../events.ts';
+import type { PublishRequest } from './publisher-events.ts';
+
+export interface PublisherInput {
+  readonly standing: Standing | null;
+  readonly ownFingerprint: string;
+}
+
+export type Claimed = Pick<Version, 'seq' | 'line'>;
+
+export interface PublisherContext {
+  ownFingerprint: string;
+  current: Version | null;
+  members: readonly string[];
+  /** Enough members reported, or the time-out expired. From now on only a newer payload delays publishing. */
+  settled: boolean;
+  /** Members that reported since the start. */
+  heard: readonly string[];
+  /** Members that reported after a crash, in which they may have lost a payload. Their reports count only if no member is missing. */
+  recovering: readonly string[];
+  /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
+  heardNewest: Claimed | null;
+  queue: readonly PublishRequest[];
+  request: PublishRequest | null;
+}
+
+export function initialPublisherContext(input: PublisherInput): PublisherContext {
+  return {
+    ownFingerprint: input.ownFingerprint,
+    current: input.standing?.version ?? null,
+    members: input.standing?.members ?? [input.ownFingerprint],
+    settled: false,
+    heard: [],
+    recovering: [],
+    heardNewest: null,
+    queue: [],
+    request: null,
+  };
+}
+
+// g[impl leader.hold]
+export function hasHeardEnough(context: PublisherContext): boolean {
+  const enough = context.heard.length >= publishHearingsMin || hasHeardAll(context);
+  return (context.settled || enough) && !isBehind(context);
+}
+
+/** A payload that the leader took back may have removed a member that reported. */
+function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
+  const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
+  return reported.length >= members.length - 1;
+}
+
+/** Whether a member reported a newer payload. Publishing before that payload is stored here would sign one `seq` twice: a fork. */
+export function isBehind({ current, heardNewest }: PublisherContext): boolean {
+  return heardNewest !== null && (current === null || isLater({ hash: '', ...heardNewest }, current));
+}
+
+export function skipsHold(request: PublishRequest): boolean {
+  if (request.isOverdue) return true;
+  return request.term === undefined ? accepts(request, 'holding') : request.term === 'at-once';
+}
+
+/** The queued change that the operator withdraws; undefined if its publish has started or finished. */
+export function waitingRequest({ queue }: PublisherContext, event: RequestWithdraw) {
+  return queue.find(({ requestId }) => requestId === event.requestId);
+}
+
+export function requestOf(context: PublisherContext): PublishRequest {
+  if (context.request === null) throw new Error('no request is being published');
+  return context.request;
+}

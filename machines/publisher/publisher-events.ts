@@ -1,0 +1,45 @@
+/** The events that the publisher receives, and the input of its action `publishChange`. */
+import type { Offer } from '../../src/protocol/index.ts';
+import type { Change, Refusal, RequestActor, Retry, Version } from '../../src/protocol/types.ts';
+import type { MembersSought } from '../dial/dial-events.ts';
+import type { Found, Publish, Standing, SupervisorToPublisher } from '../events.ts';
+
+/** A change waiting for its turn; founding a grove is one too. */
+export interface PublishRequest {
+  readonly requestId: string;
+  readonly change: Change | ({ readonly kind: 'found' } & Pick<Found, 'label' | 'like'>);
+  readonly expectSeq: number | null;
+  readonly force: boolean;
+  readonly accept?: readonly string[];
+  readonly actor: RequestActor;
+  /** Set if the change begins a term of this node. Then `term`, not the guard `holding`, decides whether the change waits for members. */
+  readonly term?: 'at-once' | 'after-listening';
+  /** A member has told this leader that a later leader removed it. */
+  readonly isToldRemoved?: true;
+  /** The change has waited until the time-out. It is not held again, or a lying member could stop it at each pause of its draft. */
+  readonly isOverdue?: true;
+}
+
+export type TermPublish = Publish & Pick<PublishRequest, 'term' | 'isToldRemoved'>;
+export type ToPublisher = Exclude<SupervisorToPublisher, Publish> | TermPublish | MembersSought;
+
+export type PublishInput = { readonly request: PublishRequest; readonly current: Version | null };
+export interface PublishStored {
+  readonly type: 'publish.stored';
+  readonly standing: Standing;
+  readonly patch: Offer['patch'];
+  readonly membersAdded: readonly string[];
+  readonly membersRemoved: readonly string[];
+  readonly paramsChanged: readonly string[];
+  readonly retries?: readonly Retry[];
+  readonly setAside?: number;
+}
+
+/** The result of the action `publishChange`. */
+export type PublishDone =
+  | PublishStored
+  | { readonly type: 'draft.unchanged' }
+  /** Nothing is signed yet. Calling `publishChange` with the same request continues the draft. */
+  | { readonly type: 'draft.paused' }
+  /** Nothing was numbered, signed or stored. */
+  | { readonly type: 'draft.refused'; readonly refusal: Refusal };

@@ -1,0 +1,66 @@
+/**
+ * The leader's publisher turns changes into signed payloads.
+ *
+ * Members order a leader's payloads by their numbers, so a number that is signed twice gives members different values under one
+ * version. A leader cannot tell from its own disk that it was restored from an old backup: only the members know of later payloads.
+ * So after a start the publisher holds all changes until members have said which payload they have, and again whenever one claims a
+ * newer payload. The wait has a time-out, and an operator can skip it, because the members may be off or may lie.
+ *
+ * In a large grove a change can need thousands of wrapped keys, which take seconds. Its draft then pauses after each hundred, and the
+ * change returns to the head of the queue. There it can be withdrawn or held like any other, and the node serves its links.
+ *
+ * What must always hold: changes are published one at a time, each on top of the last; a payload is on the disk before a byte of it is
+ * sent; and a refused change uses no number and no signature.
+ */
+import { initialPublisherContext, requestOf } from './publisher-context.ts';
+import { publisherSetup } from './publisher-setup.ts';
+
+export const publisherMachine = publisherSetup.createMachine({
+  id: 'publisher',
+  context: ({ input }) => initialPublisherContext(input),
+  initial: 'holding',
+  on: {
+    publish: [{ guard: 'isFull', actions: 'refuseFull' }, { actions: 'enqueue' }],
+    found: [{ guard: 'isFull', actions: 'refuseFull' }, { actions: 'enqueueFounding' }],
+    'request.withdraw': { guard: 'isWaiting', actions: 'withdraw' },
+    'standing.changed': { actions: 'takeStanding' },
+    'member.heard': { actions: 'hear' },
+  },
+  states: {
+    holding: {
+      always: [
+        { guard: 'heardEnough', target: 'ready' },
+        { guard: 'isForced', target: 'ready', actions: 'giveUp' },
+      ],
+      on: { 'members.sought': { actions: 'noteSettled' } },
+      after: { holdTimeout: { target: 'ready', actions: ['giveUp', 'markOverdue'] } },
+      exit: 'noteSettled',
+    },
+    // g[impl leader.hold-again]
+    ready: {
+      always: [
+        { guard: 'isBehind', target: 'holding' },
+        { guard: 'hasRequest', target: 'publishing', actions: 'takeRequest' },
+      ],
+      on: { publish: { target: 'publishing', actions: 'takeAtOnce' } },
+    },
+    // g[impl leader.persist-then-speak]
+    publishing: {
+      entry: {
+        type: 'publishChange',
+        params: ({ context }) => ({ request: requestOf(context), current: context.current }),
+      },
+      on: {
+        'publish.stored': { target: 'ready', actions: ['takeStanding', 'reportPublished'] },
+        'draft.unchanged': { target: 'ready', actions: 'reportUnchanged' },
+        'draft.paused': { target: 'yielding', actions: 'requeue' },
+        'draft.refused': [
+          { guard: 'beginsTerm', target: 'ready', actions: ['dropQueue', 'reportRefused'] },
+          { target: 'ready', actions: 'reportRefused' },
+        ],
+      },
+    },
+    // g[impl secret.prepared]
+    yielding: { after: { nextTurn: 'ready' } },
+  },
+});

@@ -1,0 +1,64 @@
+/** The setup of the publisher's chart: its guards, and the step behind each action. */
+import { setup } from 'xstate';
+import { publishQueueMax } from '../../src/protocol/index.ts';
+import { toSupervisor } from '../actor-of-node.ts';
+import { expectType } from '../changes.ts';
+import { publisherDelays } from '../delays.ts';
+import type { PublisherToSupervisor } from '../events.ts';
+import { changing, interpreter } from '../interpreter.ts';
+import { unprovidedAction } from '../unprovided.ts';
+import type { PublisherContext, PublisherInput } from './publisher-context.ts';
+import { hasHeardEnough, isBehind, requestOf, skipsHold, waitingRequest } from './publisher-context.ts';
+import type { PublishDone, PublishInput, ToPublisher } from './publisher-events.ts';
+import * as steps from './publisher-steps.ts';
+
+const base = setup({
+  types: {
+    input: {} as PublisherInput,
+    context: {} as PublisherContext,
+    events: {} as ToPublisher | PublishDone,
+  },
+  guards: {
+    heardEnough: ({ context }) => hasHeardEnough(context),
+    isBehind: ({ context }) => isBehind(context),
+    isForced: ({ context }) => context.queue.some(skipsHold),
+    beginsTerm: ({ context }) => context.request?.term !== undefined,
+    isFull: ({ context }) => context.queue.length >= publishQueueMax,
+    hasRequest: ({ context }) => context.queue.length > 0,
+    isWaiting: ({ context, event }) =>
+      waitingRequest(context, expectType(event, 'request.withdraw')) !== undefined,
+  },
+  actions: {
+    /** Drafts, signs and stores, and answers with a `PublishDone`. */
+    publishChange: unprovidedAction<PublishInput>('publishChange'),
+  },
+  delays: publisherDelays,
+});
+
+const { take, on } = interpreter(base).sendingTo<PublisherToSupervisor>(toSupervisor);
+
+export const publisherSetup = base.extend({
+  actions: {
+    /** Bypasses the queue, which is always empty in the state `ready`. */
+    takeAtOnce: on('publish', (_context, event) => changing({ request: steps.requestIn(event) })),
+    enqueue: on('publish', ({ queue }, event) => changing({ queue: [...queue, steps.requestIn(event)] })),
+    enqueueFounding: on('found', steps.enqueueFounding),
+    refuseFull: on(['publish', 'found'], steps.refuseFull),
+    withdraw: on('request.withdraw', steps.withdraw),
+    /** The node does not lead. The supervisor stops this actor, and answers the changes that waited. */
+    dropQueue: take(() => changing({ queue: [] })),
+    takeRequest: take(({ queue }) => changing({ request: queue[0] ?? null, queue: queue.slice(1) })),
+    requeue: take((context) => changing({ request: null, queue: [requestOf(context), ...context.queue] })),
+    hear: on('member.heard', steps.hear),
+    noteSettled: take(() => changing({ settled: true, recovering: [] })),
+    /** Stops waiting for the reported payload, which may never arrive. */
+    giveUp: take(() => changing({ heardNewest: null })),
+    markOverdue: take(({ queue }) =>
+      changing({ queue: queue.map((request) => ({ ...request, isOverdue: true })) }),
+    ),
+    takeStanding: on(['standing.changed', 'publish.stored'], steps.takeStanding),
+    reportPublished: on('publish.stored', steps.reportPublished),
+    reportRefused: on('draft.refused', steps.reportRefused),
+    reportUnchanged: take(steps.reportUnchanged),
+  },
+});

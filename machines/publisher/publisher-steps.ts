@@ -1,0 +1,116 @@
+/** The steps of the publisher: pure functions from the context and an event to changes of the context and events for the supervisor. */
+import {
+  isLater,
+  isListed,
+  publishHearingsMin,
+  publishQueueMax,
+  refusalOf,
+} from '../../src/protocol/index.ts';
+import type { Refusal } from '../../src/protocol/types.ts';
+import type {
+  Found,
+  MemberHeard,
+  PayloadPublished,
+  PublisherToSupervisor,
+  RequestWithdraw,
+} from '../events.ts';
+import { changing, nothing, type Step, sending } from '../interpreter.ts';
+import { type Claimed, type PublisherContext, requestOf, waitingRequest } from './publisher-context.ts';
+import type { PublishRequest, PublishStored, TermPublish } from './publisher-events.ts';
+
+type PublisherStep = Step<PublisherContext, PublisherToSupervisor>;
+type Requester = Pick<PublishRequest, 'requestId' | 'actor'>;
+
+export function enqueueFounding({ queue }: PublisherContext, found: Found): PublisherStep {
+  const { requestId, label, like, actor } = found;
+  const change = { kind: 'found' as const, label, ...(like === undefined ? {} : { like }) };
+  return changing({ queue: [...queue, { requestId, change, expectSeq: null, force: true, actor }] });
+}
+
+// g[impl leader.queue]
+export function refuseFull(_context: PublisherContext, request: Requester): PublisherStep {
+  const message = `${publishQueueMax} changes are waiting to be published: try again in a moment`;
+  return sending(refusedOf(request, { code: 'operation_in_progress', message }));
+}
+
+// g[impl leader.withdraw]
+export function withdraw(context: PublisherContext, event: RequestWithdraw): PublisherStep {
+  const withdrawn = waitingRequest(context, event);
+  if (withdrawn === undefined) return nothing;
+  const queue = context.queue.filter((request) => request !== withdrawn);
+  return { changes: { queue }, effects: [refusedOf(withdrawn, refusalOf('withdrawn').reason)] };
+}
+
+export function hear(context: PublisherContext, event: MemberHeard): PublisherStep {
+  const { fingerprint, seq } = event;
+  // A member that is still joining has no payload to report.
+  if (seq === 0 || !isListed(context.members, fingerprint)) return nothing;
+  const heardNewest = newerOf(context.heardNewest, event);
+  const heard = context.heard.filter((known) => known !== fingerprint);
+  const recovering = context.recovering.filter((known) => known !== fingerprint);
+  // g[impl leader.hold-after-crash]
+  if (event.recovering !== true)
+    return changing({ heard: [...heard, fingerprint].slice(-publishHearingsMin), recovering, heardNewest });
+  if (context.settled) return changing({ heardNewest });
+  return changing({ heard, recovering: [...recovering, fingerprint], heardNewest });
+}
+
+// g[impl leader.one-at-a-time]
+/** Ignores late reports about older payloads of our own, because the next draft would use their number again. */
+export function takeStanding(
+  { current }: PublisherContext,
+  { standing: { version, members } }: Pick<PublishStored, 'standing'>,
+): PublisherStep {
+  return current !== null && isLater(current, version) ? nothing : changing({ current: version, members });
+}
+
+export function reportPublished(context: PublisherContext, stored: PublishStored): PublisherStep {
+  return sending(publishedOf(requestOf(context), stored));
+}
+
+// g[impl leader.refusal]
+export function reportRefused(context: PublisherContext, { refusal }: { refusal: Refusal }): PublisherStep {
+  return sending(refusedOf(requestOf(context), refusal));
+}
+
+export function reportUnchanged(context: PublisherContext): PublisherStep {
+  return sending({ type: 'publish.unchanged', requestId: requestOf(context).requestId });
+}
+
+/** The event that tells the supervisor of a published change. */
+export function publishedOf(
+  { requestId, actor, change }: Requester & Partial<Pick<PublishRequest, 'change'>>,
+  { standing, patch, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
+): PayloadPublished {
+  return {
+    type: 'payload.published',
+    requestId,
+    actor,
+    standing,
+    patch,
+    membersAdded,
+    membersRemoved,
+    paramsChanged,
+    ...(retries && { retries }),
+    ...(setAside === undefined ? {} : { setAside }),
+    ...(change?.kind === 'settings' &&
+      change.waiting !== undefined &&
+      change.waiting.is !== 'dropped' && { keptTrial: change.waiting.id }),
+    ...(change?.kind === 'trial' && (change.step === 'promote' || change.step === 'abort')
+      ? { trialEnding: { step: change.step, message: change.message ?? null } }
+      : {}),
+  };
+}
+
+export function requestIn({ type: _type, ...request }: TermPublish): PublishRequest {
+  return request;
+}
+
+function refusedOf({ requestId, actor }: Requester, refusal: Refusal): PublisherToSupervisor {
+  return { type: 'publish.refused', requestId, actor, refusal };
+}
+
+function newerOf(known: Claimed | null, { seq, line }: MemberHeard): Claimed {
+  const heard = line === undefined ? { seq } : { seq, line };
+  return known !== null && !isLater({ hash: '', ...heard }, { hash: '', ...known }) ? known : heard;
+}
