@@ -16,6 +16,7 @@ export { failedReleases } from './payloads/failed-releases.ts';
 export { openHealing } from './payloads/healing-notes.ts';
 export { lastListing, namedVersion } from './payloads/last-listing.ts';
 export { keyPlaceInHistory, storedKeyOrigin } from './payloads/leader-notes.ts';
+export { cacheOf } from './payloads/payload-cache.ts';
 export type { PayloadWork } from './payloads/payload-work.ts';
 export { plainWork, workWithin } from './payloads/payload-work.ts';
 export { upgradeNeeded } from './payloads/publish-change.ts';

@@ -50,7 +50,7 @@ export function openResources(
   const apps = createAppResources(ports, log, links, sources);
   const reporter: Reporter = new Reporter({
     ports,
-    shelf: cache,
+    cache,
     triedApps: (trial) => triedApps({ ...apps, ports }, trial),
     healthRecords: apps.healthRecords,
     serviceLogs: apps.serviceLogs,
@@ -63,7 +63,7 @@ export function openResources(
     inboundLinksMax: options.inboundLinksMax,
     supervisor: () => ({ input, ...notices().supervisor, ...notices().links }),
   });
-  const input = supervisorInput(options, { ports, shelf: cache, work, reporter });
+  const input = supervisorInput(options, { ports, cache, work, reporter });
   const stored = input.standing === null ? null : cache.get(input.standing.version);
   if (stored !== null) restoreOwnRows(ports, stored.payload);
   reporter.beginWith(input.standing);
@@ -73,6 +73,7 @@ export function openResources(
     work,
     links,
     enrolments,
+    cache,
     shelf: cache,
     reporter,
     lost,
@@ -109,12 +110,12 @@ function lostVersion(store: GroveStore, cache: PayloadCache, held: Version): Ver
 /** The supervisor's input at the start: the stored grove, the options, and a random seed. */
 function supervisorInput(
   options: GroveSystemOptions,
-  { ports, shelf: cache, work, reporter }: Pick<NodeResources, 'ports' | 'shelf' | 'work' | 'reporter'>,
+  { ports, cache, work, reporter }: Pick<NodeResources, 'ports' | 'cache' | 'work' | 'reporter'>,
 ): SupervisorInput {
   const { store, random, signer, clock, transport } = ports;
   const at = formatTimestamp(clock.now());
   return {
-    ...storedGrove({ ports, shelf: cache, work, reporter }),
+    ...storedGrove({ ports, cache, work, reporter }),
     ownFingerprint: signer.fingerprint,
     boot: bootNumber(random.bytes(7)),
     wasInterrupted: store.wasInterrupted,

@@ -78,6 +78,8 @@ export interface GroveSystem {
   readonly events: EventLog;
   /** Messages about enrolments that members pass on. */
   readonly enrolments: WiredEnrolmentLines;
+  readonly cache?: PayloadCache;
+  /** @deprecated The released name of `cache`. */
   readonly shelf: PayloadCache;
   readonly reporter: Reporter;
   /** The files that signed apps carry. */

@@ -11,15 +11,14 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Report } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { cacheOf } from '../payloads/payload-cache.ts';
 
 /** The sites of a fleet have a few different sets of apps. */
 const cachedMax = 64;
 
 // g[impl report.derived]
-export function paramsDeriver({
-  shelf: payloadCache,
-  ports: { verifier, signer },
-}: Needs<'shelf', 'verifier' | 'signer'>) {
+export function paramsDeriver(needs: Needs<'cache', 'verifier' | 'signer'>) {
+  const { verifier, signer } = needs.ports;
   const cache = new Map<string, Chunks>();
   return (report: Report, author: string, standing: RelayState['standing']): Report => {
     const field = derivedField(report);
@@ -27,7 +26,7 @@ export function paramsDeriver({
     const [digest, mask] = field;
     const known = cache.get(digest);
     if (known !== undefined) return withChunks(report, known);
-    const held = payloadCache.get(standing.version);
+    const held = cacheOf(needs).get(standing.version);
     const assigned = [...(held === null ? [] : assignedApps(held.payload, author))].flatMap(
       ([param, value]) => {
         const [app, definition] = [appOfParam(param), verifier.unverified(value)];

@@ -13,6 +13,7 @@ import {
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
+import { cacheOf } from '../payloads/payload-cache.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl dial.introduction]
@@ -20,7 +21,7 @@ import { whenStoreFails } from '../store-failure.ts';
  * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust here: it becomes a
  * member only when its version is in force.
  */
-export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | 'signer'>) {
+export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | 'signer'>) {
   const { work } = needs;
   const { transport, signer } = needs.ports;
   return callbackActor<{ type: string }, { readonly address: string }>(
@@ -55,27 +56,30 @@ export function introductionActor(needs: Needs<'work' | 'shelf', 'transport' | '
 
 /** Judges the roster of a node that wants to send a payload above the default size. */
 export function capacityOfRoster(
-  { shelf: cache, ports: { signer } }: Needs<'shelf', 'signer'>,
+  needs: Needs<'cache', 'signer'>,
   system: AnyActorRef['system'],
   fingerprint: string,
   roster: RosterMessage,
 ): number | undefined {
+  const { signer } = needs.ports;
   const { standing } = noticesOf(system).supervisor;
-  const held = standing && cache.get(standing.version);
+  const held = standing && cacheOf(needs).get(standing.version);
   return held === null ? undefined : provenCapacity(roster, fingerprint, held.payload, signer.verify);
 }
 
 // g[impl dial.introduction]
 /** Shows the version in force to the members that it lists. The trust gate alone would let former members in. Returns how to stop. */
 export function offerIntroductions(
-  { ports: { transport, store }, shelf: cache, log }: Needs<'shelf' | 'log', 'transport' | 'store'>,
+  needs: Needs<'cache' | 'log', 'transport' | 'store'>,
   inbox: Inbox,
 ): () => void {
+  const { ports, log } = needs;
+  const { transport, store } = ports;
   const held = () =>
     whenStoreFails(
       () => {
         const inForce = store.inForce();
-        return inForce?.revokedAtSeq === null ? cache.get(inForce.current) : null;
+        return inForce?.revokedAtSeq === null ? cacheOf(needs).get(inForce.current) : null;
       },
       (detail) => {
         log.warn('a member gets no introduction: the version could not be read', { detail });

@@ -13,12 +13,10 @@ import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
 
-export function listenerActor({
-  ports,
-  links,
-  log,
-  shelf: cache,
-}: Needs<'links' | 'log' | 'shelf', 'transport' | 'store' | 'clock' | 'host'>) {
+export function listenerActor(
+  needs: Needs<'links' | 'log' | 'cache', 'transport' | 'store' | 'clock' | 'host'>,
+) {
+  const { ports, links, log } = needs;
   return callbackActor<TrustSet | LinkReject, Record<never, never>>(
     ({ receive, sendBack, self, system, inbox }) => {
       const { transport, store } = ports;
@@ -45,7 +43,7 @@ export function listenerActor({
         });
       };
       const stopListening = transport.listen(inbox.callback('link.arrived', accept));
-      const stopOffering = offerIntroductions({ ports, shelf: cache, log }, inbox);
+      const stopOffering = offerIntroductions(needs, inbox);
       const tellChange = (what: WorldChanged['what']) => {
         tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
         // A forward step of the clock looks like sleep, so both count as a moved clock.

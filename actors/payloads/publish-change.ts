@@ -32,13 +32,13 @@ import { noteChosenLabel } from './chosen-labels.ts';
 import { commitPayload } from './commit.ts';
 import { releaseNotesAfter } from './failed-releases.ts';
 import { type GuardedDraft, guardDraft } from './guard-draft.ts';
-import type { CachedPayload } from './payload-cache.ts';
+import { type CachedPayload, cacheOf } from './payload-cache.ts';
 import { keysForDraft } from './prepare-keys.ts';
 import { recordStepOf } from './release-record.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 type PublishNeeds = Needs<
-  'shelf' | 'work' | 'patches' | 'lost' | 'secretInputs' | 'reportedKey' | 'reportOf' | 'links',
+  'cache' | 'work' | 'patches' | 'lost' | 'secretInputs' | 'reportedKey' | 'reportOf' | 'links',
   'store' | 'clock' | 'signer' | 'random'
 >;
 
@@ -107,7 +107,7 @@ function* publishInSteps(needs: PublishNeeds, last: LastSigned, input: PublishIn
   const { payload, json } = draft.value;
   for (const key of taken) keyCache.spent.add(key);
   const { signed, digest } = signPayload(json, needs.ports.signer);
-  const cached = needs.shelf.put(signed, digest);
+  const cached = cacheOf(needs).put(signed, digest);
   last.cached = cached;
   const version = versionOf(payload, payload.seq, digest.hash);
   if (current !== null && !isLater(version, current)) return refused({ reason: grantIsGone });
@@ -115,15 +115,16 @@ function* publishInSteps(needs: PublishNeeds, last: LastSigned, input: PublishIn
 }
 
 function chooseBase(
-  { ports, shelf: cache }: PublishNeeds,
+  needs: PublishNeeds,
   last: LastSigned,
   { request, current }: PublishInput,
 ): Result<Base, Refusal> {
+  const { ports } = needs;
   // g[impl leader.expect-seq]
   const seqs = { current: current?.seq ?? 0, expected: request.expectSeq ?? current?.seq ?? 0 };
   if (seqs.current !== seqs.expected) return refusalOf('came-first', seqs);
   if (current === null) return { ok: true, value: { inForce: null, payload: null } };
-  const before = cache.get(current);
+  const before = cacheOf(needs).get(current);
   assert(before !== null, 'the payload in force is at hand');
   const inForce = { version: current, payload: before.payload };
   // This program knows every part of a payload that it drafted itself.
@@ -169,8 +170,8 @@ function storeSigned(
   base: Base,
   { payload, cached, version, notes, now }: SignedDraft,
 ): PublishDone {
-  const { ports, shelf: cache } = needs;
-  const patch = current === null ? null : cache.patch(cached, current);
+  const { ports } = needs;
+  const patch = current === null ? null : cacheOf(needs).patch(cached, current);
   const audit = {
     at: formatTimestamp(now),
     actor: request.actor,

@@ -10,6 +10,7 @@ import type { Payload, RequestActor } from '../../src/protocol/types.ts';
 import { lastingInbox } from '../inbox.ts';
 import { noticesOf } from '../notice-board.ts';
 import type { GroveSystem } from '../system.ts';
+import { cacheOf } from './payload-cache.ts';
 
 interface SharingParts {
   readonly system: GroveSystem;
@@ -62,7 +63,8 @@ export function shareKeys(parts: SharingParts): { close(): void } {
 
   /** Fingerprints of members without a key for the secrets; none unless this node leads. */
   function lackingKeys(): ReadonlySet<string> {
-    const payload = system.standing === null ? undefined : system.shelf.get(system.standing.version)?.payload;
+    const payload =
+      system.standing === null ? undefined : cacheOf(system).get(system.standing.version)?.payload;
     const lacking = payload === undefined ? nobody : membersWithoutKey(payload);
     const leads = () => system.supervisor.getSnapshot().matches({ member: 'leading' });
     return lacking.size > 0 && leads() ? lacking : nobody;

@@ -18,12 +18,13 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
 import { endRejoin, floorOfRejoinRoute } from './healing-notes.ts';
+import { cacheOf } from './payload-cache.ts';
 import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';
 import { heldFloor } from './what-ends.ts';
 
 type Nothing = Record<never, never>;
 type NoEvent = { type: string };
-type KeepNeeds = Needs<'shelf', 'store' | 'clock'>;
+type KeepNeeds = Needs<'cache', 'store' | 'clock'>;
 
 // g[impl store.flush-later]
 /** Stores a verified and forwarded payload. A leader waits for the flush, because its next `seq` follows from this payload. */
@@ -50,8 +51,9 @@ export function keepAsideActor(needs: KeepNeeds) {
   });
 }
 
-function keepAside({ ports, shelf: cache }: KeepNeeds, input: KeepInput): void {
-  const { store, clock } = ports;
+function keepAside(needs: KeepNeeds, input: KeepInput): void {
+  const { store, clock } = needs.ports;
+  const cache = cacheOf(needs);
   const now = clock.now();
   switch (input.kind) {
     case 'refuse': {

@@ -21,11 +21,12 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { storedWithHash } from '../payloads/last-listing.ts';
+import { cacheOf } from '../payloads/payload-cache.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { judgeClaim, type OwnRun, reviewRows, takeHanded, verdictOnRow } from './judge-replaced.ts';
 
 type Message = ReplacedMessage | SetAsideMessage;
-type ReplacedNeeds = Needs<'shelf' | 'links' | 'work' | 'log', 'store' | 'clock' | 'signer'>;
+type ReplacedNeeds = Needs<'cache' | 'links' | 'work' | 'log', 'store' | 'clock' | 'signer'>;
 
 /** A claim waits this long, so that its lines do not compete with the payload that caused it. */
 const firstWaitMs = 2_000;
@@ -333,7 +334,7 @@ class ClaimRelay {
   }
 
   #payload({ version }: Standing): Payload {
-    const cached = this.#needs.shelf.get(version);
+    const cached = cacheOf(this.#needs).get(version);
     if (cached === null) throw new Error('the payload in force is at hand');
     return cached.payload;
   }

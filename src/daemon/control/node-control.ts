@@ -114,7 +114,7 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     payload: (seq) => {
       const { standing } = system.supervisor.getSnapshot().context;
       if (standing === null) return notMember;
-      const held = seq === undefined ? system.shelf.get(standing.version) : null;
+      const held = seq === undefined ? system.cache.get(standing.version) : null;
       if (held !== null) return { ok: true, value: { ...held.signed } };
       const stored = namedVersion(store, seq ?? standing.version.seq);
       return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;

@@ -26,7 +26,7 @@ export function findAdvice(given: ControlSources): readonly Advice[] {
   const parts = completeSources(given);
   const { system, store, clock } = parts;
   const { standing } = system.supervisor.getSnapshot().context;
-  const payload = standing === null ? undefined : system.shelf.get(standing.version)?.payload;
+  const payload = standing === null ? undefined : system.cache.get(standing.version)?.payload;
   if (standing === null || payload === undefined) return [];
   const advice: Advice[] = [];
   const lacksKey =

@@ -175,7 +175,7 @@ function shared(rows: readonly AppRow[], { survey }: ControlSources['system']): 
 // g[impl payload.upgrade-needed]
 function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
   const { standing } = system.supervisor.getSnapshot().context;
-  const held = standing === null ? null : system.shelf.get(standing.version);
+  const held = standing === null ? null : system.cache.get(standing.version);
   const unknown = held === null ? [] : unknownParts(held.signed.payload);
   if (standing === null || unknown.length === 0) return [];
   return [
@@ -187,7 +187,7 @@ function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
 /** Params whose value does not fit their kind, as an earlier release could publish. Only the leader can fix them. */
 function unfitParams({ system }: ControlSources): readonly Problem[] {
   const { standing } = system.supervisor.getSnapshot().context;
-  const params = standing === null ? [] : (system.shelf.get(standing.version)?.payload.params ?? []);
+  const params = standing === null ? [] : (system.cache.get(standing.version)?.payload.params ?? []);
   return params
     .flatMap(({ name, kind, value }): Problem[] => {
       const flaw = isParamKind(kind) ? paramValueProblem(kind, value) : null;

@@ -39,7 +39,7 @@ export function appliedIsVerified(): Check {
       const version = node.version;
       if (version === null || node.process === null || looked.get(node.number) === version.hash) return null;
       looked.set(node.number, version.hash);
-      const held = node.process.system.shelf.get(version);
+      const held = node.process.system.cache.get(version);
       return held === null ? `does not have payload ${version.seq} at hand` : judge(world, held.signed);
     },
     atEnd: (world) =>

@@ -211,7 +211,7 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
 
 function takeOver(world: World, node: SimulatedNode, isRecovery: boolean): SuccessionChange {
   const { version, process } = node;
-  const held = version === null ? null : process?.system.shelf.get(version);
+  const held = version === null ? null : process?.system.cache.get(version);
   if (!isRecovery || held === null || held === undefined) return { kind: 'take-over' };
   const number = nextRecovery(held.payload);
   const wanted = { groveId: world.groveId, recovery: number, leaderFingerprint: node.fingerprint };

@@ -56,7 +56,7 @@ function controlOf(node: SimulatedNode, { system }: Process): DeskControl {
     },
     members: () => {
       const held = standing();
-      const members = held === null ? [] : (system.shelf.get(held.version)?.payload.members ?? []);
+      const members = held === null ? [] : (system.cache.get(held.version)?.payload.members ?? []);
       return { ok: true, value: members.map(({ fp, label }) => ({ fingerprint: fp, label })) };
     },
     peers: () => ({
