@@ -27,6 +27,8 @@ export const inspectDefault = '127.0.0.1:7892';
 export const metricsDefault = '127.0.0.1:7893';
 
 export type InspectorSettings = Pick<InspectorOptions, 'address' | 'readOnly' | 'hosts' | 'tls'>;
+/** A field that a program leaves out has the default of `seedlingd --inspect`. */
+export type GivenInspectorSettings = Partial<InspectorSettings>;
 
 /** The parts of a node that the inspector shows. */
 export interface InspectedParts {
@@ -58,7 +60,7 @@ export interface InspectorInstruments {
 
 /** Null when both servers are switched off. */
 export async function loadInspector(wanted: {
-  readonly inspector?: InspectorSettings;
+  readonly inspector?: GivenInspectorSettings;
   readonly metrics?: string;
 }): Promise<InspectorInstruments | null> {
   const { inspector: settings, metrics: address } = wanted;
@@ -75,7 +77,7 @@ export async function loadInspector(wanted: {
       const inspector =
         settings === undefined
           ? null
-          : await serveInspector({ ...settings, ...shared, dataDirectory: parts.dataDir });
+          : await serveInspector({ ...withDefaults(settings), ...shared, dataDirectory: parts.dataDir });
       try {
         const feeds = inspector?.hub ?? { pages: 0, waitingBytes: 0 };
         const metrics = address === undefined ? null : await serveMetrics({ ...shared, address, feeds });
@@ -90,6 +92,11 @@ export async function loadInspector(wanted: {
       }
     },
   };
+}
+
+function withDefaults(given: GivenInspectorSettings): InspectorSettings {
+  const { address = inspectDefault, readOnly = false, hosts = [], tls = null } = given;
+  return { address, readOnly, hosts, tls };
 }
 
 /** The feeds of `seedling-ctl page`, which every node serves. Their code is loaded when the first feed opens. */

@@ -57,8 +57,8 @@ import { enrolNode, readToken } from './enrol-node.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
 import { logEvents } from './log-events.ts';
 import {
+  type GivenInspectorSettings,
   type InspectorInstruments,
-  type InspectorSettings,
   loadInspector,
   offerFeeds,
 } from './node-inspector.ts';
@@ -119,7 +119,7 @@ export interface NodeOptions {
   /** Sees every event of every actor. It runs in the middle of a step, and must make no request. */
   readonly inspect?: (event: InspectionEvent) => void;
   /** Serve the inspector's page. */
-  readonly inspector?: InspectorSettings;
+  readonly inspector?: GivenInspectorSettings;
   /** `ip:port` at which `/metrics`, `/healthz` and `/readyz` are served without the page. */
   readonly metrics?: string;
   /** Called when the supervisor gives up. The creator of the node has to close it. */

@@ -16,7 +16,7 @@ import type { Json } from '../protocol/types.ts';
 import { readByteSize, showingValue } from '../text/index.ts';
 import { listenMax, parseProxy, proxyRule } from '../transport/index.ts';
 import { logFormats, logLevels } from './log.ts';
-import { type InspectorSettings, inspectDefault, metricsDefault } from './node-inspector.ts';
+import { type GivenInspectorSettings, inspectDefault, metricsDefault } from './node-inspector.ts';
 
 export const listenDefault = '127.0.0.1:7891';
 /** `listen` when no source sets it. Compared by identity: an operator who sets the same address wants the node to stay there. */
@@ -39,7 +39,7 @@ export interface Setting {
   /** For a value that may hold a secret: what a bug report shows. No error message repeats such a value. */
   readonly redact?: (value: string) => string;
   /** The options of the page have no field each: they lie together in `inspector`. */
-  readonly ofPage?: (page: InspectorSettings) => Json | undefined;
+  readonly ofPage?: (page: GivenInspectorSettings) => Json | undefined;
 }
 
 /** Names a browser may use for one node. */
@@ -288,7 +288,7 @@ export function fieldsOf(given: GivenSettings, home: (path: string) => string): 
 /** A `Configuration`, or the options of a node inside another program. */
 interface Configured {
   readonly dataDir: string;
-  readonly inspector?: InspectorSettings;
+  readonly inspector?: GivenInspectorSettings;
 }
 
 /** Null for an option that has no value. */
@@ -307,7 +307,7 @@ export function describeSettings(configured: Configured): { readonly [field: str
     const value = valueIn(configured, row);
     return value === null ? [] : [[row.field, row.redact?.(String(value)) ?? value]];
   });
-  const page = inspector === undefined ? null : { ...inspector, tls: inspector.tls !== null };
+  const page = inspector === undefined ? null : { ...inspector, tls: inspector.tls != null };
   return { dataDir, ...Object.fromEntries(fields), inspector: page };
 }
 
