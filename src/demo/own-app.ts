@@ -50,5 +50,6 @@ confirm:
   within: 5s
   every: 1m
 tell_leader: true   # the leader sees why it failed
+diagnose: true      # the leader may ask for the failed run's output and the free disk
 `;
 }

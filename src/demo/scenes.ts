@@ -1,5 +1,5 @@
 /**
- * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, and a release that an
+ * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, and a value that an
  * app undoes, again and again. The scenes have a param and an app of their own.
  * They stop for good at the user's first change. A scene that has begun then runs to its end without pauses, because each
  * scene ends with every node on and every app healthy.
@@ -13,7 +13,7 @@ import { DemoError } from './demo-error.ts';
 import type { Cast } from './demo-node.ts';
 import { commandLine, type Report } from './report.ts';
 
-const param = 'release';
+const param = 'firmware';
 /** Time to look at the page after a step. */
 const pauseMs = 6_000;
 
@@ -63,8 +63,8 @@ export class Scenes {
   }
 
   async #change(): Promise<void> {
-    this.#report.why('A change: the app till gets a new release on every node.');
-    await this.#command(this.#nextRelease());
+    this.#report.why('A change: the app till gets new firmware on every node.');
+    await this.#command(this.#nextFirmware());
     const { leader, second, third } = this.#cast;
     for (const node of [leader, second, third]) {
       const file = join(node.dataDir, 'till.json');
@@ -78,15 +78,15 @@ export class Scenes {
     const { second, third } = this.#cast;
     this.#report.why(`A trial in waves: first ${second.name}, then ${third.name}, then everybody.`);
     const waves = ['--try-on', second.name, '--then', third.name, '--bake', '3s'];
-    await this.#command([...this.#nextRelease(), ...waves, '--promote', '--wait']);
+    await this.#command([...this.#nextFirmware(), ...waves, '--promote', '--wait']);
   }
 
   async #switchOff(): Promise<void> {
     const { third } = this.#cast;
-    this.#report.why(`${third.name} goes off and misses a release.`);
+    this.#report.why(`${third.name} goes off and misses a change.`);
     await third.stop();
     try {
-      await this.#command(this.#nextRelease());
+      await this.#command(this.#nextFirmware());
       await this.#pause();
     } finally {
       if (!this.#signal.aborted) await third.start();
@@ -97,14 +97,14 @@ export class Scenes {
   }
 
   async #undo(): Promise<void> {
-    this.#report.why(`A bad release: the app on ${this.#cast.second.name} fails its check, and is undone.`);
+    this.#report.why(`A bad value: the app on ${this.#cast.second.name} fails its check, and is undone.`);
     try {
-      await this.#command([...this.#nextRelease('-beta'), '--wait'], exitCodes.unfollowed);
+      await this.#command([...this.#nextFirmware('-beta'), '--wait'], exitCodes.unfollowed);
       await this.#pause();
     } finally {
       this.#signal.throwIfAborted();
-      this.#report.why('The next release fixes it.');
-      await this.#command([...this.#nextRelease(), '--wait']);
+      this.#report.why('The next value fixes it.');
+      await this.#command([...this.#nextFirmware(), '--wait']);
     }
   }
 
@@ -113,7 +113,7 @@ export class Scenes {
     if (!this.#stopping.signal.aborted) await this.#cast.leader.run(['rollout', '--wait']);
   }
 
-  #nextRelease(suffix = ''): readonly string[] {
+  #nextFirmware(suffix = ''): readonly string[] {
     this.#minor += 1;
     return ['set', param, `1.${this.#minor}${suffix}`];
   }
@@ -133,12 +133,12 @@ export class Scenes {
 
 function tillDefinition(failsWithBeta: boolean): object {
   const refuseBeta =
-    'case "$PARAM_RELEASE" in *-beta) echo "no driver for the receipt printer"; exit 1;; esac';
+    'case "$PARAM_FIRMWARE" in *-beta) echo "no driver for the receipt printer"; exit 1;; esac';
   return {
     app: 'till',
     params: [{ name: param }],
     follow: { [param]: param },
-    on_change: ['/bin/sh', '-c', 'echo "till runs $PARAM_RELEASE"'],
+    on_change: ['/bin/sh', '-c', 'echo "till runs $PARAM_FIRMWARE"'],
     confirm: { command: ['/bin/sh', '-c', failsWithBeta ? refuseBeta : 'true'], within: '3s', every: '1m' },
     tell_leader: true,
   };

@@ -327,8 +327,11 @@ describe.concurrent('the demo, run by a person', () => {
       await demo.shows(/app-hello {2}all nodes have it/);
       await demo.shows(/makes no more changes/);
 
-      await paste(`${enter} && echo exit 1 >>${file}`);
-      await paste(deploy, 4);
+      const mistake = /Add the line (".*")/.exec(printed)?.[1];
+      await paste(`${enter} && echo ${mistake} >>${file}`);
+      expect(await paste(`${deploy} 2>&1`, 4)).toMatch(/ehco: .*not found/);
+      const diagnose = rollback.replace('apps rollback hello', 'diagnose hello --on clinic-2');
+      expect(await paste(diagnose)).toContain('free disk');
       expect(await paste(greeting)).toBe('Hello from the second release\n');
 
       await paste(rollback);
@@ -353,13 +356,13 @@ describe.concurrent('the demo, run by a person', () => {
     expect(lastScreen(printed).at(-2)).toContain('Ctrl-C stops them');
   });
 
-  for (const scene of isLongRun ? ['A trial in waves', 'goes off', 'A bad release'] : [])
+  for (const scene of isLongRun ? ['A trial in waves', 'goes off', 'A bad value'] : [])
     it(
       `leaves nothing failed or off when the person deploys during the scene "${scene}"`,
       inTurn,
       async ({ startDemo }) => {
         const demo = startDemo(['--publishes', '1']);
-        const deploy = lineWith('apps deploy', await demo.shows(new RegExp(`${scene}.*set release`, 's')));
+        const deploy = lineWith('apps deploy', await demo.shows(new RegExp(`${scene}.*set firmware`, 's')));
         appendFileSync(join(demo.directory(), 'laptop/hello.sh'), 'echo again\n');
         expect(await run(['sh', '-c', deploy])).toMatchObject({ exitCode: 0 });
         expect(await demo.shows(/makes no more changes/)).not.toContain('skips this step');
@@ -370,8 +373,8 @@ describe.concurrent('the demo, run by a person', () => {
 
   if (isLongRun)
     it('goes on with a trial in waves, a member that is off, and an undo', inTurn, async ({ startDemo }) => {
-      const reported = await startDemo(['--publishes', '1']).shows(/A bad release.*A change:/s);
-      expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next release fixes it/s);
+      const reported = await startDemo(['--publishes', '1']).shows(/A bad value.*A change:/s);
+      expect(reported).toMatch(/A trial in waves.*clinic-3 is back.*The next value fixes it/s);
       expect(reported).not.toContain('skips this step');
     });
 
