@@ -31,14 +31,19 @@ export class HookOutput {
   /** The kept output without `secrets`, even where a secret was cut by the limit. */
   keep(secrets: readonly string[]): KeptOutput {
     this.#mergeTail();
-    const wanted = byteForms(secrets).toSorted((left, right) => right.length - left.length);
+    const wanted = byteForms(secrets)
+      .map((form) => withoutColours(form) || form)
+      .toSorted((left, right) => right.length - left.length);
     const head = toBytesText(Buffer.concat(this.#head));
     const tail = toBytesText(Buffer.concat(this.#tail));
     if (this.#droppedBytes === 0) {
-      return { output: fromBytesText(hideForms(head + tail, wanted)), outputTruncated: false };
+      return {
+        output: fromBytesText(hideForms(withoutColours(head + tail), wanted)),
+        outputTruncated: false,
+      };
     }
-    const start = fromBytesText(withoutBegun(hideForms(head, wanted), wanted));
-    const end = fromBytesText(withoutEnded(hideForms(tail, wanted), wanted));
+    const start = fromBytesText(withoutBegun(hideForms(withoutColours(head), wanted), wanted));
+    const end = fromBytesText(withoutEnded(hideForms(withoutColours(tail), wanted), wanted));
     return { output: `${start}${outputGap(this.#droppedBytes)}${end}`, outputTruncated: true };
   }
 
@@ -60,6 +65,12 @@ export class HookOutput {
     this.#tail = [kept];
     this.#tailBytes = kept.length;
   }
+}
+
+/** Comes before secrets are hidden, because a program may change the colour within one. `grep` and `tput` add the other two codes. */
+function withoutColours(text: string): string {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: each code begins with ESC
+  return text.replace(/\x1b(\[[\d;:]*m|\[K|\(B)/g, '');
 }
 
 /** Without a secret's beginning at the end of `shown`. */

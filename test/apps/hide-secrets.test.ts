@@ -1,5 +1,6 @@
 /** Secrets in diffs and in copies of files, also values that the node no longer knows. */
 import { describe, expect, it } from 'vitest';
+import { HookOutput } from '../../src/apps/hook-output.ts';
 import { hiddenDiff, hideSecrets } from '../../src/apps/rules/hide-secrets.ts';
 import { copyWithoutSecrets } from '../../src/apps/secret-bytes.ts';
 
@@ -14,6 +15,36 @@ function copy(found: string, wanted: string | null, ...secrets: string[]): strin
 describe('hidden text', () => {
   it('shows no piece of two secrets that overlap', () => {
     expect(hideSecrets('x kereru-totara-rimu x', ['kereru-totara', 'totara-rimu'])).toBe('x [secret] x');
+  });
+
+  const printed = (text: string, secret: string) => {
+    const output = new HookOutput(65_536);
+    output.push(Buffer.from(text));
+    return output.keep([secret]).output;
+  };
+
+  it.each(['K/%41 é€', '\\(🔑+%25]'])(
+    'has %s in no mix of plain and percent-encoded characters',
+    (secret) => {
+      for (let mix = 0; mix < 256; mix += 1) {
+        const spelt = Array.from(secret, (character, at) => {
+          const encoded = Buffer.from(character).toString('hex').replace(/../g, '%$&');
+          return (mix >> at) & 1 ? character : (mix + at) % 3 ? encoded : encoded.toUpperCase();
+        }).join('');
+        for (const form of [spelt, spelt.replace('/', '\\/'), spelt.replace(' ', '+')]) {
+          expect(hideSecrets(`a%20:${form}@db`, [secret])).toBe('a%20:[secret]@db');
+          expect(printed(`a:${form}@db`, secret)).toBe('a:[secret]@db');
+        }
+      }
+    },
+  );
+
+  it('has no encoded secret of 1,024 characters', () => {
+    expect(hideSecrets('a%2fb/'.repeat(256), ['a/b/'.repeat(256)])).toBe('[secret]');
+  });
+
+  it('has no colours, and no secret that a colour interrupts', () => {
+    expect(printed('\x1b[33mkey\x1b(B\x1b[m ker\x1b[01;31m\x1b[Keru', 'kereru')).toBe('key [secret]');
   });
 
   it('does not give away a secret that is part of the mark', () => {

@@ -2,7 +2,7 @@
  * Hides the values of secret params in the output of commands, in diffs and in copies of files. A file has a value as a
  * template helper wrote it, so every helper's form of the value is hidden.
  */
-import { readRecord, textsInRecord } from '../../protocol/index.ts';
+import { readRecord, textsInRecord, utf8Bytes } from '../../protocol/index.ts';
 import type { HeldApp } from './app-plan.ts';
 import { lineDiff } from './line-diff.ts';
 import { decodedBytes, writtenForms } from './template-helpers.ts';
@@ -16,6 +16,8 @@ export const secretLineCharactersMin = 8;
 const secretFieldCharactersMin = 4;
 /** Any password of four letters is valid base64, and its three bytes would be found in other text by chance. */
 const decodedBytesMin = 4;
+/** Bounds the size of a pattern. A longer secret is found only in the forms that helpers write. */
+const escapedCharactersMax = 1_024;
 
 /** The values of an app's secret params, and the earlier values that its last run had. */
 export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition' | 'values'>): string[] {
@@ -89,9 +91,15 @@ export function hiddenTail(output: string, secrets: readonly string[]): { text: 
 export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
   const places: [start: number, end: number][] = cutLength > 0 ? [[0, cutLength]] : [];
+  const hasEscapes = /%[\da-f]{2}|\\\//i.test(text);
   for (const form of [secretMark, ...forms]) {
     for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
       places.push([at, at + form.length]);
+    const mayBeEscaped = hasEscapes || (form.includes(' ') && text.includes('+'));
+    // A pattern is slow to compile, and the start of a form rules most forms out.
+    if (mayBeEscaped && form.length <= escapedCharactersMax && anySpelling(form, 4).test(text))
+      for (const found of text.matchAll(anySpelling(form)))
+        places.push([found.index, found.index + found[0].length]);
   }
   places.sort(([left], [right]) => left - right);
   let shown = '';
@@ -101,6 +109,23 @@ export function hideForms(text: string, forms: readonly string[], cutLength = 0)
     done = Math.max(done, end);
   }
   return shown + text.slice(done);
+}
+
+function anySpelling(form: string, charactersMax?: number): RegExp {
+  return new RegExp([...form].slice(0, charactersMax).map(spellingsOf).join(''), 'g');
+}
+
+/** A pattern for one character in an address. Programs disagree on which characters they encode, and on the case of hex digits. */
+function spellingsOf(character: string): string {
+  const code = character.charCodeAt(0);
+  // In a command's output, each character stands for one byte.
+  const encodings = [[...utf8Bytes(character)], ...(code >= 0x80 && code <= 0xff ? [[code]] : [])];
+  const encoded = encodings
+    .map((bytes) => bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''))
+    .join('|')
+    .replace(/[a-f]/g, (digit) => `[${digit}${digit.toUpperCase()}]`);
+  const plain = { '/': '\\\\?/', ' ': '[ +]' }[character] ?? character.replace(/\W/, '\\$&');
+  return `(?:${encoded}|${plain})`;
 }
 
 // i[impl app.earlier-secrets]
