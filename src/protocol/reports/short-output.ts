@@ -16,12 +16,16 @@ const pieceBytesMin = 40;
 const lead = /^(\w{3} [ \d]\d \d\d:\d\d:\d\d \S+ \S+:( |$))?(\S+:\d+:in [`'][^']*': )?/;
 const colours = /\p{Cc}\[[\d;]*m/gu;
 const pythonFrame = /^\s+File ".*", line \d+/;
+/** The line before it names the function. */
+const goFrame = /^\s*\S+\.(go|s):\d+( \+0x\w+.*)?$/;
 /** Stands for the middle of a very long output. The lines beside it are pieces, perhaps of a secret. */
 const gap = /^\[… \d+ bytes left out …\]$/;
 const noise = [
   /^[\s^~{}[\],]*$/,
   /^\s+at .*(:\d+|\))|^\s+\.\.\. \d+ |^Node\.js v\d|^node:\S+:\d+$|^\s+throw \w+;/,
   pythonFrame,
+  goFrame,
+  /^goroutine \d+ .*\]:$|^stack backtrace:|^note: .*RUST_BACKTRACE=|^ +\d+: +(0x\w+ - |\S.*::|[\w<>]+$)/,
   /^(Traceback \(most recent|The above exception was|During handling of the above)/,
   /^\s*(from )?\S+:\d+:in [`'][^']*'$/,
   /^#\d+ (\S+\(\d+\): |\[internal|\{main)|^(PHP )?Stack trace:|^\s+thrown in /,
@@ -30,7 +34,7 @@ const noise = [
 ];
 /** Surest first: an exception, the label of an error, a word of failure. */
 const errorSigns = [
-  /(Error|Exception)( \[\w+\])?(: |\)$)|Exception$|^(Caused by: )?(\w+(\.|::))+[A-Z]\w+: |^Exception in thread|\(\w+(::\w+)+\)$/,
+  /(Error|Exception)( \[\w+\])?(: |\)$)|Exception$|^(Caused by: )?(\w+(\.|::))+[A-Z]\w+: |^Exception in thread|^panic: |panic(ked at| serving) |\(\w+(::\w+)+\)$/,
   /\b(error|fatal|panic|emerg)[:\]"]/i,
   /error|exception|fatal|fail|cannot|can't|could not|unable|denied|refused|not found|no such|invalid/i,
 ];
@@ -72,6 +76,7 @@ function linesOf(output: string): readonly Line[] {
     const isNoise =
       lastPlaces.get(line.message) !== index ||
       noise.some((pattern) => pattern.test(own)) ||
+      goFrame.test(after) ||
       (own.startsWith('    ') &&
         (pythonFrame.test(before) || pythonFrame.test(after) || /^ +[~^]+$/.test(after))) ||
       [before, own, after].some((one) => gap.test(one));

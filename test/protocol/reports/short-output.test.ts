@@ -17,6 +17,8 @@ it.each([
   ['ruby', 'cannot load such file -- sinatr'],
   ['active-record', 'duplicate column name: total'],
   ['php', 'no such table: orders'],
+  ['go-handler', 'assignment to entry in nil map'],
+  ['rust', 'the price list is empty'],
   ['java', 'For input string: "eighty"'],
 ])('the error of %s outlasts its stack, restarts and later lines', (name, error) => {
   const printed = readFileSync(new URL(`errors/${name}.txt`, import.meta.url), 'utf8');
@@ -25,7 +27,7 @@ it.each([
     const stored = shortOutput(output, 2_048);
     const excerpt = errorExcerpt(stored, 300, 6);
     expect(excerpt).toContain(error);
-    expect(excerpt).not.toMatch(/^\s+(at|from|File) |^#\d|:in `/m);
+    expect(excerpt).not.toMatch(/^\s+(at|from|File) |^#\d|\.go:|^net.http|^ +\d+: |:in `/m);
     expect(excerpt.split('\n')).toEqual([...new Set(excerpt.split('\n'))].slice(0, 6));
     expect(utf8Length(stored)).toBeLessThanOrEqual(2_048);
     expect(utf8Length(excerpt)).toBeLessThanOrEqual(300);
