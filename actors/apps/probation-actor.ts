@@ -137,7 +137,7 @@ export function awaitRetryActor({ ports, probes, log }: Needs<'probes' | 'log', 
         );
     };
     // Each try is two operations, a change and its undo. The pause lets the leader hear that the change was undone.
-    timer.set(link === null ? retryDelay(2 + Math.ceil(attempts / 2)) : linkLookMs, look);
+    timer.set(link === null ? retryDelay(2 + Math.max(1, Math.floor(attempts / 2))) : linkLookMs, look);
     return () => cancel();
   });
 }

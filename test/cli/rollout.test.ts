@@ -287,6 +287,24 @@ it.each([
   },
 );
 
+// i[verify ctl.wait-check]
+it.each([
+  [1, 5, 0],
+  [1, 14, 4],
+  [75, 14, 0],
+])('a check that exits with %d for %d seconds ends the wait with %d', async (code, seconds, exitCode) => {
+  await follow(westport, 'greeting', { check: ['/bin/check'] });
+  const pauses = skipPauses();
+  const beganMs = westport.clock.now();
+  westport.hooks.manner = () => ({ exitCode: westport.clock.now() - beganMs < seconds * 1_000 ? code : 0 });
+  const { rollout } = node.control;
+  vi.spyOn(node.control, 'rollout').mockImplementation((timeZone) => {
+    setImmediate(() => node.grove.advance(Math.max(0, beganMs + pauses.totalMs - westport.clock.now())));
+    return rollout(timeZone);
+  });
+  expect((await run('set greeting checked --wait')).exitCode).toBe(exitCode);
+});
+
 // g[verify report.change]
 it('an app that undid or still tries other params neither ends nor holds up the wait of a change', async () => {
   const confirm = (time: string) => ({ confirm: { command: ['/bin/healthy'], for: time, within: '10m' } });

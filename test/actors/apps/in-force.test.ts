@@ -332,6 +332,13 @@ describe('an app that has never worked', () => {
     expect([member.hooks.files.text(target), stateOfMember()]).toEqual(['good', 'up-to-date']);
   });
 
+  it.each(['on_change', 'prepare'])('begins its back-off anew with another %s', async (field) => {
+    await apply({}, 4 * minuteMs);
+    machine.ran.length = 0;
+    await apply({ [field]: commandOf(field === 'prepare' ? 'mkdir' : 'restart', 'now') }, 10_000);
+    expect(tries()).toBe(2);
+  });
+
   it('is tried again after exit code 79 if it carries no files, and claims no last good values', async () => {
     const { hooks } = member;
     const { manner: behaviour } = hooks;
