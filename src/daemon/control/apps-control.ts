@@ -46,6 +46,7 @@ const timeoutsMs: { readonly [What in AppAsk['what']]?: number } = {
   map: 5_000,
   unmap: 5_000,
   remove: 5_000,
+  run: 5_000,
   hold: 15_000,
   resume: 15_000,
 };

@@ -64,24 +64,31 @@ describe('an app', () => {
   });
 
   // g[verify apps.busy]
-  it('queues a change while an operation of the app runs, and refuses the change after five seconds', async () => {
-    await create(node, appOf('web'));
-    const set = async (value: string, runMs: number) => {
-      node.hooks.manner = () => ({ ms: runMs });
-      const answer = apps.ask('web', { what: 'set', name: 'greeting', value }, operator);
-      let outcome: Awaited<typeof answer> | null = null;
-      answer.then((settled) => (outcome = settled)).catch(() => {});
-      for (let waited = 0; outcome === null && waited < 10_000; waited += 200) {
-        await Promise.resolve();
-        grove.advance(200);
-        await new Promise(setImmediate);
-      }
-      return outcome;
-    };
-    expect(await set('one', 2_000)).toMatchObject({ ok: true });
-    expect(await set('two', 60_000)).toMatchObject({ ok: true });
-    expect(await set('three', 0)).toMatchObject({ ok: false, reason: { code: 'operation_in_progress' } });
-  });
+  it.each(['set', 'run'] as const)(
+    'queues `%s` while an operation of the app runs, and refuses it after five seconds',
+    async (what) => {
+      await create(node, appOf('web'));
+      const set = async (value: string, runMs: number) => {
+        node.hooks.manner = () => ({ ms: runMs });
+        const answer = apps.ask(
+          'web',
+          what === 'run' ? { what } : { what, name: 'greeting', value },
+          operator,
+        );
+        let outcome: Awaited<typeof answer> | null = null;
+        answer.then((settled) => (outcome = settled)).catch(() => {});
+        for (let waited = 0; outcome === null && waited < 10_000; waited += 200) {
+          await Promise.resolve();
+          grove.advance(200);
+          await new Promise(setImmediate);
+        }
+        return outcome;
+      };
+      expect(await set('one', 2_000)).toMatchObject({ ok: true });
+      expect(await set('two', 60_000)).toMatchObject({ ok: true });
+      expect(await set('three', 0)).toMatchObject({ ok: false, reason: { code: 'operation_in_progress' } });
+    },
+  );
 
   it('that is not installed, installs, and fails, is shown as that', async () => {
     const install = { command: ['/bin/install'], timeout_ms: 60_000, working_directory: null };
