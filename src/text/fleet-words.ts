@@ -18,7 +18,7 @@ export type FleetState = (typeof fleetStates)[number];
 
 const words: { readonly [state: string]: string } = {
   'not-heard': 'not heard',
-  unwatched: 'no ongoing health check',
+  unwatched: 'without health monitoring',
 };
 
 export function fleetStateWord(state: string, isPiped = false): string {

@@ -53,7 +53,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   writeFileSync(fixed, '');
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
-  await line.getByText('no ongoing health check').waitFor();
+  await line.getByText('without health monitoring').waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.6');
 });
 
