@@ -2,6 +2,7 @@
 import {
   type AppStatus,
   appStatus,
+  causeIn,
   type HealthRecord,
   hasSomethingToRetry,
   recentFailures,
@@ -13,11 +14,13 @@ import {
   type AppTrouble,
   attachedTroublesMax,
   entryParams,
+  errorExcerpt,
   isName,
   type ListedApp,
   type ListedApps,
   listedAppsMax,
   nameDigests,
+  reasonBytesMax,
 } from '../../src/protocol/index.ts';
 import type { AppWindow } from './app-windows.ts';
 import type { LiveApps } from './live-apps.ts';
@@ -151,10 +154,12 @@ function reasonOf(
     const own = code === 'file-differs' ? row.difference : misfits.join('; ');
     return own ? { own, output: null } : null;
   }
-  // The output of `confirm.http` only repeats Grove's own reason.
   const withLog = (own: string, output: string) => {
-    const log = row.definition.diagnose && serviceLogs?.excerptOf(row);
-    return (log ? `${log}\n${own.includes(output.trim()) ? '' : output}` : output).trim();
+    const [log, printed] = [serviceLogs?.excerptOf(row), output.trim()];
+    // The output of `confirm.http` only repeats Grove's own reason.
+    if (!log || own.includes(printed)) return log || printed;
+    // Half of the room stays for the failed step's own error.
+    return `${errorExcerpt(log, reasonBytesMax / 2, 3)}\n${printed}`;
   };
   if (code === 'app-unhealthy') {
     const failure = checks.recordOf(app)?.failure ?? null;
@@ -164,7 +169,9 @@ function reasonOf(
     return { own: failure.message, output: tells ? output : null };
   }
   if (row.lastError === null || (!tells && row.lastError === `${step} exited with ${exit}`)) return null;
-  return { own: row.lastError, output: tells ? withLog(row.lastError, failedOutput(apps, row)) : null };
+  if (!tells) return { own: row.lastError, output: null };
+  const [output, ofUndo] = failedOutputs(apps, row);
+  return { own: row.lastError, output: withLog(row.lastError, output), ofUndo };
 }
 
 /** The failed run is followed by its undo, and perhaps by some repairs of files. */
@@ -173,8 +180,18 @@ export const operationsLooked = 8;
 /** These steps run no command of the app, and the output of their operation is that of a command that succeeded. */
 const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
 
+// g[impl report.failed-undo]
+/** The output of the failed change, and that of its undo if that has failed too. */
+export function failedOutputs(apps: CompleteAppStore, row: AppRow): readonly [string, string?] {
+  if (row.failedStep !== 'undo') return [outputOf(apps, row, row.failedStep)];
+  // The undo of a first change runs that change's commands without its files, so its error would mislead.
+  const isTelling = row.hasGoodValues || row.definition.on_first_undo !== undefined;
+  const ofChange = outputOf(apps, row, causeIn(row.phase)?.step ?? 'on_change');
+  return [ofChange, isTelling ? outputOf(apps, row, 'undo') : ''];
+}
+
 /** Empty when the failure was that of no command. */
-export function failedOutput(apps: CompleteAppStore, { definition, failedStep }: AppRow): string {
+function outputOf(apps: CompleteAppStore, { definition }: AppRow, failedStep: AppRow['failedStep']): string {
   if (stepsWithoutOutput.includes(failedStep)) return '';
   const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
   const last = apps

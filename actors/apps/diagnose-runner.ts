@@ -22,7 +22,7 @@ import {
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
-import { failedOutput } from './app-list.ts';
+import { failedOutputs } from './app-list.ts';
 import { knownSecrets, lostSecret, readApp } from './app-values.ts';
 import { runningValues } from './last-good.ts';
 import { memberSecrets } from './member-secrets.ts';
@@ -79,11 +79,11 @@ export class DiagnoseRunner {
     const input = diagnosisInput(needs, row);
     if (input === null) return 'unreadable';
     const { values, ownSecrets } = input;
-    const failed = definition.tell_leader && row.lastError !== null ? failedOutput(store.apps, row) : '';
+    const failed = definition.tell_leader && row.lastError !== null ? failedOutputs(store.apps, row) : [];
     const request = { id: `diagnose-${id}`, definition, values };
     const ended = this.#inbox.callback('diagnose.ended', (outcome: ChangeOutcome) => {
       this.#running.delete(app);
-      done(this.#resultOf(outcome, ownSecrets, failed));
+      done(this.#resultOf(outcome, ownSecrets, failed.join('\n')));
     });
     this.#noteRun(app, route);
     this.#running.set(app, changes.diagnose(request, { done: ended }));

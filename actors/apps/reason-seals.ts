@@ -16,8 +16,8 @@ export function reasonSeals(ports: Pick<NodePorts, 'store' | 'secrets' | 'signer
     string,
     { readonly reason: string; readonly leaderKey: string; readonly sealed: string | null }
   >();
-  return (app, { own, output }, leaderKey) => {
-    const reason = JSON.stringify([own, output]);
+  return (app, { own, output, ofUndo }, leaderKey) => {
+    const reason = JSON.stringify([own, output, ofUndo]);
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
     // The app's own secrets are hidden already, but its command may have printed the file of another app.
@@ -26,8 +26,9 @@ export function reasonSeals(ports: Pick<NodePorts, 'store' | 'secrets' | 'signer
       .filter(({ definition }) => definition.params.some(({ secret }) => secret))
       .flatMap((row) => secretValuesOf(readApp({ ports }, row)));
     const place = { author: signer.fingerprint, app };
+    const hide = (text: string) => hideSecrets(text, secrets);
     const sealed = sealReason(
-      reasonText({ own: hideSecrets(own, secrets), output: output && hideSecrets(output, secrets) }),
+      reasonText({ own: hide(own), output: output && hide(output), ofUndo: ofUndo && hide(ofUndo) }),
       place,
       leaderKey,
       signer.sealing ?? random.bytes(32),

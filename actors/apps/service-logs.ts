@@ -1,6 +1,7 @@
 /**
- * What a service has logged during a change that failed. The error of a dying service is in the output of no step, so the app's
- * `diagnose` reads it. A log can hold customers' data: only an excerpt is kept, in memory, and only with `tell_leader`.
+ * What a service has logged during a change that failed. The error of a dying service is in the output of no step, so
+ * `diagnose: true` reads the journal. A log can hold customers' data: only an excerpt is kept, in memory, and only with `tell_leader`.
+ * A definition's own command is never run here: it knows no start time, so it would print old errors and old data.
  */
 import { hiddenTail, isRepairing } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome } from '../../src/ports/index.ts';
@@ -49,7 +50,7 @@ export class ServiceLogs {
     const { clock, changes } = this.#needs.ports;
     const { definition } = row;
     const { name: app, tell_leader, diagnose } = definition;
-    const change = tell_leader && diagnose && this.#unlessUnreadable(() => this.#lastChange(app));
+    const change = tell_leader && diagnose === true && this.#unlessUnreadable(() => this.#lastChange(app));
     const input = change && this.#unlessUnreadable(() => diagnosisInput(this.#needs, row));
     if (!change || !input) return undefined;
     const sinceMs = parseTimestamp(change.startedAt) ?? clock.now();

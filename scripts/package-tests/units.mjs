@@ -22,11 +22,61 @@ export async function tryUnits(site, image) {
   const pair = await bootPair(site, image);
   await pair.leader.run(`ssh-keygen -q -t ed25519 -N '' -f signer`);
   await pair.member.run(`seedling-ctl apps trust '${pair.leader.read('signer.pub').trim()}'`);
+  await tryFailingReleases(pair);
   await tryWrittenUnit(pair);
   await tryFailingHelper(pair);
   await tryRetiring(pair);
   await tryRenamedUnit(pair);
   await tryPowerCutInPrepare(pair);
+}
+
+/**
+ * The running release logs errors that look surer than those of the failing ones, also during their `migrate`.
+ *
+ * @param {Pair} pair
+ */
+async function tryFailingReleases({ leader, member }) {
+  const unit =
+    '[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=bash /srv/till.sh\nRestart=always\nRestartSec=1\nRuntimeDirectory=till\n';
+  const till = {
+    app: 'till',
+    user: 'root',
+    render: [
+      { target: '/etc/systemd/system/till.service', template: unit },
+      { target: '/srv/till.sh', source: 'till.sh' },
+    ],
+    migrate: ['sleep', '1'],
+    restart: { unit: 'till' },
+    confirm: { command: ['test', '-e', '/run/till/ready'], within: '8s' },
+    tell_leader: true,
+    diagnose: true,
+  };
+  leader.write('till.yaml', JSON.stringify(till));
+  const deploy = (/** @type {string} */ program, isTerminal = false) => {
+    leader.write('till.sh', program);
+    const line = 'seedling-ctl apps deploy till.yaml --key signer --on clinic-3 --yes';
+    return leader.run(
+      `${isTerminal ? `script -qec '${line}' /dev/null` : line} 2>&1 || echo "ended with $?"`,
+    );
+  };
+  const running = 'touch /run/till/ready; while sleep 0.1; do echo "TypeError: customer $((++n))"; done';
+  assert.doesNotMatch(await deploy(running), /ended with/);
+  const failing = {
+    'no price list': String.raw`printf '\e[33mno price\e[0m list\a\n'; sleep 0.2; exit 1`,
+    'tilld: command not found': 'tilld; sleep 0.2; exit 127',
+    SEGV: 'kill -SEGV $$',
+  };
+  for (const isTerminal of [false, true])
+    for (const [reason, program] of Object.entries(failing)) {
+      const printed = await deploy(program, isTerminal);
+      const shown = [...Object.keys(failing), 'customer', 'ended with 4'].filter((one) =>
+        printed.includes(one),
+      );
+      assert.deepEqual(shown, [reason, 'ended with 4'], printed);
+      await member.shows('ls /run/till', /^ready$/m);
+    }
+  assert.doesNotMatch(await deploy('touch /run/till/ready; exec sleep 1d'), /ended with/);
+  say('three releases in a row fail, and each deploy shows only its own reason, in a pipe and on a terminal');
 }
 
 /** @param {Pair} pair */

@@ -13,6 +13,8 @@ export interface SharedFailure extends NextSteps {
   readonly cause_seq?: number;
   /** For a failed release: the advice in place of an undo. Its `next` is null when the entry's own has that advice. */
   readonly way_back?: NextSteps;
+  /** For a failed release: `diagnose` is a command of the definition, whose output no report has. */
+  readonly has_diagnose_command?: true;
   /** The trial that this failure has aborted. */
   readonly trial?: number;
   /** The answering node is affected too, so its own problem with this code duplicates this failure. */

@@ -320,7 +320,16 @@ it('diagnose: true goes on past a missing journal and a stopped unit', async () 
 
 it("after a failed change, diagnose: true reads only that change's journal", async () => {
   const { diagnose } = machine('restart: {unit: web}\ndiagnose: true', { journalctl: 'echo "$*"' });
-  expect((await diagnose(1_500)).output).toBe('--no-pager -q -u web --since=@1.5\n');
+  expect((await diagnose(1_500)).output).toBe('--no-pager -a -u web -b --since=@1.5 --until=now\n');
+});
+
+it.each([
+  ['says that it may not be read', 'echo insufficient permissions; exit 1', 'insufficient permissions\n'],
+  ['is empty without entries', 'echo "-- No entries --"', ''],
+  ['begins after the earlier release', 'echo old; echo "site systemd[1]: Stopped web."; echo new', 'new\n'],
+])('the journal of a failed change %s', async (_, journalctl, output) => {
+  const { diagnose } = machine('restart: {unit: web}\ndiagnose: true', { journalctl });
+  expect((await diagnose(1_500)).output).toBe(output);
 });
 
 // i[verify app.render-directory]

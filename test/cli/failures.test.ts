@@ -91,35 +91,71 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
 
 // g[verify report.service-log]
 it.each([
-  ['in its probation', 0, { tell_leader: true, diagnose: ['log'] }, true],
-  ['in the bake time', 8_000, { tell_leader: true, diagnose: ['log'] }, true],
-  ['without tell_leader', 0, { diagnose: ['log'] }, false],
-  ['with a diagnose that hangs', 0, { tell_leader: true, diagnose: ['hang'] }, false],
+  ['in its probation', 0, {}, 10, true],
+  ['in the bake time', 8_000, {}, 10, true],
+  ['without tell_leader', 0, { tell_leader: false }, 10, false],
+  ['with a diagnose command of its own', 0, { diagnose: ['journalctl'] }, 10, false],
+  ['with a journal that hangs', 0, {}, 50_000, false],
 ])(
   'a service dies %s: the leader has its error only if the definition gives it',
-  async (_, livesMs, fields, isTold) => {
+  async (_, livesMs, fields, ms, isTold) => {
     const [shop] = shops;
     const confirm = { command: ['check'], for: '1s', within: '3s', every: '10s' };
     await install(shop, {
+      tell_leader: true,
+      diagnose: true,
+      restart: { unit: 'menu' },
       ...fields,
       confirm,
       params: [{ name: 'value' }, { name: 'key', kind: 'password' }],
     });
-    await shop.askApp('menu', { what: 'set', name: 'key', value: 'hunter22' });
-    node.grove.advance(10_000);
-    expect(shop.hooks.runs.map(({ command }) => command[0])).not.toContain('log');
+    // The seal of a report hides only present values, so the replaced one shows that the excerpt hides secrets itself.
+    for (const value of ['hunter22', 'kereru33']) {
+      await shop.askApp('menu', { what: 'set', name: 'key', value });
+      node.grove.advance(10_000);
+    }
+    expect(shop.hooks.runs.map(({ command }) => command[0])).not.toContain('journalctl');
     const diesMs = shop.clock.now() + livesMs;
     shop.hooks.manner = ({ command, environment: { OPERATION, PARAM_VALUE } }) =>
-      OPERATION === 'diagnose'
-        ? { output: 'Error: hunter22 is wrong', ms: command[0] === 'hang' ? 50_000 : 10 }
+      command[0] === 'journalctl'
+        ? { output: 'Error: hunter22 is wrong', ms }
         : {
             exitCode: Number(OPERATION === 'confirm' && PARAM_VALUE === 'bad' && shop.clock.now() >= diesMs),
           };
     await run('set release bad --try-on shop-1 --bake 5m');
     node.grove.advance(livesMs * 10);
-    const text = await run('trial --wait', false);
+    const text = await run('trial --timeout 1', false);
     expect(text).toContain('was aborted');
     expect(text.includes('| Error: [secret] is wrong'), text).toBe(isTold);
     expect(Buffer.from(shop.store.image()).includes('is wrong')).toBe(false);
   },
 );
+
+// i[verify ctl.wait-error] g[verify report.failed-undo]
+it.each([true, false])(
+  'a wait prints the error of the change, then of its undo, on stderr (terminal: %s)',
+  async (terminal) => {
+    await install(shops[0], { tell_leader: true });
+    shops[0].hooks.manner = ({ environment: { PARAM_VALUE } }) => ({
+      exitCode: 1,
+      output: PARAM_VALUE === '2' ? 'no room' : 'TypeError: too late\n'.repeat(30),
+    });
+    await run('set release 2');
+    const words = ['--data-dir', node.directory, ...'set release 2 --timeout 1'.split(' ')];
+    const { exitCode, stdout, stderr } = await ctl(words, { terminal });
+    expect(stderr).toContain(
+      'menu on shop-1:\n    | no room\n    | the undo failed too: TypeError: too late\n',
+    );
+    expect([exitCode, stdout.includes('no room')]).toEqual([4, false]);
+  },
+);
+
+it('a revoked machine is not taken for its successor with the same label', async () => {
+  await run('revoke shop-2');
+  expect(await run('rollout', false)).toContain('shop-2: revoked');
+  await node.addMember('successor');
+  await run('rename successor shop-2');
+  const text = await run('rollout', false);
+  expect(text).not.toContain('shop-2: revoked');
+  expect(text).toContain('(an earlier machine, replaced by the present shop-2)');
+});

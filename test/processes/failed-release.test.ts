@@ -37,8 +37,9 @@ it("a failed release ends with the program's error, and with advice that works",
   };
   const failing = [process.execPath, at('www/server.cjs')];
 
-  const first = await deploy("require('first')", {}, ' --try-on site');
+  const first = await deploy("require('first')", { on_change: failing }, ' --try-on site');
   expect(first.stderr).toMatch(/Cannot find module 'first'.*deploy a fix\n/s);
+  expect(first.stderr).not.toMatch(/module '.*server|stays published/);
   expect(first.stdout).not.toContain('Cannot find');
   expect((await deploy('// good', {}, '', true)).stdout).toContain('1 member gets this change of shop');
 
@@ -50,6 +51,7 @@ it("a failed release ends with the program's error, and with advice that works",
     );
     const error = `Cannot find module '${step}'`;
     expect(stderr).toContain(error);
+    expect(stderr).toContain('stays published until a fix or a rollback');
     expect(stderr).toContain('deploy a fix, or run `seedling-ctl apps rollback shop --on site`');
     expect(stdout).not.toMatch(/Cannot find|another value|ctl undo/);
     expect((await run('diagnose shop --on site')).stdout.match(/Cannot find.*/g)).toEqual([error]);
@@ -65,10 +67,13 @@ it("a failed release ends with the program's error, and with advice that works",
   await office.ask('rollout', '--wait');
   expect((await run('diagnose shop --on site')).stdout).toContain("Cannot find module 'tried'");
 
-  const older = { migrate: ['sh', '-c', 'echo no room; exit 1'], diagnose: ['printf', 'Error: old%s', 'er'] };
+  const older = {
+    on_change: ['sh', '-c', 'echo no room; exit 1'],
+    diagnose: ['printf', 'Error: old%s', 'er'],
+  };
   const { stdout } = await deploy('// plain', older, '', true);
-  expect(stdout).toContain('| no room');
-  expect(stdout).not.toContain('Error: older');
+  expect(stdout).toMatch(/Error: older.*\| no room/s);
+  expect(JSON.stringify(await deploy('// piped', older))).not.toContain('Error: older');
 
   const kept = await deploy("require('kept')", { tell_leader: false }, '', true);
   expect(kept.stdout.split('\n').slice(-20).join()).toContain("Cannot find module 'kept'");

@@ -31,10 +31,18 @@ function* printJournal(run: TaskRun, sinceMs: number): Steps<null> {
   const { restart } = run.definition;
   if (restart === null) return null;
   // No `-n`, because one stack can have hundreds of lines. The runner keeps the end of a long output.
-  const command = ['journalctl', '--no-pager', '-q', '-u', restart.unit, `--since=@${sinceMs / 1_000}`];
+  // No `-q`, which hides that this user may not read the journal. `--until`, because the undo starts the earlier release meanwhile.
+  const times = ['-b', `--since=@${sinceMs / 1_000}`, '--until=now'];
+  const command = ['journalctl', '--no-pager', '-a', '-u', restart.unit, ...times];
   const end = yield* run.execute({ command, timeoutMs: diagnoseTimeoutMsMax });
-  if ('output' in end && end.exitCode === 0) run.print(end.output);
+  if ('output' in end) run.print(afterReplacedProcess(end.output).replace(/^-- .* --\n/gm, ''));
   return null;
+}
+
+/** The earlier release logs its own errors until the change has stopped it. */
+function afterReplacedProcess(journal: string): string {
+  const first = / systemd\[1\]: (Stopped|Start\w+|Reload\w+|\S+ Scheduled) .*\n/.exec(journal);
+  return first?.[1] === 'Stopped' ? journal.slice(first.index + first[0].length) : journal;
 }
 
 // i[impl app.diagnose-built-in]
@@ -61,7 +69,7 @@ function sectionsOf(run: TaskRun): { readonly [title: string]: readonly string[]
   );
   return {
     ...(restart && {
-      journal: ['journalctl', '--no-pager', '-n', String(journalLines), '-u', restart.unit],
+      journal: ['journalctl', '--no-pager', '-a', '-n', String(journalLines), '-u', restart.unit],
       // A shortened line could end within a secret, which would then not be recognised.
       unit: ['systemctl', 'status', '--no-pager', '--full', '--lines=0', '--', restart.unit],
     }),

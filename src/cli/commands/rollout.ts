@@ -6,7 +6,7 @@ import { naturalOrder, unfollowedText } from '../../text/index.ts';
 import type { PublishedAnswer, RolloutAnswer, ShownRollout } from '../answer-types.ts';
 import { showConcerned } from '../change-lines.ts';
 import { type CommandContext, ifKnown } from '../context.ts';
-import { explainFailures } from '../deploy/explain-failures.ts';
+import { explainFailures, noteProgramError } from '../deploy/explain-failures.ts';
 import { secondsUpTo, showBakeTime } from '../durations.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { showFailure } from '../failure-lines.ts';
@@ -202,21 +202,23 @@ export async function finishPublish(
     output.line(`trial ${trial} runs, and only its members get the change: see seedling-ctl trial`);
   const result = ended === null ? answer : { ...(answer as object), rollout: ended.answer };
   output.result(withMoreWarnings(result, [...warnings, ...ofWait]));
-  if (ended !== null && !output.json) showEnd(output, ended, ofWait);
+  if (ended !== null && !output.json) await showEnd(context, ended, ofWait);
   failUnlessThrough(ended, 'restart' in (answer as object) && options.all !== true);
 }
 
 // i[impl ctl.result-last]
 /** A change for a few members is confirmed before the others have reported, so the state of the grove is not always its result. */
-function showEnd(
-  output: Output,
-  { answer, isThrough, seq }: EndedRollout,
+async function showEnd(
+  context: CommandContext,
+  ended: EndedRollout,
   warnings: readonly string[],
-): void {
+): Promise<void> {
+  const { output } = context;
+  const { answer, isThrough, seq } = ended;
   if (output.style.terminal === undefined || !isThrough) {
     showSentences(output, answer);
     showWarnings(output, warnings);
-    return;
+    return noteProgramError(context, ended);
   }
   showWarnings(output, warnings);
   if (answer.members.every(({ state }) => state === 'up-to-date')) showSentences(output, answer, 'last');
@@ -292,7 +294,7 @@ export async function finishTrial(
     const message = `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl trial promote\``;
     throw new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details: { trial: id } });
   }
-  if (ended !== null) showEnd(output, ended, warnings);
+  if (ended !== null) await showEnd(context, ended, warnings);
   failUnlessThrough(ended);
 }
 

@@ -1,21 +1,19 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
 import { OperatorError, type SharedFailure } from '../../operator/index.ts';
-import { errorExcerpt, reasonBytesMax } from '../../protocol/index.ts';
+import { errorExcerpt, meaningOf, reasonBytesMax, reasonLinesMax } from '../../protocol/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
 import { offerDiagnosis } from '../commands/diagnose.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { showFailure } from '../failure-lines.ts';
-import { showNotes, terminalText } from '../output.ts';
+import { safe, showNotes, terminalText } from '../output.ts';
+import type { EndedRollout } from '../rollout-watch.ts';
 
 /** What a wait adds to the result of a command. A dry run has neither. */
 export interface Awaited {
   readonly rollout?: RolloutAnswer;
   readonly trial_status?: TrialAnswer;
 }
-
-/** With the advice and the command's error, this fits a screen of 24 lines. */
-const printedLinesMax = 6;
 
 // i[impl deploy.diagnosis]
 /** One failure comes last, with the program's error: the first of `app` on a member that `error` blames. */
@@ -34,18 +32,42 @@ export async function explainFailures(
     error instanceof CtlError && error.exitCode === exitCodes.unfollowed && !io.signal?.aborted;
   // Other members may fail with a release that this change does not concern.
   const blamed = ((hasFailed && error.details?.members) || []) as readonly string[];
-  const candidates = failures.flatMap((failure) =>
-    failure.members.filter(({ label }) => blamed.includes(label)).map((member) => ({ failure, member })),
-  );
+  const candidates = failuresOn(blamed, failures);
   const main = candidates.find(({ failure }) => failure.app === app) ?? candidates[0];
   for (const failure of failures) if (failure !== main?.failure) showFailure(shown, failure);
   if (main === undefined) return;
   const { failure, member } = main;
   const told = await toldOutput(context, failure, member.fingerprint, trial);
-  // A diagnosis must not end up in the log of a job, which more people can read. It can also have the errors of earlier releases.
-  if (isTerminal && (app !== undefined || failure.actions?.[0]?.command === 'diagnose') && told === '')
+  const mayAsk =
+    (app !== undefined && !meaningOf(failure).isRefusal) || failure.actions?.[0]?.command === 'diagnose';
+  // A diagnosis must not end up in the log of a job, which more people can read.
+  // With `diagnose: true` the report has this change's journal, and a diagnosis would add the errors of earlier releases.
+  if (isTerminal && mayAsk && (told === '' || failure.has_diagnose_command))
     await offerDiagnosis(context, failure.app, member);
-  showFailure(shown, failure, errorExcerpt(terminalText(told), reasonBytesMax, printedLinesMax));
+  if (failure.app === app && rollout !== undefined && hasFailed && !error.details?.overtaken)
+    output.note(`This release of ${app} stays published until a fix or a rollback.`);
+  showFailure(shown, failure, told);
+}
+
+// i[impl ctl.wait-error]
+/** For a wait that has printed its failures already. */
+export async function noteProgramError(
+  context: CommandContext,
+  { answer, missing }: EndedRollout,
+): Promise<void> {
+  const { io, output } = context;
+  const [main] = failuresOn(missing, answer.brief?.failures ?? []);
+  if (main === undefined || output.defersFailures || output.json || io.signal?.aborted) return;
+  const told = await toldOutput(context, main.failure, main.member.fingerprint, undefined);
+  if (told === '') return;
+  output.note(`${safe(main.failure.app)} on ${safe(main.member.label)}:`);
+  for (const line of told.split('\n')) output.note(`    | ${line}`);
+}
+
+function failuresOn(labels: readonly string[], failures: readonly SharedFailure[]) {
+  return failures.flatMap((failure) =>
+    failure.members.filter(({ label }) => labels.includes(label)).map((member) => ({ failure, member })),
+  );
 }
 
 /** Empty without `tell_leader`, and where the output only repeats the cause. */
@@ -61,7 +83,7 @@ async function toldOutput(
         (left, right) => Number(right.fingerprint === member) - Number(left.fingerprint === member),
       ) ?? (await request('/grove/members/show', { member })).apps;
     const told = outputs.find((one) => one.app === app)?.output?.trim() ?? '';
-    return told.endsWith(cause) ? '' : told;
+    return told.endsWith(cause) ? '' : errorExcerpt(terminalText(told), reasonBytesMax, reasonLinesMax);
   } catch (error) {
     if (!(error instanceof OperatorError || error instanceof CtlError)) throw error;
     showNotes(output, [`no output of ${app}: ${error.message}`]);

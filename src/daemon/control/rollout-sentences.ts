@@ -48,6 +48,8 @@ export function leaderSentences(
     Number(troubles.some((one) => blamesAny(one, failedParams)));
   const notable = members
     .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
+    // A replaced machine would be taken for its successor, which has the same label.
+    .filter(({ state, label }) => state !== 'revoked' || !current.some((one) => one.label === label))
     .sort((left, right) => rankOf(left) - rankOf(right) || isAsked(right) - isAsked(left));
   const room = sentencesMax - ofTrial.length;
   const rest = notable.length - room;

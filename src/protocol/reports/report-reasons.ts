@@ -10,6 +10,8 @@ import type { ListedApp } from './report-apps.ts';
 import { errorExcerpt, withoutMiddle } from './short-output.ts';
 
 export const reasonBytesMax = 300;
+/** With the advice and the command's error, this fits a screen of 24 lines. */
+export const reasonLinesMax = 6;
 
 /** For Grove's own words and an output together. Released leaders read no more. */
 const sealedBytesMax = 421;
@@ -22,15 +24,22 @@ export interface AppReason {
   readonly own: string;
   /** What the failed command printed. Null unless the definition lets the leader see it. */
   readonly output: string | null;
+  /** What the undo printed, if that has failed too. The leader gets it as the last line of `output`. */
+  readonly ofUndo?: string | undefined;
 }
 
 // g[impl report.reason]
 /** The text to seal: Grove's words on the first line, then the error in the output. Secrets must be hidden before, because a cut may split one. */
-export function reasonText({ own, output }: AppReason): string {
+export function reasonText({ own, output, ofUndo }: AppReason): string {
   const line = shortened(own.replaceAll('\n', ' '));
-  if (!output) return line;
+  if (!output && !ofUndo) return line;
   const room = Math.min(reasonBytesMax, sealedBytesMax - utf8Bytes(line).length - 1);
-  return `${line}\n${errorExcerpt(output.trimEnd(), room)}`;
+  const change = output?.trimEnd() ?? '';
+  if (ofUndo === undefined) return `${line}\n${errorExcerpt(change, room)}`;
+  const error = errorExcerpt(ofUndo.trim(), Math.floor(room / (change ? 3 : 1.5)), 1);
+  const undo = `the undo failed too${error && `: ${error}`}`;
+  const first = errorExcerpt(change, room - utf8Bytes(undo).length - 1, reasonLinesMax - 1);
+  return `${line}\n${first && `${first}\n`}${undo}`;
 }
 
 /** Long paths and addresses are shortened first, because the words around them are the cause and the cure. */

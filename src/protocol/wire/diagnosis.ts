@@ -120,13 +120,15 @@ function bytesOf(message: Omit<DiagnosisMessage, 'key' | 'signature'>): Uint8Arr
   );
 }
 
+export const failedRunTitle = '== the failed run';
+
 // g[impl diagnose.failed-run]
 /** Adds the output of the run that caused the app's failure, unless the diagnosis has it. */
 export function withFailedRun(diagnosis: string, output: string): string {
   const printed = output.trim();
   return diagnosis.includes(printed)
     ? diagnosis
-    : `${diagnosis.trimEnd()}\n== the failed run\n${printed}\n`.trimStart();
+    : `${diagnosis.trimEnd()}\n${failedRunTitle}\n${printed}\n`.trimStart();
 }
 
 /** Cuts the texts to their bounds. Secrets must be hidden before, because a cut may split one. */

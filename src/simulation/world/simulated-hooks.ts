@@ -179,7 +179,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     const { programs, isDead, reach, deliver } = this.#host;
     if (isDead()) return () => {};
     const { ms = 1, exitCode = 0, cannotStart, output = '', finish } = this.manner(run);
-    const input = JSON.parse(new TextDecoder().decode(run.stdin)) as NotedRun['input'];
+    const input = JSON.parse(new TextDecoder().decode(run.stdin) || '{}') as NotedRun['input'];
     const { id, command, environment, timeoutMs } = run;
     const noted: NotedRun = { id, command, environment, input, state: 'running' };
     this.runs.push(noted);
