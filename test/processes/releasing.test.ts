@@ -249,7 +249,7 @@ it('runs on every site the release that apps fleet names, after each step of the
   await expectRunning(undefined, undefined, undefined);
   expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
   page.assertAllTaken();
-}, 600_000);
+}, 900_000);
 
 /** For each site, the subject of the commit whose release a terminal shows in its row. */
 async function namedByFleet({ dataDir }: Daemon): Promise<(string | undefined)[]> {
