@@ -25,7 +25,7 @@ export { witnessesOf } from './payloads/release-witnesses.ts';
 export { reportedDefinitions } from './payloads/reported-definitions.ts';
 export { unheardMembers } from './payloads/roll-call.ts';
 export { shareKeys } from './payloads/share-keys.ts';
-export { allHeads } from './payloads/stored-history.ts';
+export { allHeads, appChangesAt } from './payloads/stored-history.ts';
 export { completeStore } from './released.ts';
 export { whenStoreFails } from './store-failure.ts';
 export {

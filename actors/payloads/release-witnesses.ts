@@ -1,5 +1,5 @@
 /** On the leader: which release of an app each member runs, or has failed with, by its last report. */
-import { troublesOf, type Witness, witnessOf } from '../../src/fleet/index.ts';
+import { noAppRecord, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../src/fleet/index.ts';
 import type { CompleteStore } from '../../src/ports/index.ts';
 import { type KnownReport, listedApp, listedAppsOf } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
@@ -16,7 +16,8 @@ export function witnessesOf(
   held: Payload,
   app: string,
 ): ReadonlyMap<string, Witness> {
-  const definitionsFor = reportedDefinitions(store, held);
+  const definitionFor = reportedDefinitions(store, held);
+  const oldestSeq = oldestOpenSeq(store.releases.record(app) ?? noAppRecord, app, held);
   const reports = held.members.flatMap(({ fp }) => {
     const report = reportOf(fp)?.report;
     // A restored leader does not know what a later version has assigned.
@@ -25,11 +26,8 @@ export function witnessesOf(
   const witnesses = new Map<string, Witness>();
   for (const { fp, report } of reports.sort((left, right) => right.report.seq - left.report.seq)) {
     const listed = listedApp(report, app);
-    if (listed)
-      witnesses.set(
-        fp,
-        witnessOf(listed, troublesOf(report, app), definitionsFor(fp, report).get(app)?.digest),
-      );
+    const assigned = listed && report.seq >= oldestSeq ? definitionFor(fp, report, app) : undefined;
+    if (listed) witnesses.set(fp, witnessOf(listed, troublesOf(report, app), assigned?.digest));
     else if (listedAppsOf(report)?.cutCount) witnesses.set(fp, { isUnclear: true });
   }
   return witnesses;

@@ -52,6 +52,8 @@ export interface Release extends JudgedRelease {
 
 export interface RecordedReleases {
   readonly record: AppRecord;
+  /** How many of the app's places a version has changed, a trial counting as one more. Null if only its payload can tell. */
+  changesCountAt?(seq: number): number | null;
   /** The signed text of a release, if possible the one with this `valueDigest`. */
   textOf(digest: string, valueDigest?: string): string | undefined;
 }

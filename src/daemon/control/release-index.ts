@@ -1,16 +1,17 @@
 /**
  * Names the releases of apps. A release is a signed definition, and its name is the version that first published it.
  *
- * No version says so: the names follow from the stored history, and the leader's record keeps them when that is pruned. The page asks
- * every few seconds, so each stored version is read once, and the names are put together once for each version in force.
+ * The leader's record has most names. A stored version is read only if it may have brought a release that the record does not name for it.
+ * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
  */
-import { allHeads, originOf } from '../../../actors/index.ts';
+import { allHeads, appChangesAt, originOf } from '../../../actors/index.ts';
 import type { ReleaseName } from '../../fleet/index.ts';
 import type { SignedDefinition } from '../../operator/fleet-control.ts';
 import type { GroveStore, VersionHead } from '../../ports/index.ts';
 import {
   appValues,
   definitionIn,
+  groupedBy,
   paramOfApp,
   payloadView,
   sha256Hex,
@@ -30,8 +31,8 @@ interface StoredDefinition {
 
 interface IndexedRelease extends Omit<StoredDefinition, 'valueDigest'> {
   readonly sinceSeq: number;
-  /** The oldest stored version with the definition. Absent when only the record knows the release. */
-  readonly stored?: { readonly seq: number; readonly valueDigest: string } | undefined;
+  /** The oldest stored version with the definition. Absent when only the record knows the release. A tried release has `valueDigest`. */
+  stored?: { readonly seq: number; readonly valueDigest?: string } | undefined;
 }
 
 /** By short digest. */
@@ -47,17 +48,16 @@ const summaries = new StoreCache<VersionSummary>();
 const indexes = new WeakMap<GroveStore, { readonly key: string; readonly index: ReleaseIndex }>();
 
 // i[impl release.name]
-export async function releaseIndex(parts: ControlSources): Promise<ReleaseIndex> {
-  const { store, system } = parts;
+export async function releaseIndex({ store, system, clock }: ControlSources): Promise<ReleaseIndex> {
   const [key, last] = [system.standing?.version.hash ?? '', indexes.get(store)];
   if (last?.key === key) return last.index;
-  const versions = await readSummaries(parts);
   // The newest event may still wait to be written with others.
   system.events.flush();
   const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
   const index = new Map<string, IndexedRelease>();
   const add = (param: string, { since_seq, ...name }: ReleaseName, stored?: IndexedRelease['stored']) => {
     const known = index.get(shortDigest(name.digest));
+    if (known?.stored) known.stored = { ...stored, ...known.stored };
     if (known !== undefined && known.sinceSeq < since_seq) return;
     const definition = { ...(known?.sinceSeq === since_seq && known.definition), ...name };
     index.set(shortDigest(name.digest), {
@@ -67,30 +67,35 @@ export async function releaseIndex(parts: ControlSources): Promise<ReleaseIndex>
       stored: known?.stored ?? stored,
     });
   };
-  for (const [seq, { created_at, message, definitions }] of versions) {
-    // After a gap, a missing version may have published the definition first.
-    const isFirst = seq === 1 || versions.has(seq - 1);
-    const origin = isFirst ? originOf({ seq, created_at }, message, publishers.get(seq)) : { since_seq: seq };
-    for (const { param, definition, valueDigest } of definitions)
-      add(param, { ...definition, ...origin }, { seq, valueDigest });
+  const recorded = store.releases
+    .apps()
+    .flatMap((app) => store.releases.record(app)?.names.map((name) => ({ app, name })) ?? []);
+  const recordedAt = groupedBy(recorded, ({ name }) => name.seq);
+  const [turns, read] = [turnsOn(clock), new Map<string, StoredDefinition | null>()];
+  let previousSeq = 0;
+  for (const head of allHeads(store).toReversed()) {
+    if (turns.isOver()) await turns.pause();
+    const { seq } = head;
+    const named = recordedAt.get(seq) ?? [];
+    const hasGap = seq !== previousSeq + 1;
+    if (!hasGap && appChangesAt(store, seq)?.apps.length === named.length) {
+      for (const { app, name } of named) add(paramOfApp(app), name, { seq });
+    } else {
+      const summary = summaries.get(store, keyOf([head])) ?? summarize(store, head, read);
+      if (summary === null) continue;
+      const { created_at, message, definitions } = summary;
+      // After a gap, a missing version may have published the definition first.
+      const origin = hasGap
+        ? { since_seq: seq }
+        : originOf({ seq, created_at }, message, publishers.get(seq));
+      for (const { param, definition, valueDigest } of definitions)
+        add(param, { ...definition, ...origin }, { seq, valueDigest });
+    }
+    previousSeq = seq;
   }
-  for (const app of store.releases.apps())
-    for (const name of store.releases.record(app)?.names ?? []) add(paramOfApp(app), name);
+  for (const { app, name } of recorded) add(paramOfApp(app), name);
   indexes.set(store, { key, index });
   return index;
-}
-
-/** By version, ascending, without damaged versions. */
-async function readSummaries({ store, clock }: ControlSources): Promise<ReadonlyMap<number, VersionSummary>> {
-  const turns = turnsOn(clock);
-  const versions = new Map<number, VersionSummary>();
-  const read = new Map<string, StoredDefinition | null>();
-  for (const head of allHeads(store).toReversed()) {
-    const summary = summaries.get(store, keyOf([head])) ?? summarize(store, head, read);
-    if (summary !== null) versions.set(head.seq, summary);
-    if (turns.isOver()) await turns.pause();
-  }
-  return versions;
 }
 
 /** `read` has the values that were hashed already, because most versions repeat the definitions of the version before. */

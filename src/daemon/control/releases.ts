@@ -1,5 +1,5 @@
 /** Answers questions about the releases of an app, from the history, the leader's record and the members' reports. */
-import { completeRecord, failedReleases, witnessesOf } from '../../../actors/index.ts';
+import { appChangesAt, completeRecord, failedReleases, witnessesOf } from '../../../actors/index.ts';
 import {
   type AppRecord,
   noAppRecord,
@@ -29,7 +29,7 @@ import { turnsOn } from './turns.ts';
 // i[impl release.list]
 /** Newest first. */
 export async function releasesOf(parts: ControlSources, app: string): Promise<readonly Release[]> {
-  const [index, record] = [await releaseIndex(parts), await judgedRecord(parts, app)];
+  const [record, index] = [await judgedRecord(parts, app), await releaseIndex(parts)];
   const held = currentPayload(parts);
   if (held === null) return [];
   const values = appValues(held).filter(({ name }) => name === paramOfApp(app));
@@ -52,7 +52,7 @@ export async function releasesOf(parts: ControlSources, app: string): Promise<re
     .reverse()
     .map(({ definition, stored, sinceSeq }) => {
       const own = entries.get(definition.digest) ?? [];
-      const trials = failedOnTrial.get((stored ?? own[0])?.valueDigest ?? '') ?? [];
+      const trials = failedOnTrial.get(stored?.valueDigest ?? own[0]?.valueDigest ?? '') ?? [];
       const failedAt = [
         ...own.filter(({ standing }) => standing === 'failed').map(({ level }) => placeAt(app, level)),
         ...trials.map((place) => ({ ...place, isTried: true })),
@@ -71,7 +71,7 @@ export async function releasesOf(parts: ControlSources, app: string): Promise<re
 
 export async function recordedReleases(parts: ControlSources, app: string): Promise<RecordedReleases> {
   const { store } = parts;
-  const [index, record] = [await releaseIndex(parts), await judgedRecord(parts, app)];
+  const [record, index] = [await judgedRecord(parts, app), await releaseIndex(parts)];
   const inRecord = (valueDigest = '') => store.releases.text(app, valueDigest) ?? undefined;
   const inHistory = (digest: string) => {
     const stored = store.payloadAt(index.get(shortDigest(digest))?.stored?.seq ?? 0);
@@ -83,6 +83,12 @@ export async function recordedReleases(parts: ControlSources, app: string): Prom
   };
   return {
     record,
+    changesCountAt: (seq) => {
+      const changes = appChangesAt(store, seq);
+      return changes === null || changes.movesMembers
+        ? null
+        : changes.apps.filter((one) => one === app).length;
+    },
     textOf: (digest, valueDigest) =>
       inRecord(valueDigest) ??
       inHistory(digest) ??

@@ -81,6 +81,15 @@ export function withEvidence(
   return { ...record, places: record.places.map(([level, place]) => [level, judged(level, place)]) };
 }
 
+/** Reports judge only the releases that are assigned, or that nobody has run yet. No version before this one had any of them. */
+export function oldestOpenSeq(record: AppRecord, app: string, held: Payload): number {
+  const values = appValues(held).filter(({ name }) => name === paramOfApp(app));
+  const assigned = values.flatMap(({ value }) => definitionIn(held, value) ?? []);
+  const open = [...assigned, ...recordedEntries(record).filter(({ standing }) => standing === 'never-ran')];
+  const since = new Map(record.names.map(({ digest, since_seq }) => [digest, since_seq]));
+  return Math.min(held.seq, ...open.map(({ digest }) => since.get(digest) ?? 0));
+}
+
 /** The list of a level, or the one that the level inherits. */
 export function placeRecordAt(record: AppRecord, app: string, held: Payload, level = ''): PlaceRecord {
   return new AppLevels(held, app).nearest(new Map(record.places), level);

@@ -1,0 +1,64 @@
+/** A leader that has just started reads few stored versions, and answers as if it had read all. */
+// g[verify store.scopes]
+import { expect, it, vi } from 'vitest';
+import { places, ReleaseGrove } from './release-grove.ts';
+
+async function restart(sites: ReleaseGrove) {
+  await sites.leader.stop();
+  const { store } = sites.start(1);
+  sites.settle();
+  return store;
+}
+
+it('lists releases, removes a member and goes back without reading the versions in between', async () => {
+  const sites = await ReleaseGrove.formed();
+  await sites.deploy('A');
+  const to = sites.leader.seq;
+  await sites.deploy('B');
+  await sites.node(5).crash();
+  await sites.deploy('C');
+  await sites.leader.set('count', '1');
+  await sites.deploy('D');
+  await sites.leader.set('count', '2');
+  sites.settle();
+  await sites.node(4).crash();
+  await sites.leader.set('count', '3');
+  const reads = vi.spyOn(await restart(sites), 'payloadAt');
+  expect((await sites.control.releases('shop')).map(({ message }) => message).join('')).toBe('DCBA');
+  await sites.publish({ kind: 'revoke', fp: sites.node(2).fingerprint });
+  await sites.rollBack({ to });
+  expect(sites.leader.store.inForce()?.payload.returns?.[0]?.left).toHaveLength(3);
+  expect(reads.mock.calls.filter(([seq]) => [1, 2, 3, 5].includes(seq - to))).toEqual([]);
+});
+
+it('knows of old failed trials, and of the failures of members that are off', async () => {
+  const sites = await ReleaseGrove.formed();
+  await sites.deploy('A');
+  await sites.deploy('staged', 'staging');
+  for (const title of ['staged', 'tried']) {
+    sites.brokenOn.set(title, places.sites);
+    await sites.deploy(title, 'sites', [3]);
+  }
+  // Removing the group, and ten further releases that never run, take both off every list.
+  await sites.publish({
+    kind: 'settings',
+    unset: [{ name: 'app-shop', on: 'staging' }],
+    dropGroups: ['staging'],
+  });
+  await sites.setHours('never');
+  for (const title of '0123456789X') await sites.deploy(title);
+  sites.brokenOn.set('X', places.sites);
+  await sites.setHours('always');
+  for (const number of places.sites) await sites.node(number).crash();
+  await sites.leader.set('count', '1');
+  const answers = async () => [await sites.control.releases('shop'), await sites.wayBack()] as const;
+  await restart(sites);
+  const quick = await answers();
+  expect(quick[0].flatMap(({ failed, message }) => (failed ? message : []))).toEqual([
+    'X',
+    'tried',
+    'staged',
+  ]);
+  vi.spyOn(await restart(sites), 'scopeAt').mockReturnValue(null);
+  expect(await answers()).toEqual(quick);
+});
