@@ -51,8 +51,8 @@ export async function startLinked({ leader, member }) {
   await Promise.all([leader.rest(), member.rest()]);
 }
 
-/** The leader counts as one of the sites. */
-export function buildFleet(root, sites, build) {
+/** The leader counts as one of the sites. `fill` publishes the history, and `versionsBehind` gives the age of a site's report by its index. */
+export function buildFleet(root, sites, build, { fill = fillHistory, versionsBehind = () => 0 } = {}) {
   return withMachines(root, build, [], async ({ leader, member, place, paramsFile }) => {
     const [{ startNode }, { openStore }, protocol] = await Promise.all(
       ['daemon', 'store', 'protocol'].map((layer) => import(fileOf(build, `src/${layer}/index.js`))),
@@ -81,7 +81,7 @@ export function buildFleet(root, sites, build) {
     await stop();
     copy(place, join(root, 'joined'));
     await startLinked({ leader, member });
-    await fillHistory(leader);
+    await fill({ leader, place });
     await until('the member has reported', async () => {
       const { answer: members } = await leader.ctl('members');
       return (
@@ -90,7 +90,7 @@ export function buildFleet(root, sites, build) {
       );
     });
     await stop();
-    copyReport(openStore({ directory: leader.directory }), protocol, member, signers);
+    copyReport(openStore({ directory: leader.directory }), protocol, member, signers, versionsBehind);
     copy(place, join(root, 'full'));
   });
 }
@@ -112,7 +112,7 @@ export async function found(startNode, dataDir, newcomers) {
   }
 }
 
-async function fillHistory(leader) {
+async function fillHistory({ leader }) {
   const { room } = (await leader.ctl('grove', 'status')).answer;
   const versions = Math.min(historyVersionsMax, historyBytesMaxOf(capacityBytes) / room.bytes_used);
   for (let version = 0; version < versions; version += 1)
@@ -120,11 +120,14 @@ async function fillHistory(leader) {
 }
 
 /** Gives every other site the real member's report, under its own signature. */
-function copyReport(store, { chunksOf, reportSignedBytes, withChunks }, member, signers) {
+function copyReport(store, { chunksOf, reportSignedBytes, withChunks }, member, signers, versionsBehind) {
   const model = store.reports().find(({ fingerprint }) => fingerprint === member.fingerprint);
+  const hashes = new Map();
   store.keepReports(
-    signers.map((signer) => {
-      const said = { ...model.report, key: signer.publicKey };
+    signers.map((signer, index) => {
+      const seq = model.report.seq - versionsBehind(index);
+      if (!hashes.has(seq)) hashes.set(seq, store.payloadAt(seq).version.hash);
+      const said = { ...model.report, seq, hash: hashes.get(seq), key: signer.publicKey };
       const report = withChunks(
         { ...said, signature: signer.sign(reportSignedBytes(said)) },
         chunksOf(model.report),

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { helperThreadFlag } from '../../../dist/src/heap/index.js';
+import { connectOperator, readLocalOperatorKey } from '../../../dist/src/operator/index.js';
 import { fileOf } from '../../lib/builds.mjs';
 import { Child } from '../../lib/child.mjs';
 import { endWithRun } from '../../lib/ending.mjs';
@@ -60,6 +61,15 @@ export class Machine {
       await sleep(restMs);
       return this.usedMs - beforeMs < restingProcessorMsMax;
     });
+  }
+
+  /** Calls a method without the command line, which may wait for the sites. */
+  async ask(method, params) {
+    const { address, fingerprint, directory } = this;
+    const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(directory) });
+    const answer = await client.request(method, params).finally(() => client.dispose());
+    if (!answer.ok) throw new Error(`${method}: ${answer.reason.message}`);
+    return answer.value;
   }
 
   /** Resolves with the command's `answer`, its processor time `commandMs` and its `peakMiB`. */
