@@ -151,7 +151,7 @@ function ask(
 
 function heldEntry({ supervisor, resources }: NodeParts) {
   const { standing } = supervisor.getSnapshot().context;
-  return standing === null ? null : resources.shelf.get(standing.version);
+  return standing === null ? null : resources.cache.get(standing.version);
 }
 
 function heldPayload(node: NodeParts): Payload | null {

@@ -5,7 +5,7 @@
  * reports as evidence. After an upgrade, a handover or a restore the record is behind, and takes in the stored versions that it
  * has missed, by the same rules but without reports.
  */
-import type { PublishRequest } from '../../machines/publisher-machine.ts';
+import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import {
   isUndecided,
   nextAppRecord,
