@@ -28,6 +28,10 @@ release() {
   # "remove" runs when Grove has already deleted this file, and gets no params.
   install -m 700 "$0" "$state/switch"
   echo "$drain_seconds" >"$state/drain-seconds"
+  # nginx would make its log readable for all.
+  [[ -e $error_log ]] || install -m 640 -g adm /dev/null "$error_log"
+  # "diagnose" shows the logs from this file's time on. A refused release prints its own log, and moves that time again.
+  [[ $REASON == @(undo|run|drift) ]] || touch "$state/logs-since"
   if [[ -e $state/live ]]; then old=$(readlink "$state/live"); fi
   if [[ $old == "$new" ]]; then new=$PARAM_SECOND_PORT; fi
 
@@ -216,6 +220,7 @@ refuse() {
   local log
   log=$(log_of "$1")
   retire "$1"
+  touch "$state/logs-since"
   fail "${log:+$log$'\n'}$2"
 }
 

@@ -27,7 +27,7 @@ prepare:
     if {
       dpkg-query -S /etc/default/web-service '*/systemd/system/web-service@.service'
       grep -lP '/etc/default/web-service(?![\w.-])' /var/lib/dpkg/info/*.postrm   # a file that its package generates
-    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of web-service: rename the app'; exit 1; fi
+    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of web-service: unset app-web-service, and rename the app'; exit 79; fi
     systemd-sysusers --inline 'u grove-web-service'
     test -e /srv/web-service/data || install -d -m 700 -o grove-web-service -g grove-web-service /srv/web-service/data
 render:
@@ -50,10 +50,14 @@ on_change: {command: [/usr/local/sbin/web-service-switch, release], timeout_ms: 
 on_first_undo: {command: [sh, -c, 'test ! -e /srv/.web-service/switch || bash /srv/.web-service/switch remove'], timeout_ms: 600000}
 confirm: {command: [/usr/local/sbin/web-service-switch, probe], within: 30s, every: 1m}
 tell_leader: true
+# The logs since the last release, so that an earlier release's error is not taken for this one's.
 diagnose:
   - sh
   - -c
   - |
     df -hl
-    journalctl -n 200 -u 'web-service@*' -u web-service-worker -u web-service-job
-    find /var/log/nginx '(' -name error.log -o -name web-service.error.log ')' -exec tail -n 15 {} +
+    since=$(date +%s.%6N -r /srv/.web-service/logs-since 2>/dev/null || echo 0)
+    journalctl -n 200 --since "@$since" -u 'web-service@*' -u web-service-worker -u web-service-job
+    for log in error.log web-service.error.log; do
+      tail -n 20 /var/log/nginx/$log | awk -v since="$(date -d "@$since" '+%Y/%m/%d %T')" '/^2...\// { shown = ($1 " " $2) > since } shown'
+    done

@@ -24,6 +24,10 @@ release() {
   install -d -m 711 "$state"
   # "remove" runs when Grove has already deleted this file.
   install -m 700 "$0" "$state/switch"
+  # nginx would make its log readable for all.
+  [[ -e $error_log ]] || install -m 640 -g adm /dev/null "$error_log"
+  # "diagnose" shows the logs from this file's time on. A refused release prints its own log, and moves that time again.
+  [[ $REASON == @(undo|run|drift) ]] || touch "$state/logs-since"
 
   delete_unused_snapshots
   claim_ports "$PARAM_PORT" "$PARAM_CHECK_PORT"
@@ -149,11 +153,11 @@ replace_file() {
 }
 
 check_next() {
-  local logged=0 crash why
-  if [[ -e $error_log ]]; then logged=$(stat -c %s "$error_log"); fi
+  local logged crash why
+  logged=$(stat -c %s "$error_log")
   crash=$(last_crash)
   if why=$(becomes_healthy "$PARAM_CHECK_PORT"); then return; fi
-  if [[ -e $error_log ]]; then tail -c "+$((logged + 1))" "$error_log" | errors_of_next; fi
+  tail -c "+$((logged + 1))" "$error_log" | errors_of_next
   if [[ $why == *502 && $(last_crash) != "$crash" ]]; then why+=": PHP got $(last_crash | grep -o 'signal [^)]*)')"; fi
   if [[ $why == *'no answer' || $why == *503 ]]; then why+=" for $start_seconds s (the param start-seconds in $app.yaml)"; fi
   refuse "$why"
@@ -208,6 +212,7 @@ switch_to_next() {
 
 refuse() {
   delete_unused_snapshots
+  touch "$state/logs-since"
   fail "$1"
 }
 

@@ -32,4 +32,13 @@ on_change: {command: [/usr/local/sbin/web-site-switch, release], timeout_ms: 600
 on_first_undo: [sh, -c, 'test ! -e /srv/.web-site/switch || bash /srv/.web-site/switch remove']
 confirm: {command: [/usr/local/sbin/web-site-switch, probe], within: 30s, every: 1m}
 tell_leader: true
-diagnose: [sh, -c, 'df -hl; tail -n 10 /var/log/nginx/error.log; tail -n 40 /var/log/nginx/web-site.error.log']
+# The logs since the last release, so that an earlier release's error is not taken for this one's.
+diagnose:
+  - sh
+  - -c
+  - |
+    df -hl
+    since=$(date +%s.%6N -r /srv/.web-site/logs-since 2>/dev/null || echo 0)
+    for log in error.log web-site.error.log; do
+      tail -n 40 /var/log/nginx/$log | awk -v since="$(date -d "@$since" '+%Y/%m/%d %T')" '/^2...\// { shown = ($1 " " $2) > since } shown'
+    done

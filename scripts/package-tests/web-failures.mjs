@@ -57,6 +57,9 @@ async function tryCauses(scene, app, port, running, releases) {
         cause.test(output),
       );
       assert.deepEqual(shown, [own], output);
+      // A deploy at a terminal adds an excerpt of this.
+      const diagnosis = (await scene.type(`seedling-ctl diagnose ${app} --on site-1`)).output;
+      for (const [, cause] of releases) assert.equal(cause.test(diagnosis), cause === own, diagnosis);
     }
   });
   await deploy(running);
