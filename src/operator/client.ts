@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes, isObject, longestArrivalMs, refusalOf } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
+import { commandTimeouts } from '../transport/index.ts';
 import type { Connection, Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { openBody } from './body.ts';
@@ -72,7 +73,6 @@ export interface ConnectOptions {
 type ConnectToAnyOptions = Omit<ConnectOptions, 'fingerprint'> & { readonly fingerprint: null };
 type Connected = Omit<ConnectOptions, 'fingerprint'>;
 
-const connectTimeoutMsDefault = 5_000;
 /** A join tries several addresses and may take this long. */
 const answerTimeoutMsDefault = 90_000;
 /** Waits repeat these methods, whose answers list members. Other answers stay plain, because a compressed size can betray a secret. */
@@ -91,7 +91,7 @@ export function connectOver(
         alpn: options.alpn ?? operatorAlpn,
         address,
         fingerprint,
-        timeoutMs: options.connectTimeoutMs ?? connectTimeoutMsDefault,
+        ...commandTimeouts(options.connectTimeoutMs),
       },
       {
         connected: (connection) => resolve(clientOn(connection, options)),

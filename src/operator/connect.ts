@@ -1,7 +1,12 @@
 /** Connecting from outside a node: an endpoint of one's own for one connection, and the probe of a node not met before. */
 import { networkInterfaces } from 'node:os';
 import { closeCodes, parseAddress } from '../protocol/index.ts';
-import { createEndpoint, createEphemeralIdentity, type Identity } from '../transport/index.ts';
+import {
+  commandTimeouts,
+  createEndpoint,
+  createEphemeralIdentity,
+  type Identity,
+} from '../transport/index.ts';
 import type { Endpoint } from '../transport/types.ts';
 import { operatorAlpn } from './alpn.ts';
 import { type ConnectOptions, connectOver, type OperatorClient } from './client.ts';
@@ -48,7 +53,7 @@ export async function connectOperator(options: ConnectOperatorOptions): Promise<
  * The fingerprint of whoever answers at `address`, learned with a key that is used for nothing else, so that a
  * stranger learns nothing about the user. Throws `OperatorError`.
  */
-export async function probeFingerprint(address: string, timeoutMs = 5_000): Promise<string> {
+export async function probeFingerprint(address: string, timeoutMs?: number): Promise<string> {
   const endpoint = await createEndpoint({
     identity: createEphemeralIdentity(),
     listen: sourcesFor(address),
@@ -61,10 +66,10 @@ export async function probeFingerprint(address: string, timeoutMs = 5_000): Prom
   }
 }
 
-function capture(endpoint: Endpoint, address: string, timeoutMs: number): Promise<string> {
+function capture(endpoint: Endpoint, address: string, timeoutMs?: number): Promise<string> {
   return new Promise((resolve, reject) => {
     endpoint.dial(
-      { alpn: operatorAlpn, address, fingerprint: null, timeoutMs },
+      { alpn: operatorAlpn, address, fingerprint: null, ...commandTimeouts(timeoutMs) },
       {
         connected: (connection) => {
           connection.onClosed(() => resolve(connection.fingerprint));

@@ -186,7 +186,11 @@ class SharedEndpoint implements Endpoint {
 
   dial(target: DialTarget, handler: Parameters<Endpoint['dial']>[1]): () => void {
     // Behind a proxy, outside names often have no address here.
-    if (this.proxy !== undefined || this.#closing !== null) return this.#dialler.dial(target, handler);
+    if (this.proxy !== undefined || this.#closing !== null)
+      return this.#dialler.dial(
+        { ...target, ...(target.lookUpMs && { timeoutMs: target.lookUpMs }) },
+        handler,
+      );
     return dialNamed(target, handler, {
       lookUps: this.#lookUps,
       dial: (...dial) => this.#dialler.dial(...dial),

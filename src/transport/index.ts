@@ -29,7 +29,8 @@ export {
 export { type TransportLimits, transportLimits } from './limits.ts';
 export { ListenError } from './listen-address.ts';
 export { silentLog, type TransportLog } from './log.ts';
-export { lookUpName } from './name-look-up.ts';
+export { lookUpMsMax, lookUpName } from './name-look-up.ts';
+export { commandTimeouts } from './named-dial.ts';
 export { dialOnlyListen, probeFingerprint } from './probe.ts';
 export { dropsLongPackets } from './tcp/probe-path.ts';
 export { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';

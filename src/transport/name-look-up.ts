@@ -24,6 +24,9 @@ process.on('message', (name) => {
   });
 });`;
 
+/** The system asks its second name server after five seconds, and gives up much later when none answers. */
+export const lookUpMsMax = 10_000;
+
 const waiting = new Set<{ readonly name: string; settle(answer: Answer): void }>();
 let child: ChildProcess | null = null;
 

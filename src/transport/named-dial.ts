@@ -5,7 +5,7 @@
 import type { DialFailure } from '../ports/transport.ts';
 import { formatAddress, type NamedAddress, parseAddress, parseNamedAddress } from '../protocol/index.ts';
 import { notOfferedIn } from './close-reasons.ts';
-import { lookUpName } from './name-look-up.ts';
+import { lookUpMsMax, lookUpName } from './name-look-up.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, DialTarget, Endpoint } from './types.ts';
 
@@ -25,8 +25,11 @@ export interface NamedDialParts {
 const addressesMax = 8;
 /** Between two addresses of one name, unless the earlier one fails sooner. */
 const staggerMs = 250;
-/** Time-out of a look-up. The system's own one is longer when a name server does not answer. */
-const lookUpMs = 10_000;
+
+/** The time-outs of a dial that a person waits for. A time-out that the caller names also bounds the look-up. */
+export function commandTimeouts(ms?: number): Pick<DialTarget, 'timeoutMs' | 'lookUpMs'> {
+  return { timeoutMs: ms ?? 5_000, lookUpMs: ms ?? lookUpMsMax };
+}
 
 // t[impl dial.names]
 export function dialNamed(target: DialTarget, handler: DialHandler, parts: NamedDialParts): () => void {
@@ -62,7 +65,7 @@ class NameRace {
     lookUps?.add(fail);
     this.#timer = timers.setTimeout(
       () => this.#fail(unknownName(name, 'ETIMEOUT')),
-      this.#target.timeoutMs ?? lookUpMs,
+      this.#target.lookUpMs ?? this.#target.timeoutMs ?? lookUpMsMax,
     );
     try {
       const found = await lookUp(name, this.#ended.signal);

@@ -7,13 +7,14 @@ import { closeCodes, parseAddress } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
 import { createEndpoint } from './endpoint.ts';
 import { createEphemeralIdentity } from './identity.ts';
+import { commandTimeouts } from './named-dial.ts';
 
 // t[impl dial.probe]
 /** Resolves with the node's fingerprint or the reason why it is unknown. Never rejects. */
 export async function probeFingerprint(
   address: string,
   alpn: string,
-  timeoutMs = 5_000,
+  timeoutMs?: number,
   proxy?: string,
 ): Promise<Result<string, DialFailure>> {
   const endpoint = await createEndpoint({
@@ -24,7 +25,7 @@ export async function probeFingerprint(
   });
   const result = await new Promise<Result<string, DialFailure>>((resolve) => {
     endpoint.dial(
-      { alpn, address, fingerprint: null, timeoutMs },
+      { alpn, address, fingerprint: null, ...commandTimeouts(timeoutMs) },
       {
         connected: (connection) => {
           resolve({ ok: true, value: connection.fingerprint });

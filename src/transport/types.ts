@@ -43,6 +43,8 @@ export interface DialTarget {
   /** The pinned fingerprint, or null to learn it (send nothing that a stranger must not read). */
   readonly fingerprint: string | null;
   readonly timeoutMs?: number;
+  /** Replaces `timeoutMs` for the look-up of a name, and for a dial through a proxy, which includes look-ups. */
+  readonly lookUpMs?: number;
 }
 
 export interface Connection {

@@ -1,13 +1,10 @@
 /** Whether the host names that a node tells others to dial have an address. */
 import { parseNamedAddress } from '../../protocol/index.ts';
-import { lookUpName } from '../../transport/index.ts';
+import { lookUpMsMax, lookUpName } from '../../transport/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
 /** Rejects for a name without an address. */
 export type LookUp = (name: string) => Promise<readonly string[]>;
-
-/** The system's own time-out is longer when no name server answers. */
-const lookUpMs = 5_000;
 
 /** `addresses`: the IP addresses and names that this node advertises. */
 export async function nameFindings(
@@ -33,5 +30,5 @@ async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
 }
 
 async function systemLookUp(name: string): Promise<readonly string[]> {
-  return [...new Set(await lookUpName(name, AbortSignal.timeout(lookUpMs)))];
+  return [...new Set(await lookUpName(name, AbortSignal.timeout(lookUpMsMax)))];
 }
