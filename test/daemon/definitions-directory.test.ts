@@ -31,7 +31,7 @@ it.each(['audit', 'app'])(
     });
     write.mockRestore();
     await vi.advanceTimersByTimeAsync(30_000);
-    await vi.waitFor(() => expect([definitions.problems(), store.apps.appsCount()]).toEqual([[], 1]));
+    await expect.poll(() => [definitions.problems(), store.apps.appsCount()]).toEqual([[], 1]);
   },
 );
 

@@ -76,10 +76,7 @@ it('the record is written after the turn of a commit, twice for a burst, and not
     store.commitPayloadUnflushed(payloadCommit(seq));
   }
   await pass(2_000);
-  await vi.waitFor(async () => {
-    await pass(100);
-    expect([serial(), confirmed()]).toEqual([first + 2, 30]);
-  });
+  await expect.poll(() => pass(100).then(() => [serial(), confirmed()])).toEqual([first + 2, 30]);
 });
 
 // g[verify healing.seldom]
@@ -111,7 +108,7 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   store.care.watch((reported) => news.push(reported));
   writeFileSync(join(directory, 'record.2'), 'garbage');
   time.advance(dayMs);
-  await vi.waitFor(() => expect(readRecords(directory)).not.toContain(null));
+  await expect.poll(() => readRecords(directory)).not.toContain(null);
   expect(new Set(news)).toEqual(new Set(['checked']));
 
   truncateSync(join(directory, 'grove.db'));
