@@ -8,6 +8,7 @@
  * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
  * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the service has changed a kept file.
  * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its page to the file `migrated`.
+ * - Format 33, of 0.9.0, likewise, with a record of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -154,5 +155,20 @@ it('a leader of 0.8.0 runs nothing for the upgrade, and rolls back through its r
   for (const page of [2, 1]) {
     await leader.ask('apps', 'rollback', 'shop');
     expect(pages()).toEqual([`index.html:${page}`, 'migrated:1234']);
+  }
+});
+
+// g[verify store.migrations]
+it('a leader of 0.9.0 runs nothing for the upgrade, and rolls back by its record of releases', async () => {
+  const place = placeWith(33);
+  const { pages } = targetOf(place, 33);
+  const leader = await startOutsideWindow(place, 'office');
+  await leader.ask('rollout', '--wait');
+  for (const [command, answer] of Object.entries(answersOf(33)))
+    await answerOf(leader, command).toMatchObject(answer);
+
+  for (const page of [2, 1]) {
+    await leader.ask('apps', 'rollback', 'shop');
+    expect(pages()).toEqual([`index.html:${page}`]);
   }
 });

@@ -61,6 +61,8 @@ confirm: {command: [/bin/true], within: 60s}`,
   'cafe-broken.yaml': cafe('menu.html', '/bin/false'),
   'orders.yaml': orders('first'),
   'orders-next.yaml': orders('second'),
+  'stock.yaml': orders('first').replaceAll('orders', 'stock'),
+  'stock-next.yaml': orders('second').replaceAll('orders', 'stock'),
   'site.env': 'DB_HOST=db\nDB_PASSWORD=first\n',
   'renewed.env': 'DB_HOST=db\nDB_PASSWORD=second\n',
   'replica.env': 'DB_PASSWORD_REPLICA=third\n',
@@ -403,6 +405,19 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: apps rollback app-orders
       office: apps logs orders
       office: unset orders --on clinic-7
+    `),
+  ],
+  [
+    '1d053fa2',
+    steps(`
+      office: apps deploy ~/stock.yaml --key ~/daily --on clinic-7 --message "Count the stock" --yes
+      office: apps deploy ~/stock-next.yaml --key ~/daily --message "A new list" --yes
+      office: apps rollback stock --dry-run
+      office: apps rollback stock --yes
+      office: apps fleet stock
+      office: history stock
+      office: undo --yes --wait
+      office: apps new blog --from nowhere
     `),
   ],
 ];
