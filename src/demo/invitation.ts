@@ -42,7 +42,7 @@ export function invitationLines(
           `Edit the file ${near(ownApp.source)} there, deploy it, and run ${second.name}'s copy:`,
           `${ctl} apps deploy ${near(ownApp.file)} --on ${second.name} --yes`,
           `  sh ${near(ownApp.target)}`,
-          `Add the line "ehco Hi", a typo, and deploy again: ${second.name} undoes that release.`,
+          `Add the line "cat /missing" and deploy again: ${second.name} undoes that release.`,
           'Then take it back on the leader too:',
           `${ctl} apps rollback ${ownApp.name}`,
         ]),

@@ -329,9 +329,9 @@ describe.concurrent('the demo, run by a person', () => {
 
       const mistake = /Add the line (".*")/.exec(printed)?.[1];
       await paste(`${enter} && echo ${mistake} >>${file}`);
-      expect(await paste(`${deploy} 2>&1`, 4)).toMatch(/ehco: .*not found/);
+      expect(await paste(`${deploy} 2>&1`, 4)).toContain('cat: /missing: ');
       const diagnose = rollback.replace('apps rollback hello', 'diagnose hello --on clinic-2');
-      expect(await paste(diagnose)).toContain('free disk');
+      expect(await paste(diagnose)).toContain('cat: /missing: ');
       expect(await paste(greeting)).toBe('Hello from the second release\n');
 
       await paste(rollback);
