@@ -171,5 +171,5 @@ async function tryMissedPublish(scene) {
   await second.boot();
   await servesNewest(scene, second);
   // The trial has outlasted the renewals.
-  await leader.run('seedling-ctl promote --accept not-passed');
+  await leader.run('seedling-ctl trial promote --accept not-passed');
 }

@@ -146,7 +146,7 @@ async function trySite(scene) {
 }
 
 /** @param {Scene} scene */
-async function tryNamesOfPackages({ leader, member, type }) {
+async function tryNamesOfPackages({ member, type }) {
   const state = `cat /etc/default/* /lib/systemd/system/ssh.service; ls /etc/systemd/system /srv
     systemctl show -p InvocationID,UnitFileState ssh`;
   const before = await member.run(state);
@@ -154,8 +154,9 @@ async function tryNamesOfPackages({ leader, member, type }) {
   const apps = { ssh: '', sshd: '', useradd: '', getty: '--from web-service', dbus: '--from web-service' };
   for (const [app, from] of Object.entries(apps)) {
     await type(`seedling-ctl apps new ${app} ${from}`);
-    await type(`seedling-ctl apps deploy ${app}.yaml --on sites ${app === 'ssh' ? '' : '--timeout 1'}`, 4);
-    await leader.shows(`seedling-ctl apps fleet ${app}`, /a package owns/);
+    const { output } = await type(`seedling-ctl apps deploy ${app}.yaml --on sites`, 4);
+    // Lines with a plus are the definition's own text.
+    assert.match(output, /^(?!\+).*a package owns/m);
     await type(`seedling-ctl unset app-${app} --on sites --wait`);
   }
   assert.equal(await member.run(state), before);

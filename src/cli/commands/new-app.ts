@@ -164,7 +164,7 @@ prepare:                  # refuses the name of a package's service, and makes t
     if {
       dpkg-query -S /etc/default/${app} /etc/init.d/${app} '*/systemd/system/${app}.service' "*\${unit#/usr}"
       grep -lP '/etc/default/${app}(?![\\w.-])' /var/lib/dpkg/info/*.postrm   # a file that its package generates
-    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of ${app}: unset app-${app}, and rename the app'; exit 1; fi
+    } 2>/dev/null | grep .; then echo 'error: a package owns the unit or environment file of ${app}: unset app-${app}, and rename the app'; exit 79; fi
     systemd-sysusers --inline 'u ${account}'
 render:
   - source: ${app}/
