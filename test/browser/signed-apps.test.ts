@@ -86,6 +86,29 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   expect(await page.locator('[data-version="5"] .chip.bad').textContent()).toBe('failed');
 });
 
+// w[verify view.newest-versions]
+it('tells deploys, rollbacks and trials apart in the newest versions', async ({ place, browser }) => {
+  const { leader, key, release } = await shopGrove(place, ['site-1']);
+  const page = await browser.open(leader, { view: 'overview' });
+  const says = (text: string) =>
+    expect.poll(() => page.locator('.recent bdi').first().textContent()).toBe(text);
+  await release('shop', 'First');
+  await release('shop', 'Roll shop back in name only');
+  await says('shop deployed: Roll shop back in name only');
+  await leader.ask('apps', 'rollback', 'shop', '--message', 'Too slow');
+  await says('shop rolled back: Too slow');
+  await release('shop', 'Third');
+  await leader.ask('apps', 'rollback', 'shop', '--on', 'site-1', '--message', 'Only here');
+  await says('shop rolled back: Only here');
+  const till = key.sign(
+    `app: till\nuser: ${userInfo().username}\non_change: [/bin/true]\nconfirm: { command: [/bin/true] }\n`,
+  );
+  await leader.ask('set', 'app-till', till, '--on', 'sites', '--try-on', 'site-1', '--message', 'New');
+  await says('Trial started; till tried: New');
+  await leader.ask('trial', 'promote', '--force');
+  await says('Trial promoted; till deployed: New');
+});
+
 // i[verify release.kept-data]
 it('shows the risks of a rollback, and drops a `keep` only past its guard', async ({ place, browser }) => {
   const { leader, key } = await shopGrove(place, ['site-1']);

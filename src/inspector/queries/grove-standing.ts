@@ -20,7 +20,7 @@ export function createStanding(control: NodeControl): (rollout: Rollout) => Prom
     const version = `${seq} ${published_at} ${is_complete}`;
     const readTrial = async () => (is_complete ? trialAt(control, seq) : null);
     if (known?.version !== version)
-      known = { version, recent: await recentVersions(control), trial: await readTrial() };
+      known = { version, recent: await recentVersions(control, known?.recent), trial: await readTrial() };
     const trial = running === undefined ? known.trial : await readTrial();
     const mentioned = new Set(
       [...sentences, ...(brief?.sentences ?? [])].map(({ fingerprint }) => fingerprint),
