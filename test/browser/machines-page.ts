@@ -1,5 +1,11 @@
 /** Helpers for tests of the machines view. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
+import type { Place } from '../processes/support.ts';
+
+const simulation = fileURLToPath(new URL('../../dist/src/simulation/program/grove-sim.js', import.meta.url));
 
 /** One change on the chart: a state that was marked, or the words of a transition. `stepAt`: when the node took it. */
 export interface Mark {
@@ -54,4 +60,12 @@ export function eventWords(rows: readonly Element[]): readonly string[] {
     const [time, words] = ['time', '.unseen'].map((part) => row.querySelector(part)?.textContent ?? '');
     return `${time} ${words}`;
   });
+}
+
+/** Plays a run, and returns the path of its trace. */
+export function simulatedTrace(place: Place, run = '--nodes 4 --seed 7 --publishes 2'): string {
+  const file = join(place.path, 'run.jsonl');
+  const options = [...run.split(' '), '--trace', file, '--states'];
+  execFileSync(process.execPath, [simulation, ...options]);
+  return file;
 }

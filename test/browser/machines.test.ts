@@ -84,6 +84,27 @@ describe('the machines view', () => {
     expect(await page.locator('.context').textContent()).not.toContain(member.fingerprint);
   });
 
+  // w[verify view.folded] w[verify view.overview]
+  it('shows the greeting of a member that comes back, and lists the central actors first', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, member] = await growGrove(place, ['office', 'clinic-1']);
+    await member.stop();
+    const page = await browser.open(leader, { view: 'machines', height: 2000 });
+    await page.locator('[data-actor="supervisor"]').waitFor();
+    await place.start('clinic-1', { listen: [member.listening[0]] });
+    for (const message of ['hello', 'peers'])
+      for (const way of ['to clinic-1', 'clinic-1 to peer clinic-1'])
+        await page
+          .locator('.event.of-link', { hasText: `${way}: ${message}` })
+          .first()
+          .waitFor();
+    await expect
+      .poll(async () => (await page.locator('.actor-name').allTextContents()).slice(0, 5))
+      .toEqual(['supervisor', 'publisher', 'applier', 'dialLoop', 'peer clinic-1']);
+  });
+
   // w[verify view.charts]
   it('draws every machine, and shows of an actor its state, its delays and its context', async ({
     clinics,

@@ -1,17 +1,13 @@
 /** Traces of the simulation on the page: chosen, dropped on it, or served by itself. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import { serveTraceFile } from '../inspector/served-trace.ts';
-import type { Place } from '../processes/support.ts';
-import { eventWords, recordMarks } from './machines-page.ts';
+import { seriousFindings } from './axe.ts';
+import { eventWords, recordMarks, simulatedTrace } from './machines-page.ts';
 import { startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
-
-const simulation = fileURLToPath(new URL('../../dist/src/simulation/program/grove-sim.js', import.meta.url));
 
 describe('a trace of a simulation', () => {
   // w[verify view.trace]
@@ -45,8 +41,8 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-actor="supervisor"]').waitFor();
     await drop(page, simulatedTrace(place));
     await page.locator('.source-name', { hasText: 'run.jsonl' }).waitFor();
-    await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of \d nodes\.$/ }).waitFor();
-    await page.getByRole('link', { name: 'Events' }).click();
+    await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of 4 nodes\.$/ }).waitFor();
+    await page.getByRole('button', { name: 'Resume', exact: true }).click();
     await page.getByLabel('Event type contains').fill('version');
     await expect
       .poll(() => page.locator('.event').evaluateAll(eventWords))
@@ -65,6 +61,46 @@ describe('a trace of a simulation', () => {
     await expect.poll(() => page.evaluate(() => document.getAnimations().length)).toBeGreaterThan(0);
     const marks = await page.evaluate(() => window.marks.map(({ what }) => what));
     expect(marks).toContainEqual(expect.stringMatching(/^transition hello/));
+  });
+
+  // w[verify view.trace]
+  it('opens the manual’s run on its last publish, with all four messages, and another on its violation', async ({
+    place,
+    browser,
+  }) => {
+    const manual = readFileSync(new URL('../../docs/simulation.md', import.meta.url), 'utf8');
+    const file = simulatedTrace(place, /simulate -- (.*) --inspect/.exec(manual)?.[1]);
+    const page = await browser.open(await startInspected(place, 'a'), { view: 'machines' });
+    await page.setInputFiles('input[type=file]', file);
+    const picked = () => page.locator('.event.picked').evaluateAll(eventWords);
+    const publish = ['73.000 s supervisor n0 to publisher n0: publish'];
+    await expect.poll(picked).toEqual(publish);
+    const names = await page.locator('.actor-name:visible').allTextContents();
+    expect(names.join()).toMatch(/^n0,supervisor,publisher,applier,dialLoop,peer n\d,/);
+    expect(await page.locator('.actor.is-bad:visible').count()).toBe(0);
+    expect(await seriousFindings(page)).toEqual([]);
+    await page
+      .getByText(/^\d+ ended$/)
+      .first()
+      .click();
+    await page.getByRole('button', { name: 'peer n1 closed' }).first().waitFor();
+    await page.getByLabel('Moment').press('Home');
+    await page.getByRole('button', { name: 'Last publish' }).click();
+    await expect.poll(picked).toEqual(publish);
+    for (const message of ['hello', 'peers', 'version', 'abort']) {
+      await page.getByLabel('Event type contains').fill(message);
+      await page
+        .locator('.event', { hasText: new RegExp(`n\\d to n\\d: ${message}`) })
+        .first()
+        .waitFor();
+    }
+    await page.getByRole('link', { name: 'Chart', exact: true }).click();
+    await page.locator('[data-state="member.leading"].active').waitFor();
+
+    const violation = '{"at":9000,"node":"n2","event":"violation","detail":"seq-never-falls: 3 after 4"}';
+    writeFileSync(file, readFileSync(file, 'utf8').split('\n').toSpliced(100, 0, violation).join('\n'));
+    await page.setInputFiles('input[type=file]', file);
+    await page.locator('.event.picked.of-failure', { hasText: 'seq-never-falls: 3 after 4' }).waitFor();
   });
 
   it('that is none is refused in plain words, and what is shown stays', async ({ place, browser }) => {
@@ -118,14 +154,6 @@ const trace = [
   '{"at":14,"node":"n2","actor":"applier","event":"candidate","before":"idle","after":"idle"}',
   '{"at":15,"node":"n1","actor":"peer.1","event":"candidate.judged","before":"linked","after":{"value":"linked","context":{"theirs":3}}}',
 ].join('\n');
-
-/** Where a trace of a run of four nodes stands. */
-function simulatedTrace(place: Place): string {
-  const file = join(place.path, 'run.jsonl');
-  const options = ['--nodes', '4', '--seed', '7', '--publishes', '2', '--trace', file, '--states'];
-  execFileSync(process.execPath, [simulation, ...options]);
-  return file;
-}
 
 /** What a hand with a file does: the browser itself makes the file of the path. */
 async function drop(page: Page, path: string): Promise<void> {

@@ -156,6 +156,27 @@ describe('the rows of the sequence', () => {
   });
 
   // w[verify view.folded]
+  it('show the greeting of each new link, and fold its repeats', () => {
+    const timeline = new Timeline('live', true);
+    timeline.setActors([supervisor, peer, wire]);
+    const talk = (at: number, id: string) => [
+      ...['hello', 'peers'].flatMap((type) => [event(at, 'p', id, type), event(at, id, 'p', type)]),
+      event(at, 's', 'p', 'peer.say'),
+      event(at, 'p', 's', 'peer.hints'),
+    ];
+    timeline.add([...talk(1, 'w'), { kind: 'started', at: 2, actor: { ...wire, id: 'new' } }]);
+    timeline.add([...talk(2, 'new'), ...talk(3, 'new')]);
+    const model = new SequenceRows(timeline, openFilter);
+    model.update();
+    expect(model.rows.map(({ at, label }) => `${at} ${label}`)).toEqual([
+      '2 hello',
+      '2 hello',
+      '2 peers',
+      '2 peers',
+    ]);
+  });
+
+  // w[verify view.folded]
   it('give a version to fifty peers one row, and the peers one column', () => {
     const timeline = new Timeline('live', true);
     const wires = Array.from({ length: 50 }, (_, index) => {
@@ -223,6 +244,21 @@ describe('a trace', () => {
       'outside → n0 supervisor: join',
       'n0 supervisor → n0 supervisor: member.following · disk',
     ]);
+  });
+
+  // w[verify view.folded]
+  it.each([
+    { event: 'state', actor: 'peer.o2(n1)', detail: 'xstate.init', after: 'greeting' },
+    { event: 'peer-disconnected', detail: 'fp=n1 reason=idle' },
+    { event: 'started', detail: 'start 2' },
+  ])('shows a new greeting after $event $detail', (between) => {
+    const hello = { event: 'sent', peer: 'n1', detail: 'hello seq=1' };
+    const lines = [hello, hello, between, hello, hello].map((line, at) =>
+      JSON.stringify({ at, node: 'n0', ...line }),
+    );
+    const model = new SequenceRows(readTrace(lines.join('\n'), 'a', machines).timeline, openFilter);
+    model.update();
+    expect(model.rows.filter(({ label }) => label === 'hello').map(({ at }) => at)).toEqual([0, 3]);
   });
 
   // w[verify view.trace]

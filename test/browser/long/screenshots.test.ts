@@ -5,8 +5,9 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { loadUserKey } from '../../../src/operator/index.ts';
+import { serveTraceFile } from '../../inspector/served-trace.ts';
 import {
   createPlace,
   ctlProgram,
@@ -16,6 +17,7 @@ import {
   startChild,
 } from '../../processes/support.ts';
 import { type Browser, launchBrowser, type PageOptions } from '../browser.ts';
+import { simulatedTrace } from '../machines-page.ts';
 import { growGrove } from '../nodes.ts';
 import { shopGrove } from '../shop-grove.ts';
 
@@ -254,6 +256,38 @@ describe('with three signed apps, and a site that keeps an older release', () =>
   });
 });
 
+describe('when a member comes back', () => {
+  let hub: Daemon;
+  let shop: Daemon;
+  beforeAll(async () => {
+    [hub, shop] = await growGrove(place, ['hub', 'shop-1']);
+    hub = await advertised(hub, 'hub');
+  });
+  beforeEach(async () => void (await shop.stop()));
+  picture(
+    'greeting',
+    'machines',
+    async (page) => {
+      await page.locator('[data-actor="supervisor"]').waitFor({ state: 'attached' });
+      shop = await place.start('shop-1');
+      await expect.poll(() => page.locator('.event [title$=": peers"]').count()).toBeGreaterThan(1);
+      await page.locator('header .chip.good').waitFor();
+      await page.locator('[data-actor^="peer."]').first().waitFor({ state: 'attached' });
+    },
+    () => hub,
+  );
+});
+
+it.for(wantedLooks)('the picture trace-%s is taken', async (look) => {
+  const served = await serveTraceFile(simulatedTrace(place, '--scenario liars-forge --nodes 4'));
+  onTestFinished(() => served.close());
+  const page = await browser.openAt(served.signInUrl, looks[look]);
+  await page.getByLabel('Dismiss this message').click();
+  await page.locator('.event.picked').waitFor();
+  await page.mouse.move(0, 0);
+  await save(page, `trace-${look}`);
+});
+
 let patch = 1;
 async function publish(): Promise<void> {
   patch += 1;
@@ -275,11 +309,15 @@ function picture(
   it.for(wantedLooks)(`the picture ${name}-%s is taken`, async (look) => {
     const page = await browser.open(node(), { ...looks[look], view });
     await prepare(page);
-    await page.evaluate(() => document.fonts.ready);
-    const path = join(folder ?? place.path, `${name}-${look}.png`);
-    await page.screenshot({ path, animations: 'disabled', caret: 'hide' });
-    expect(statSync(path).size).toBeLessThanOrEqual(bytesMax);
+    await save(page, `${name}-${look}`);
   });
+}
+
+async function save(page: Page, name: string): Promise<void> {
+  await page.evaluate(() => document.fonts.ready);
+  const path = join(folder ?? place.path, `${name}.png`);
+  await page.screenshot({ path, animations: 'disabled', caret: 'hide' });
+  expect(statSync(path).size).toBeLessThanOrEqual(bytesMax);
 }
 
 /** Starts a node again with an advertised address, so that it does not warn of listening on loopback. */

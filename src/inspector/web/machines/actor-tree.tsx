@@ -1,23 +1,25 @@
-/** The running actors as the tree the supervisor holds. */
+/** The running actors as a tree, with the central ones first. */
 import { signal } from '@preact/signals';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
-import { actorTitle } from './actor-names.ts';
+import { actorTitle, byName } from './actor-names.ts';
 import { toneOf, toneTitles } from './meanings.ts';
-import { cursor, selectedActor, showActor, useTimeline } from './selection.ts';
+import { actorsAtCursor, selectedActor, showActor, useTimeline } from './selection.ts';
 
 /** Actors younger than this are hidden, because short-lived ones would make the tree flicker. */
 const settledMs = 700;
 const drawEveryMs = 250;
 /** Of a trace: nodes shown. */
 const rootsMax = 200;
+/** Peers come last of these, because a hub has hundreds. */
+const centralMachines = ['supervisor', 'publisher', 'applier', 'dialLoop', 'peer'];
 
 const nodeFilter = signal('');
 
 export function ActorTree() {
   const timeline = useTimeline(drawEveryMs);
   const children = childrenOf(timeline);
-  const all = children.get(null) ?? [];
+  const all = (children.get(null) ?? []).toSorted((a, b) => byName.compare(a.name, b.name));
   const wanted = nodeFilter.value.toLowerCase();
   const roots = all.filter(({ name }) => name.toLowerCase().includes(wanted)).slice(0, rootsMax);
   return (
@@ -39,7 +41,7 @@ export function ActorTree() {
       ) : (
         <ul class="tree">
           {roots.map((actor) => (
-            <Branch key={actor.id} actor={actor} timeline={timeline} known={children} />
+            <Branch key={actor.id} actor={actor} known={children} />
           ))}
         </ul>
       )}
@@ -56,15 +58,16 @@ export function ActorTree() {
 
 interface BranchProps {
   readonly actor: TimelineActor;
-  readonly timeline: Timeline;
   readonly known: ReadonlyMap<string | null, readonly TimelineActor[]>;
 }
 
-function Branch({ actor, timeline, known }: BranchProps) {
-  const { id, machine } = actor;
+function Branch({ actor, known }: BranchProps) {
+  const { id, machine, value } = actor;
   // A link's wire would double the list, and the sequence shows it as the other node.
   const inner = (known.get(id) ?? []).filter(({ name }) => name !== 'wire');
-  const value = cursor.value === null ? actor.value : timeline.valueAt(id, cursor.value);
+  const isFolded = (child: TimelineActor) => child.ended !== null && child.id !== selectedActor.value;
+  const ended = inner.filter(isFolded);
+  const branch = (child: TimelineActor) => <Branch key={child.id} actor={child} known={known} />;
   return (
     <li>
       <button
@@ -79,9 +82,15 @@ function Branch({ actor, timeline, known }: BranchProps) {
       </button>
       {inner.length > 0 && (
         <ul>
-          {inner.map((child) => (
-            <Branch key={child.id} actor={child} timeline={timeline} known={known} />
-          ))}
+          {inner.filter((child) => !isFolded(child)).map(branch)}
+          {ended.length > 0 && (
+            <li>
+              <details>
+                <summary class="actor-state">{ended.length} ended</summary>
+                <ul>{ended.map(branch)}</ul>
+              </details>
+            </li>
+          )}
         </ul>
       )}
     </li>
@@ -91,10 +100,15 @@ function Branch({ actor, timeline, known }: BranchProps) {
 function childrenOf(timeline: Timeline): ReadonlyMap<string | null, readonly TimelineActor[]> {
   const children = new Map<string | null, TimelineActor[]>();
   const settledBefore = serverNow() - settledMs;
-  for (const actor of timeline.actors.values()) {
-    const isShown = timeline.isLive ? actor.ended === null && actor.since < settledBefore : true;
+  const rankOf = ({ machine }: TimelineActor) => [...centralMachines, machine].indexOf(machine);
+  for (const actor of actorsAtCursor(timeline).toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    const isTraced = actor.parent === null ? actor.id !== 'world' : actor.value !== null;
+    const isShown = timeline.isLive ? actor.ended === null && actor.since < settledBefore : isTraced;
     if (!isShown && actor.id !== selectedActor.value) continue;
-    const parent = actor.parent !== null && timeline.actors.has(actor.parent) ? actor.parent : null;
+    const owner = timeline.actors.get(actor.parent ?? '');
+    // Peers stand beside the other central actors, although the links actor starts them.
+    const parent =
+      (owner?.machine === 'links' && actor.machine === 'peer' ? owner.parent : owner?.id) ?? null;
     const list = children.get(parent) ?? [];
     children.set(parent, list);
     list.push(actor);

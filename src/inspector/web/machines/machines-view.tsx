@@ -49,6 +49,7 @@ export function MachinesView() {
   const shown = isNarrow.value ? part.value : onWideScreen[part.value];
   const chosen = wantedActor.value ?? selectedMachine.value;
   const needsActor = chosen === null || isGossipActor(chosen);
+  const actor = timeline.value.isLive ? 'supervisor' : 'n0/supervisor';
   const offered = (isNarrow.value ? parts : parts.slice(0, 4)).filter(
     (name) => name !== 'gossip' || timeline.value.isLive,
   );
@@ -59,7 +60,7 @@ export function MachinesView() {
           {offered.map((name) => (
             <a
               key={name}
-              href={addressOfPart(name, name === 'chart' && needsActor ? { actor: 'supervisor' } : null)}
+              href={addressOfPart(name, name === 'chart' && needsActor ? { actor } : null)}
               aria-current={shown === name ? 'true' : undefined}
             >
               {partTitles[name]}

@@ -3,7 +3,7 @@ import { charts } from '../data/charts.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { actorTitle, baseName } from './actor-names.ts';
 import { toneOf } from './meanings.ts';
-import { cursor, showActor, showMachine, useTimeline } from './selection.ts';
+import { actorsAtCursor, showActor, showMachine, useTimeline } from './selection.ts';
 
 const drawEveryMs = 250;
 /** Of one machine; a node has some eight links. */
@@ -12,10 +12,13 @@ const actorsMax = 40;
 // w[impl view.overview]
 export function Overview() {
   const timeline = useTimeline(drawEveryMs);
+  const running = actorsAtCursor(timeline).filter(
+    ({ ended, value }) => ended === null && (timeline.isLive || value !== null),
+  );
   return (
     <ul class="overview" aria-label="What every machine does now">
       {charts.value.map(({ name, title, about }) => {
-        const actors = runningOf(timeline, name);
+        const actors = running.filter(({ machine }) => machine === name);
         return (
           <li key={name} data-machine={name} class={actors.length === 0 ? 'at-rest' : ''}>
             <h3>
@@ -52,10 +55,11 @@ interface RunningActorProps {
 }
 
 function RunningActor({ actor, timeline, isOnly }: RunningActorProps) {
-  const value = cursor.value === null ? actor.value : timeline.valueAt(actor.id, cursor.value);
+  const { value } = actor;
   const state = valueText(value) || 'runs';
   // A worker is known by its app.
-  const whom = subjectOf(actor) || subjectOf(timeline.actors.get(actor.parent ?? '') ?? actor);
+  const about = subjectOf(actor) || subjectOf(timeline.actors.get(actor.parent ?? '') ?? actor);
+  const whom = timeline.isLive ? about : [actor.parent, about].filter(Boolean).join(' → ');
   return (
     <li>
       <button type="button" class={`is-${toneOf(value)}`} onClick={() => showActor(actor)}>
@@ -70,8 +74,4 @@ function RunningActor({ actor, timeline, isOnly }: RunningActorProps) {
 /** The peer or app that an actor is about, or nothing. */
 function subjectOf(actor: TimelineActor): string {
   return actorTitle(actor).slice(baseName(actor.name).length).trim();
-}
-
-function runningOf(timeline: Timeline, machine: string): readonly TimelineActor[] {
-  return [...timeline.actors.values()].filter((actor) => actor.machine === machine && actor.ended === null);
 }

@@ -1,11 +1,13 @@
 /** The selection of the machines view: its timeline and moment, and the part, actor or machine that the address names. */
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import type { StateValue } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { charts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
 import type { Timeline, TimelineActor } from '../data/timeline.ts';
 import { baseName } from './actor-names.ts';
+import { openFilter } from './sequence-model.ts';
 
 /** `actors` and `details` have a screen of their own on a phone only. */
 export const parts = ['events', 'chart', 'gossip', 'all', 'actors', 'details'] as const;
@@ -19,6 +21,7 @@ export function isGossipActor(name: string | null | undefined): boolean {
 }
 
 export const timeline = signal<Timeline>(liveTimeline);
+export const filter = signal(openFilter);
 /** The entry looked at; null: the newest, as they come. */
 export const cursor = signal<number | null>(null);
 /** The newest entry when the live view was paused. Later ones appear after it continues. */
@@ -92,6 +95,7 @@ export function followAddress(): () => void {
 /** Shows another timeline, with the chart of `first` if there is one. */
 export function openTimeline(opened: Timeline, first?: TimelineActor): void {
   timeline.value = opened;
+  filter.value = openFilter;
   follow();
   if (first === undefined) location.hash = addressOf('machines');
   else showActor(first);
@@ -110,6 +114,23 @@ export function follow(): void {
 /** The number of the selected entry. */
 export function cursorN(): number {
   return cursor.value ?? timeline.value.lastN();
+}
+
+/** The actors with their states at the cursor. In a trace, one that has not started yet has no state. */
+export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
+  const actors = [...shown.actors.values()];
+  if (shown.isLive && cursor.value === null) return actors;
+  if (shown.isLive) return actors.map((one) => ({ ...one, value: shown.valueAt(one.id, cursorN()) }));
+  // One pass for all, because a trace has thousands of actors.
+  const values = new Map<string, StateValue>();
+  for (const { record } of shown.entries.slice(0, shown.indexOf(cursorN()) + 1))
+    if (record.kind === 'step') values.set(record.actor, record.value);
+  return actors.map((actor) => {
+    const value = values.get(actor.id) ?? null;
+    const states = charts.value.find(({ name }) => name === actor.machine)?.compact.states;
+    const isFinal = value === 'ended' || states?.some(({ path, kind }) => path === value && kind === 'final');
+    return { ...actor, value, ended: isFinal ? 'done' : null };
+  });
 }
 
 /** Draws the component again after the timeline or the cursor changed, at most every so many milliseconds. */

@@ -2,7 +2,6 @@
  * The sequence of events between actors and with other nodes. It follows live events, or is paused and scrolled
  * back.
  */
-import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { members, standing } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
@@ -10,8 +9,8 @@ import { clockText } from '../parts/time.tsx';
 import { columnsOf } from './columns.ts';
 import { EventRow, LineHead, rowHeight } from './event-row.tsx';
 import { withLabels } from './named-peers.ts';
-import { cursor, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
-import { detailOf, openFilter, type Row, type SequenceFilter, SequenceRows } from './sequence-model.ts';
+import { cursor, filter, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
+import { detailOf, openFilter, type Row, SequenceRows } from './sequence-model.ts';
 import { SequenceTools, Subjects } from './sequence-tools.tsx';
 
 /** A screen full of rows is costly to paint, and nobody reads rows that change faster. */
@@ -19,8 +18,8 @@ const drawEveryMs = 300;
 const rowsMin = 2;
 /** `--time` of sequence.css. */
 const timeWidth = 96;
-
-const filter = signal<SequenceFilter>(openFilter);
+/** The rows above the selected one, when a trace opens on a violation or the filter changes. */
+const leadRows = 14;
 
 // w[impl view.steady]
 export function SequenceView() {
@@ -32,14 +31,16 @@ export function SequenceView() {
   model.update();
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
-  const fit = Math.max(rowsMin, Math.floor(useSize(list).height / rowHeight));
+  const { height } = useSize(list);
+  const fit = Math.max(rowsMin, Math.floor(height / rowHeight));
   const room = useSize(frame).width - timeWidth;
-  const top = useRef(0);
   const count = haltedAt.value === null ? model.rows.length : model.indexAt(haltedAt.value) + 1;
   const at = cursor.value === null ? count - 1 : Math.max(0, model.indexAt(cursor.value));
+  const lead = model.rows[at]?.subject === 'failure' || wanted !== openFilter ? leadRows : 0;
+  const top = useMemo(() => ({ current: Math.max(0, at - lead) }), [timeline, wanted]);
   // The rows move only as far as is needed to keep the selected one in sight.
   const wantedTop = cursor.value === null ? count - fit : Math.min(top.current, at);
-  top.current = Math.max(0, wantedTop, at - fit + 1);
+  if (height > 0) top.current = Math.max(0, wantedTop, at - fit + 1);
   const visible = model.rows.slice(top.current, Math.min(count, top.current + fit));
   const picked = cursor.value === null ? null : (model.rows[at] ?? null);
   // A trace may have a thousand nodes, so only the lifelines of the visible rows are drawn. In a live view all
@@ -50,6 +51,9 @@ export function SequenceView() {
   const lines = [...model.lines.values()].filter(({ key }) => timeline.isLive || used.has(key));
   const columns = columnsOf(lines, room, timeline.isLive);
   useLayoutEffect(() => frame.current?.style.setProperty('--column', `${columns.width}px`), [columns.width]);
+  // The lifelines of a trace can be wider than the screen.
+  const pickedLabel = () => list.current?.querySelector('.picked text');
+  useEffect(() => void pickedLabel()?.scrollIntoView({ block: 'nearest' }), [picked, fit]);
 
   function moveTo(index: number): void {
     const row = model.rows[Math.min(Math.max(0, index), count - 1)];

@@ -9,8 +9,8 @@ import { about } from '../data/node.ts';
 import { fetchText } from '../data/request.ts';
 import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
-import { readTrace, traceBytesMax } from './read-trace.ts';
-import { openTimeline, timeline } from './selection.ts';
+import { isEvent, lastPublishOf, readTrace, traceBytesMax } from './read-trace.ts';
+import { lookAt, openTimeline, timeline } from './selection.ts';
 
 /** A dragged file is over the view. */
 export const isDropping = signal(false);
@@ -44,7 +44,10 @@ async function openTrace(text: string, title: string): Promise<void> {
     return;
   }
   const first = [...read.timeline.actors.values()].find(({ machine }) => machine !== null);
-  openTimeline(read.timeline, first);
+  const subject =
+    read.timeline.entries.find((entry) => isEvent(entry, 'violation')) ?? lastPublishOf(read.timeline);
+  openTimeline(read.timeline, subject === undefined ? first : undefined);
+  if (subject !== undefined) lookAt(subject.n);
   const skipped = read.skipped === 0 ? '' : ` ${read.skipped} lines were not understood.`;
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
