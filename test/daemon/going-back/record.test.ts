@@ -156,18 +156,21 @@ it('a new leader that has missed releases does not go back behind them', async (
 // i[verify release.completed]
 it('a former leader takes in the versions that have replaced its own after a takeover', async () => {
   await sites.publish({ kind: 'standby', add: true, fp: own(2) });
-  for (const number of [2, ...places.sites]) await sites.node(number).stop();
-  for (const title of 'UVWXYZ') await sites.deploy(title);
-  await sites.leader.stop();
-  for (const number of [2, ...places.sites]) sites.start(number);
+  await sites.deploy('B');
+  await sites.node(2).stop();
+  await sites.deploy('lost');
+  await sites.leader.set('count', '1');
+  for (const number of [1, ...places.sites]) await sites.node(number).stop();
+  sites.start(2);
   sites.leaderNumber = 2;
+  // The new leader reaches the number of the record's last version, with other content.
   await sites.publish({ kind: 'take-over' });
-  sites.start(1);
+  await sites.publish({ kind: 'republish' });
+  for (const number of [1, ...places.sites]) sites.start(number);
   sites.settle();
-  for (const title of 'BC') await sites.deploy(title);
   await sites.publish({ kind: 'hand-over', fp: own(1) });
   sites.leaderNumber = 1;
-  expect(await sites.wayBack()).toEqual(['B']);
+  expect([served(), (await sites.wayBack())[0]]).toEqual(['B,B,B', 'A']);
 });
 
 it('a release that a rollback leaves for an unlisted one does not enter the list', async () => {
