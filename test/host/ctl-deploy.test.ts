@@ -340,6 +340,11 @@ it('refuses to apply a definition, but applies params that are named like its fi
       /apps deploy '.*my app.yaml' --on sites/,
     );
   }
+  expect(
+    await (await node.connect()).request('/grove/apply-file', {
+      text: definition.replace('template_file', 'template'),
+    }),
+  ).toMatchObject({ reason: { message: expect.stringContaining('apps deploy') } });
   for (const more of ['migrate: true', 'check: strict', 'user: root, diagnose: true, confirm: true']) {
     write('values.yaml', `{app: till, ${more}}`);
     expect((await ask('apply', at('values.yaml'))).changes).not.toEqual([]);

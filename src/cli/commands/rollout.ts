@@ -99,13 +99,14 @@ export function showSentences(
     members = [],
     brief,
   }: Pick<ShownRollout, 'sentences'> & Pick<RolloutAnswer, 'brief'> & Partial<Pick<ShownRollout, 'members'>>,
-  headline: 'first' | 'last' = 'first',
+  headline: 'first' | 'last' | 'none' = 'first',
 ): void {
   const others = members.filter(({ is_in_failures }) => !is_in_failures);
   const { terminal } = output.style;
   const shown = terminal ? groupedSentences(brief?.sentences ?? sentences, others) : sentences;
   const rest = [...((terminal && brief?.failures) ?? []), ...shown.slice(1)];
-  const ordered = headline === 'first' ? [...shown.slice(0, 1), ...rest] : [...rest, ...shown.slice(0, 1)];
+  const head = headline === 'none' ? [] : shown.slice(0, 1);
+  const ordered = headline === 'first' ? [...head, ...rest] : [...rest, ...head];
   for (const entry of ordered) {
     if ('cause' in entry) {
       showFailure(output, entry);
@@ -221,8 +222,10 @@ async function showEnd(
     return noteProgramError(context, ended);
   }
   showWarnings(output, warnings);
-  if (answer.members.every(({ state }) => state === 'up-to-date')) showSentences(output, answer, 'last');
-  else
+  // A deploy and a rollback end with their own count of the members.
+  if (answer.members.every(({ state }) => state === 'up-to-date'))
+    showSentences(output, answer, output.defersFailures ? 'none' : 'last');
+  else if (!output.defersFailures)
     output.line(output.style.good(`Version ${seq} is confirmed by the reachable members that it concerns.`));
 }
 
