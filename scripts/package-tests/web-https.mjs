@@ -159,13 +159,14 @@ async function tryKey({ leader, member }) {
   const search = `grep -rlsF -D skip -e ${lines.join(' -e ')} /etc /run /srv /tmp /usr/local /var/{lib,log,tmp}`;
   const files = (await member.attempt(search)).stdout.split('\n');
   assert.ok(files.includes('/etc/nginx/grove-https.pem'));
+  // The journal for the undo has the key encoded.
+  files.push(await member.run('ls /var/lib/seedling-helper/users/root/journal/https.json'));
   for (const user of ['www-data', 'grove-shop', 'seedling'])
     for (const file of files) await member.run(`runuser -u ${user} -- test ! -r ${file}`);
   const logs =
     (await member.run('journalctl -a; seedling-ctl apps logs https')) +
     (await leader.run('seedling-ctl diagnose https --on site-1'));
   assert.ok(!lines.some((line) => logs.includes(line)));
-  say(`the key is in ${files.join(', ')}`);
 }
 
 /** @param {Scene} scene */
