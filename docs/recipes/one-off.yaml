@@ -72,6 +72,7 @@ migrate:
         if systemctl is-failed --quiet "$job"; then systemctl reset-failed "$job"; fi
       }
 
+      rm -f "$records/$APP.last"   # or diagnose would show an earlier command's output for a refused one
       [[ $id =~ ^[A-Za-z0-9-]{1,64}$ ]] || fail 'an id has 1 to 64 letters, digits and hyphens'
       [[ -e $record ]] || start
       [[ $(cat "$record/command") == "$service: $command" ]] || fail "$id was used for another command: give a new id"
@@ -85,6 +86,6 @@ diagnose:
   - sh
   - -c
   - |
-    cd -P "/var/lib/grove-one-off/$APP.last" 2>/dev/null || { echo 'no command has run here'; exit; }
+    cd -P "/var/lib/grove-one-off/$APP.last" 2>/dev/null || { echo 'the command has not started here'; exit; }
     tail -n 200 output
     echo "${PWD##*/}, started at $(date -ur command +%FT%TZ), $(cat result 2>/dev/null || echo 'has no result yet')"

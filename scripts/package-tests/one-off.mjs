@@ -122,6 +122,7 @@ async function tryRefusals(scene) {
     assert.match((await type(deploy, 4)).output, reason);
   }
   assert.equal(member.read(runs), '');
+  assert.match((await type(diagnose)).output, /has not started here/);
   define(scene, 'late', command, { lastDay: dayIn(0.01) });
   await type(deploy);
   assert.equal(member.read(runs), 'ran\n');
