@@ -103,12 +103,14 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
     { terminal: true },
   );
   expect(tried.stdout).toMatch(/trial was aborted.*cause.*does not trust/s);
+  expect(tried.stdout).not.toMatch(/\| is signed|== diagnose/);
   release('good 6');
-  const { stderr } = await ctl([...words, ...stranger, '--accept', 'doubtful-source'], {
+  const { stdout, stderr } = await ctl([...words, ...stranger, '--accept', 'doubtful-source'], {
     terminal: true,
     signal: interrupt.signal,
     onStderr: (text) => /site: .*does not trust.*\n/.test(text) && interrupt.abort(),
   });
   expect(interrupt.signal.aborted, stderr).toBe(true);
+  expect(stdout).not.toMatch(/not\s+trust/);
   expect(stderr).toMatch(/The wait goes on for \d+ s,\s+because/);
 });

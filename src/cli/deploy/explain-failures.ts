@@ -37,9 +37,10 @@ export async function explainFailures(
   for (const failure of failures) if (failure !== main?.failure) showFailure(shown, failure);
   if (main === undefined) return;
   const { failure, member } = main;
-  const told = await toldOutput(context, failure, member.fingerprint, trial);
-  const mayAsk =
-    (app !== undefined && !meaningOf(failure).isRefusal) || failure.actions?.[0]?.command === 'diagnose';
+  // The cause of a refusal says all, because no program has run.
+  const isAllSaid = isTerminal && meaningOf(failure).isRefusal;
+  const told = isAllSaid ? '' : await toldOutput(context, failure, member.fingerprint, trial);
+  const mayAsk = !isAllSaid && (app !== undefined || failure.actions?.[0]?.command === 'diagnose');
   // A diagnosis must not end up in the log of a job, which more people can read.
   // With `diagnose: true` the report has this change's journal, and a diagnosis would add the errors of earlier releases.
   if (isTerminal && mayAsk && (told === '' || failure.has_diagnose_command))
@@ -59,7 +60,7 @@ export async function noteProgramError(
   const [main] = failuresOn(missing, answer.brief?.failures ?? []);
   if (main === undefined || output.defersFailures || output.json || io.signal?.aborted) return;
   const told = await toldOutput(context, main.failure, main.member.fingerprint, undefined);
-  if (told === '') return;
+  if (told === '' || meaningOf(main.failure).isRefusal) return;
   output.note(`${safe(main.failure.app)} on ${safe(main.member.label)}:`);
   for (const line of told.split('\n')) output.note(`    | ${line}`);
 }
