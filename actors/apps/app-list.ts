@@ -191,11 +191,15 @@ export function failedOutputs(apps: CompleteAppStore, row: AppRow): readonly [st
 }
 
 /** Empty when the failure was that of no command. */
-function outputOf(apps: CompleteAppStore, { definition }: AppRow, failedStep: AppRow['failedStep']): string {
+function outputOf(
+  apps: CompleteAppStore,
+  { definition, phase }: AppRow,
+  failedStep: AppRow['failedStep'],
+): string {
   if (stepsWithoutOutput.includes(failedStep)) return '';
   const kindOf = (word: string | null) => (word === 'undo' || word === 'prepare' ? word : 'change');
   const last = apps
-    .operations(definition.name, operationsLooked)
+    .operations(definition.name, operationsLooked + ('failures' in phase ? phase.failures : 0))
     .find(
       ({ state, reason }) =>
         (reason === 'prepare' ? state === 'failed' : state !== 'running') &&
