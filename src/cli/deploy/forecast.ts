@@ -71,13 +71,13 @@ async function compareReleases(
   // Once the file is signed anew, it no longer shows that this clone lacks those releases.
   const elsewhere = releases
     .filter((release) => changed && release.places.length > 0 && release.digest !== inForce?.digest)
+    .slice(0, elsewhereMax)
     .flatMap((release) => {
       const why = whyLacked(release);
       return why === null
         ? []
         : `${described(release, releases)}, which is set for ${labelList(release.places.map((place) => levelText(place)))}, ${why}: pull before you deploy there`;
-    })
-    .slice(0, elsewhereMax);
+    });
   if (inForce === null || inForce.digest === digest) return { warnings: [], elsewhere, notes: [] };
   const replaces = `this replaces ${described(inForce, releases)}`;
   const why = whyLacked(releases.find((release) => release.digest === inForce.digest));
