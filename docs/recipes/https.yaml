@@ -9,6 +9,7 @@
 #         https-names: [shop.site-1.example.org, wiki.site-1.example.org]
 #         https-certificate: {kind: multiline, file: ~/site-1.crt}
 #         https-key: {kind: password, file: ~/site-1.key}
+# nginx's workers hold the key, and run as www-data like PHP. Beside PHP, set kernel.yama.ptrace_scope to 1, so that it cannot read their memory.
 app: https
 user: root
 packages: [nginx, openssl]
@@ -28,6 +29,7 @@ render:
       - |
         refuse() { echo "$1"; exit "${2-1}"; }
         certificate() { openssl x509 -in "$0" -noout "$@" 2>/dev/null; }
+        [[ $PARAM_CERTIFICATE != *'PRIVATE KEY'* ]] || refuse 'https-certificate contains a key, which every member can read there: replace that key'
         certificate || refuse 'https-certificate is no certificate in PEM format'
         public=$(openssl pkey -in "$0" -passin pass: -pubout 2>/dev/null) || refuse 'https-key is no key in PEM format, or has a passphrase'
         [[ $public == "$(certificate -pubkey)" ]] || refuse 'the key does not fit the certificate: set both in one params file'

@@ -6,7 +6,7 @@
 #   seedling-ctl set site-name clinic.example.org
 #   seedling-ctl set site-upstream 127.0.0.1:8080
 #   seedling-ctl set site-certificate --kind multiline --file site.crt
-#   seedling-ctl set site-key --kind password --for-all --file ~/site.key
+#   seedling-ctl set site-key --kind password --on clinic-3 --file ~/site.key
 # On each machine:
 #   sudo seedling-ctl apps apply nginx.yaml
 app: nginx

@@ -32,10 +32,10 @@ release() {
   [[ -e $error_log ]] || install -m 640 -g adm /dev/null "$error_log"
   # "diagnose" shows the logs from this file's time on. A refused release prints its own log, and moves that time again.
   [[ $REASON == @(undo|run|drift) ]] || touch "$state/logs-since"
+  finish_checks
   if [[ -e $state/live ]]; then old=$(readlink "$state/live"); fi
   if [[ $old == "$new" ]]; then new=$PARAM_SECOND_PORT; fi
 
-  if [[ $old && ! $state/checked -ef $state/live ]]; then point checked "$old"; fi
   retire_all_but "$old"
   claim_ports "$PARAM_PORT" "$PARAM_FIRST_PORT" "$PARAM_SECOND_PORT"
   claim_names
@@ -61,6 +61,17 @@ release() {
   fi
   point checked "$new"
   if [[ $old ]]; then retire "$old" keep-code; fi
+}
+
+# For a run that was cut off after its switch, and for an older script's release, which has no link "checked".
+finish_checks() {
+  if [[ ! -e $state/live || $state/checked -ef $state/live ]]; then return; fi
+  if [[ ! -e $state/checked ]] || stays_healthy "$(readlink "$state/live")" >/dev/null; then
+    point checked "$(readlink "$state/live")"
+  else
+    point live "$(readlink "$state/checked")"
+    load_nginx_file "$state/live/nginx.conf"
+  fi
 }
 
 # Whether an instance runs the files that are in place now. An undo then leaves it alone.
@@ -90,7 +101,8 @@ claim_names() (
   lock_nginx
   for other in /srv/.[!.]*/host-names; do
     if [[ $other != "$state/host-names" ]] && name=$(grep -Fixm 1 -e "$names" "$other"); then
-      fail "$name is listed in $other: take it from that app first"
+      echo "$name is listed in $other: take it from that app"
+      exit 75   # asks for a later try, because that app may be about to give the name up
     fi
   done
   sed '/^$/d' <<<"$names" >"$state/host-names"

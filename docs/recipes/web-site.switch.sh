@@ -65,7 +65,8 @@ claim_names() (
   lock_nginx
   for other in /srv/.[!.]*/host-names; do
     if [[ $other != "$state/host-names" ]] && name=$(grep -Fixm 1 -e "$names" "$other"); then
-      fail "$name is listed in $other: take it from that app first"
+      echo "$name is listed in $other: take it from that app"
+      exit 75   # asks for a later try, because that app may be about to give the name up
     fi
   done
   sed '/^$/d' <<<"$names" >"$state/host-names"

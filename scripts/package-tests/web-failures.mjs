@@ -30,8 +30,14 @@ export async function tryFailures(site, image, repository) {
         [php('bad', 'error_log("Failed:\\nno table orders"); http_response_code(500);'), /no table orders/],
         [php('bad', 'throw new Exception("long query" . str_repeat(" x", 2000));'), /long query/],
       ]),
+    'a host name moves to another app, also if that app asks first': () => tryMovedName(scene),
+    'a release that a power cut left unchecked does not replace the good one': () => tryCutChecks(scene),
     'a reload that nginx ignores fails with its reason, and later reloads work': () =>
       tryIgnoredReloads(scene),
+    'a certificate that contains its key is refused': async () => {
+      const set = 'cat third.crt third.key | seedling-ctl set https-certificate - --on site-1 --wait';
+      assert.match((await scene.type(set, 4)).output, /contains a key/);
+    },
     "a service's diagnosis has nginx's errors": async () => {
       await scene.member.run("systemctl stop 'shop@*'; curl -sS 127.0.0.1:8080");
       assert.match((await scene.type('seedling-ctl diagnose shop --on site-1')).output, /connect\(\) failed/);
@@ -63,6 +69,34 @@ async function tryCauses(scene, app, port, running, releases) {
     }
   });
   await deploy(running);
+}
+
+/** @param {Scene} scene */
+async function tryMovedName({ member, type }) {
+  await type(`seedling-ctl set shop-names ${hostOf('moved')} --on site-1 --wait
+    seedling-ctl set wiki-names ${hostOf('moved')} --on site-1`);
+  await member.shows('seedling-ctl apps logs wiki', /is listed in/);
+  await type('seedling-ctl unset shop-names --on site-1 --wait');
+  await member.shows('cd /etc/nginx/conf.d; grep -l moved *', /^grove-wiki.conf\n$/);
+}
+
+/** @param {Scene} scene */
+async function tryCutChecks(scene) {
+  const { member } = scene;
+  const { deploy, comesUp } = appAt(scene, 'shop', 8080);
+  const snapshot = 'stat -c %y /srv/.shop/checked/environment';
+  const good = await member.run(snapshot);
+  const cut = async () => {
+    await comesUp('bad');
+    await member.cutPower();
+    member.write('/srv/shop/data/broken', '');
+    await member.boot();
+  };
+  const failing = bare('bad', "if (fs.existsSync('data/broken')) response.statusCode = 500;");
+  await Promise.all([deploy(failing, 4, '--all --timeout 400'), cut()]);
+  await comesUp('1');
+  assert.equal(await member.run(snapshot), good);
+  await deploy(bare('1'));
 }
 
 /** @param {Scene} scene */
