@@ -195,7 +195,8 @@ function documentedRecipe({ port, pidFile, words }: Nginx): string {
     expect(text).toContain(documented);
     text = text.replaceAll(documented, () => ours);
   }
-  return text;
+  // This command asks systemd.
+  return text.replace(/^on_change:.*(?=^signal:)/ms, '');
 }
 
 /** The newest operation of the app with this result. */
