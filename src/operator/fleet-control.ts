@@ -52,8 +52,8 @@ export interface Release extends JudgedRelease {
 
 export interface RecordedReleases {
   readonly record: AppRecord;
-  /** How many of the app's places a version has changed, a trial counting as one more. Null if only its payload can tell. */
-  changesCountAt?(seq: number): number | null;
+  /** True if the version is known to assign the app as the stored version before it did. */
+  isUnchangedIn?(seq: number): boolean;
   /** The signed text of a release, if possible the one with this `valueDigest`. */
   textOf(digest: string, valueDigest?: string): string | undefined;
 }

@@ -83,11 +83,9 @@ export async function recordedReleases(parts: ControlSources, app: string): Prom
   };
   return {
     record,
-    changesCountAt: (seq) => {
+    isUnchangedIn: (seq) => {
       const changes = appChangesAt(store, seq);
-      return changes === null || changes.movesMembers
-        ? null
-        : changes.apps.filter((one) => one === app).length;
+      return changes !== null && !changes.movesMembers && !changes.apps.includes(app);
     },
     textOf: (digest, valueDigest) =>
       inRecord(valueDigest) ??

@@ -5,7 +5,6 @@
  * their arrival at the returning members, because a release may have waited on staging while those members got a hotfix.
  */
 import { setImmediate } from 'node:timers/promises';
-import { assignedDefinition } from '../../apps/index.ts';
 import {
   appOfParam,
   arrivingApps,
@@ -23,7 +22,6 @@ import type { CompleteControl } from '../control.ts';
 interface Move {
   readonly app: string;
   readonly to: string;
-  readonly text: string;
   readonly members: string[];
 }
 
@@ -52,7 +50,7 @@ function movesBetween(before: Payload, after: Payload): Iterable<Move> {
     for (const [param, value] of arrivingApps(before, after, fp)) {
       const [app, to] = [appOfParam(param), definitionIn(after, value)?.digest];
       if (app === null || to === undefined) continue;
-      if (!moves.has(to)) moves.set(to, { app, to, text: value, members: [] });
+      if (!moves.has(to)) moves.set(to, { app, to, members: [] });
       moves.get(to)?.members.push(fp);
     }
   return moves.values();
@@ -65,16 +63,10 @@ async function leftBehind(control: CompleteControl, held: Payload, move: Move): 
   const present = releasesIn(held, move);
   const arrivals = new Map<string, number>();
   const oldestSeq = Math.min(...[move.to, ...present].map(publishedAt));
-  const { changesCountAt } = await control.recordedReleases(move.app);
-  const target = assignedDefinition(move.text);
-  // A release that no later version brings to these members counts from its publication. Reading that version only moves the release
-  // forward in the mark, whose length is bounded, and only `migrate` depends on that.
-  const needsNoReading = (digest: string) =>
-    target.ok && !target.definition.migrate && ![move.to, ...present, ...arrivals.keys()].includes(digest);
+  const { isUnchangedIn } = await control.recordedReleases(move.app);
   let seq = held.seq;
   for (; seq >= oldestSeq; seq -= 1) {
-    const unread = releases.filter((one) => one.seq === seq && needsNoReading(one.digest));
-    if (changesCountAt?.(seq) === unread.length) continue;
+    if (isUnchangedIn?.(seq)) continue;
     const version = control.version(seq);
     if (!version.ok) break;
     for (const digest of releasesIn(withoutTrial(version.value), move))
