@@ -44,8 +44,7 @@ it.each(
     expect(healed.fingerprint).toBe(old.fingerprint);
     await publishTo(place, leader, [healed], 'back again');
     // The leader takes the report with its new field, and has no new member.
-    if (!['f6b46d1', 'ea6f906', '961862f5'].includes(release))
-      await leader.ask('grove', 'rollout', '--wait');
+    if (!['f6b46d1', 'ea6f906', '961862f5'].includes(release)) await leader.ask('grove', 'rollout', '--wait');
     expect(await leader.ask('grove', 'status')).toMatchObject({ members_count: 2, connected_peers: 1 });
   },
 );
