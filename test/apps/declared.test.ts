@@ -350,7 +350,8 @@ it('only a command that asks gets the proxy, and no command shows its password',
     { show: 'echo "<$http_proxy>" p@ssword' },
     { HTTP_PROXY: 'http://site:p%40ssword@proxy.invalid' },
   );
-  expect((await prepare()).output).toBe('<http://site:[secret]@proxy.invalid> [secret]\n');
+  // The pair of user and password is a secret too, because Basic authentication sends it.
+  expect((await prepare()).output).toBe('<http://[secret]@proxy.invalid> [secret]\n');
   expect((await change()).output).toBe('<> [secret]\n');
 });
 

@@ -25,7 +25,9 @@ function withWrongAddresses(...sites: readonly number[]) {
 // i[verify check.publish]
 it('a change is checked on the sites that it changes, and an unchanged file on all', async () => {
   const after = withWrongAddresses(7, 1_099);
-  const call = { control: { changes: { windowFindings: () => [], takers: () => [] } } } as never;
+  const call = {
+    control: { changes: { windowFindings: () => [], repeatedFailures: () => [], takers: () => [] } },
+  } as never;
   const namedSince = async (before: typeof after) => {
     const changes = listChanges(diffPayloads(before, after));
     const { findings } = await findingsOf(
