@@ -55,6 +55,22 @@ it('asks before it publishes a value that a signed app will refuse', async ({ pl
   expect((await leader.ctl('get', 'port')).stdout).toBe('eighty\n');
 });
 
+// i[verify check.failed-release]
+it('publishes a value of a failed release without a question, and warns', async ({ place, browser }) => {
+  const { leader, key } = await shopGrove(place, ['site-1']);
+  await leader.ask('set', 'port', '80');
+  for (const command of ['/bin/true', '/bin/false']) {
+    const text = `app: shop\nuser: ${userInfo().username}\nparams: [{name: port}]\nfollow: {port: port}\non_change: [${command}]\nconfirm: true\n`;
+    await leader.ctl('set', 'app-shop', key.sign(text), '--on', 'sites', '--wait');
+  }
+  const page = await browser.open(leader, { view: 'params' });
+  await page.getByRole('button', { name: 'Change port' }).click();
+  await page.getByLabel('Value', { exact: true }).fill('81');
+  await page.getByRole('dialog').getByRole('button', { name: 'Publish', exact: true }).click();
+  await page.getByText('will run again on site-1').waitFor();
+  expect((await leader.ctl('get', 'port')).stdout).toBe('81\n');
+});
+
 // w[verify view.releases]
 it('names the release that a member runs, and rolls back past a failed one', async ({ place, browser }) => {
   const { leader, release, lastStarted } = await shopGrove(place, ['site-1']);

@@ -111,7 +111,8 @@ async function findingsOf<Name extends MethodName>(
 ): Promise<readonly string[]> {
   const preview = await request(method, { ...params, dry_run: true });
   const { findings = [] } = (preview.ok ? preview.value : {}) as Partial<ResultOf<'/grove/params/apply'>>;
-  return findings.map(({ message }) => message);
+  // The value may be the fix of a failed release, so that warning comes with the answer.
+  return findings.filter(({ code }) => code !== 'failed-release').map(({ message }) => message);
 }
 
 function unsent(details: NonNullable<OperatorRefusal['details']>): Answer<never> {

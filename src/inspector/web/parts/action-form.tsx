@@ -170,8 +170,10 @@ function bringIntoSight(element: HTMLElement | null): void {
 
 /** The answer to any change may have notes, and has advice when a reader of secrets lost its membership or its role. */
 function showAdvice(answer: unknown): void {
-  const { secret_advice = [], notes = [] } = (answer ?? {}) as Partial<ResultOf<'/grove/rename'>>;
-  for (const text of new Set([...secret_advice.map(({ message }) => message), ...notes]))
+  const told = (answer ?? {}) as Partial<ResultOf<'/grove/rename'> & ResultOf<'/grove/params/apply'>>;
+  const { secret_advice = [], notes = [], findings = [] } = told;
+  const advice = [...secret_advice, ...findings.filter(({ code }) => code === 'failed-release')];
+  for (const text of new Set([...advice.map(({ message }) => message), ...notes]))
     notify(sentence(text), 'bad');
 }
 
