@@ -417,7 +417,7 @@ describe('publishing sources', () => {
     await apply();
     blocks.objects.clear();
     for (const words of [['undo'], ['revert', '2']])
-      expect(await run(...words)).toMatchObject(refused('lacks the source menu.json of kiosk:'));
+      expect(await run(...words)).toMatchObject(refused('lacks the source menu.json of kiosk in release 2:'));
     remove('web');
     write('kiosk.yaml', `${definition}diagnose: [df]\n`);
     await sign();

@@ -67,6 +67,10 @@ it("a failed release ends with the program's error, and with advice that works",
   await office.ask('rollout', '--wait');
   expect((await run('diagnose shop --on site')).stdout).toContain("Cannot find module 'tried'");
 
+  // A member gives six diagnoses a minute, and counts them in memory.
+  await site.stop();
+  await place.start('site', { env });
+  await office.ask('set', 'note', 'restarted', '--all');
   const older = {
     on_change: ['sh', '-c', 'echo no room; exit 1'],
     diagnose: ['printf', 'Error: old%s', 'er'],

@@ -417,7 +417,6 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: apps fleet stock
       office: history stock
       office: undo --yes --wait
-      office: apps new blog --from nowhere
     `),
   ],
 ];
