@@ -19,16 +19,16 @@ export class PageBlocks {
    * @param {string} comment
    */
   take(comment) {
-    return this.#takeAfter(`# ${comment}\n`);
+    return this.takeAfter(`# ${comment}\n`);
   }
 
   /** Takes the first code block with a Node shebang. */
   takeScript() {
-    return this.#takeAfter('#!/usr/bin/env node\n');
+    return this.takeAfter('#!/usr/bin/env node\n');
   }
 
   /** @param {string} head */
-  #takeAfter(head) {
+  takeAfter(head) {
     const index = this.#left.findIndex((block) => block.startsWith(head));
     assert.notEqual(index, -1, `${this.#path} has no further block that begins with ${head}`);
     return this.#left.splice(index, 1).join('').slice(head.length);

@@ -46,6 +46,9 @@ export async function tryReadme(site, image) {
   page.take('on the leader');
   page.take('in a clone');
   page.take('in a clone, after npm ci');
+  // `embedding.test.ts` runs the two programs.
+  page.takeAfter('import { startNode }');
+  page.takeAfter('import assert');
   page.assertAllTaken();
   say("nginx on a site serves the README's app, and a release without its first page is undone");
 }
