@@ -81,7 +81,7 @@ export function withEvidence(
   return { ...record, places: record.places.map(([level, place]) => [level, judged(level, place)]) };
 }
 
-/** Reports judge only the releases that are assigned, or that nobody has run yet. No version before this one had any of them. */
+/** Reports judge only the releases that are assigned, or that nobody has run yet. Returns the first version with such a release. */
 export function oldestOpenSeq(record: AppRecord, app: string, held: Payload): number {
   const values = appValues(held).filter(({ name }) => name === paramOfApp(app));
   const assigned = values.flatMap(({ value }) => definitionIn(held, value) ?? []);
