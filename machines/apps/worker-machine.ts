@@ -6,7 +6,7 @@
 import { setup } from 'xstate';
 import { actorOfNode, actuatorName } from '../actor-of-node.ts';
 import { appDelays } from '../delays.ts';
-import { interpreter } from '../interpreter.ts';
+import { changing, interpreter } from '../interpreter.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
 import {
@@ -99,7 +99,7 @@ export const workerMachine = base
       beginChange: take(steps.beginChange),
       noteChanged: on('change.made', steps.noteChanged),
       notePostponed: on('change.postponed', steps.notePostponed),
-      takeVerdict: on('verdict.reached', (_context, { verdict }) => ({ changes: { verdict }, effects: [] })),
+      takeVerdict: on('verdict.reached', (_context, { verdict }) => changing({ verdict })),
       judgeGood: base.assign({ verdict: 'good' }),
       judgeCancelled: base.assign({ verdict: 'cancelled' }),
       noteVerdict: on('verdict.recorded', steps.noteVerdict),

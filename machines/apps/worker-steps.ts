@@ -3,6 +3,7 @@
 import type { Refusal } from '../../src/protocol/types.ts';
 import { retryDelay } from '../delays.ts';
 import type { GroveEvent } from '../grove-events.ts';
+import { changing, sending } from '../interpreter.ts';
 import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
 import {
   type AppContext,
@@ -51,7 +52,7 @@ export function noteStart({ work }: AppContext, { type: _type, events, ...due }:
 }
 
 export function takeRequest(_context: AppContext, request: AppRequest): AppStep {
-  return { changes: { request }, effects: [] };
+  return changing({ request });
 }
 
 // g[impl apps.busy]
@@ -61,7 +62,7 @@ export function refuseBusy({ app }: AppContext, { requestId }: AppRequest): AppS
     message: `an operation is in progress on ${app}: try again when it has ended`,
     details: { app },
   };
-  return { changes: {}, effects: [settled(requestId, { ok: false, reason })] };
+  return sending(settled(requestId, { ok: false, reason }));
 }
 
 export function refuseWaiting(context: AppContext): AppStep {
@@ -73,13 +74,13 @@ export function refuseWaiting(context: AppContext): AppStep {
 }
 
 export function noteWork({ heard }: AppContext, { params }: AppWork): AppStep {
-  return { changes: { work: true, heard: withChanges(heard, params) }, effects: [] };
+  return changing({ work: true, heard: withChanges(heard, params) });
 }
 
 // g[impl apps.cancel]
 /** The operation receives a stop signal, and its result is then stored as cancelled. */
 export function acceptCancel(_context: AppContext, { requestId }: AppRequest): AppStep {
-  return { changes: {}, effects: [settled(requestId, { ok: true, value: {} })] };
+  return sending(settled(requestId, { ok: true, value: {} }));
 }
 
 // g[impl actuation.deferral]
@@ -97,7 +98,7 @@ export function deferWork({ app, heard }: AppContext, { params }: AppWork): AppS
 
 /** The next change takes over every waiting param. */
 export function beginChange(): AppStep {
-  return { changes: { work: false }, effects: [] };
+  return changing({ work: false });
 }
 
 export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'change.made'>): AppStep {
@@ -132,7 +133,7 @@ export function noteRefused(
   done: Of<ChangeDone, 'change.refused'>,
 ): AppStep {
   const { timedPhase = before } = done;
-  if (request === null) return { changes: { installAgain: false, timedPhase, waitMs: null }, effects: [] };
+  if (request === null) return changing({ installAgain: false, timedPhase, waitMs: null });
   const answer = settled(request.requestId, { ok: false, reason: done.refusal });
   return { changes: { request: null, installAgain, timedPhase }, effects: [answer] };
 }
@@ -209,7 +210,7 @@ export function noteRemoved(
 ): AppStep {
   const answer = request === null ? [] : [settled(request.requestId, { ok: true, value: {} })];
   // The operator who removed the app is answered first. Other waiting requests are refused, because the app is removed.
-  return { changes: {}, effects: [...happened(events), ...answer, { type: 'app.gone', app }] };
+  return sending(...happened(events), ...answer, { type: 'app.gone', app });
 }
 
 export function noteRemoveFailed(

@@ -16,6 +16,7 @@ import {
   recordWith,
 } from '../../src/protocol/index.ts';
 import type { PeerEntry } from '../../src/protocol/types.ts';
+import { changing } from '../interpreter.ts';
 import {
   type DialContext,
   type DialEffect,
@@ -67,7 +68,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     if (hasAnswered(said) && !hasAnswered(row)) fresh.add(entry.fingerprint);
   }
   const hintsLooked = recordWith(context.hintsLooked, [[from, looked + judged.looked]]);
-  if (rows.size === 0) return { changes: { hintsLooked }, effects: [] };
+  if (rows.size === 0) return changing({ hintsLooked });
 
   const effects: DialEffect[] = [];
   for (const [fingerprint, row] of rows) {

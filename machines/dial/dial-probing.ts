@@ -1,5 +1,6 @@
 /** The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can be dialled. */
 import { changeRow, nextProbe, proveAddress } from '../../src/protocol/index.ts';
+import { changing } from '../interpreter.ts';
 import { type DialContext, type DialStep, join, nothing, remember } from './dial-context.ts';
 import type { AddressProbed } from './dial-events.ts';
 import { newsOf, tellLater } from './dial-telling.ts';
@@ -22,7 +23,7 @@ export function probeEnded(
   const addresses = proveAddress(row.addresses, address, 'probe');
   return join(
     ended,
-    { changes: { book: changeRow(context.book, fingerprint, { addresses }) }, effects: [] },
+    changing({ book: changeRow(context.book, fingerprint, { addresses }) }),
     remember(context, [fingerprint]),
     tellLater(context, newsOf(fingerprint)),
   );

@@ -71,6 +71,7 @@ import {
   unverifiedDialsMax,
   unverifiedDialsPerRound,
 } from '../../src/protocol/index.ts';
+import { changing, sending } from '../interpreter.ts';
 import type { DialAttemptOutput } from './dial-attempt-machine.ts';
 import {
   type DialContext,
@@ -153,7 +154,7 @@ function roundsToNextTrade(context: DialContext): number {
 /** A report of the leader has arrived, so the node stops trading links in search of a path to the leader. */
 export function leaderHeard(context: DialContext): DialStep {
   const roundsToTrade = isSearching(context) ? roundsBetweenTrades : context.roundsToTrade;
-  return { changes: { roundsUnheard: 0, isInDoubt: false, roundsToTrade }, effects: [] };
+  return changing({ roundsUnheard: 0, isInDoubt: false, roundsToTrade });
 }
 
 export function dialOtherLink(context: DialContext): DialStep {
@@ -287,7 +288,7 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   }
   const { [fingerprint]: _, ...others } = context.linked;
   const left = linkIds.filter((linkId) => linkId !== event.linkId);
-  if (left.length > 0) return { changes: { linked: { ...others, [fingerprint]: left } }, effects: [] };
+  if (left.length > 0) return changing({ linked: { ...others, [fingerprint]: left } });
   const at = event.at ?? context.at;
   const lastError = event.error ? printable(event.reason, lastErrorCharactersMax) : row.lastError;
   const book = changeRow(context.book, fingerprint, {
@@ -332,8 +333,8 @@ function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDow
     const others: DialEffect[] = alone ? [{ do: 'want', fingerprints: null }] : [];
     return join(rest(context, fingerprint, 1), { changes: {}, effects: others });
   }
-  if (alone || (tooFew && !error)) return { changes: {}, effects: [{ do: 'want', fingerprints: null }] };
-  return error ? { changes: {}, effects: [{ do: 'want', fingerprints: [fingerprint] }] } : nothing;
+  if (alone || (tooFew && !error)) return sending({ do: 'want', fingerprints: null });
+  return error ? sending({ do: 'want', fingerprints: [fingerprint] }) : nothing;
 }
 
 // g[impl dial.told]
@@ -361,7 +362,7 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
   ]);
   const dialled = carryOut(known, planImmediateDials(known, apart));
   const more = context.more || dialled.changes.more === true;
-  return join({ changes: {}, effects: ended }, dialled, { changes: { more }, effects: [] }, saveBook(known));
+  return join({ changes: {}, effects: ended }, dialled, changing({ more }), saveBook(known));
 }
 
 // g[impl enrolment.reachable]
@@ -484,10 +485,7 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
   // After a sleep without a changed network the addresses are the same, so they are not announced again.
   return same
     ? nothing
-    : join(
-        { changes: { ownAddresses, listensOnLoopback }, effects: [] },
-        tellLater(context, newsOf(context.fingerprint)),
-      );
+    : join(changing({ ownAddresses, listensOnLoopback }), tellLater(context, newsOf(context.fingerprint)));
 }
 
 /** Carries out a plan: starts its dials, marks their rows as `dialling`, and asks the links actor to retire surplus links. */

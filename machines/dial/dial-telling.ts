@@ -1,5 +1,6 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
 import { choosePeers, entriesOf, linksToTell } from '../../src/protocol/index.ts';
+import { changing } from '../interpreter.ts';
 import { type DialContext, type DialStep, nothing, type UnsentAddresses } from './dial-context.ts';
 
 // g[impl hint.when]
@@ -30,7 +31,7 @@ export function tellPeers(context: DialContext): DialStep {
 export function tellLater({ untold: unsent }: DialContext, more: UnsentAddresses): DialStep {
   if (unsent === null) return { changes: { untold: more }, effects: [{ do: 'tell-later' }] };
   const members = [...new Set([...unsent.members, ...more.members])];
-  return { changes: { untold: { everything: unsent.everything || more.everything, members } }, effects: [] };
+  return changing({ untold: { everything: unsent.everything || more.everything, members } });
 }
 
 // g[impl hint.links]

@@ -19,6 +19,7 @@ import {
   waysInOfRows,
   withWaysIn,
 } from '../../src/protocol/index.ts';
+import { changing, sending } from '../interpreter.ts';
 import { type DialContext, type DialStep, isOther, join, nothing } from './dial-context.ts';
 import { sweepTimings } from './dial-delays.ts';
 import type { IntroductionEnded } from './dial-events.ts';
@@ -27,7 +28,7 @@ import type { IntroductionEnded } from './dial-events.ts';
 export function planSweep(context: DialContext): DialStep {
   const sweeps = context.sweeps + 1;
   const [sweepMs, sweepRandom] = restDelay(sweeps, sweepTimings, context.sweepRandom);
-  return { changes: { sweeps, sweepMs, sweepRandom }, effects: [] };
+  return changing({ sweeps, sweepMs, sweepRandom });
 }
 
 export function sweep(context: DialContext): DialStep {
@@ -75,9 +76,7 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
   const added = waysInOf(context.book[member])
     .filter((address) => wrong.includes(address) && isNews(address))
     .map((address) => ({ address, fingerprint: null }));
-  return added.length === 0
-    ? nothing
-    : { changes: { waysIn: withWaysIn(context.waysIn, added) }, effects: [] };
+  return added.length === 0 ? nothing : changing({ waysIn: withWaysIn(context.waysIn, added) });
 }
 
 /** A member is linked again, so its addresses are left to ordinary dials until another key answers there. */
@@ -91,7 +90,7 @@ export function noteReturn(
   const waysIn = context.waysIn.map((way) =>
     open.includes(way) && addresses.includes(way.address) ? { ...way, fingerprint } : way,
   );
-  return { changes: { waysIn }, effects: [] };
+  return changing({ waysIn });
 }
 
 // g[impl dial.members]
@@ -135,7 +134,7 @@ export function askUnlisted(
   );
   const waysIn = withWaysIn(context.waysIn, waysInOfRows(added));
   return join(
-    { changes: { unlisted: unlistedRows({ ...context.unlisted, ...added }) }, effects: [] },
+    changing({ unlisted: unlistedRows({ ...context.unlisted, ...added }) }),
     save(added),
     ask(
       { waysIn },
@@ -163,5 +162,5 @@ export function rowsOfIntroduced(
 
 function save(book: Book): DialStep {
   const rows = Object.entries(book).map(([fingerprint, row]) => savedRow(fingerprint, row));
-  return { changes: {}, effects: [{ do: 'send', event: { type: 'book.save', rows } }] };
+  return sending({ do: 'send', event: { type: 'book.save', rows } });
 }

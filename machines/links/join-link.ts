@@ -2,6 +2,7 @@
 
 import { closeCodes } from '../../src/protocol/index.ts';
 import type { LinkAccepted } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import type { JoinDropped, JoinReached, ToJoin } from '../supervisor/join-events.ts';
 import { greetPeer, turnAway } from './link-steps.ts';
 import { callersOf, type LinkFacts, type LinkStep, nothing } from './links-context.ts';
@@ -27,10 +28,7 @@ export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
 }
 
 export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped): LinkStep {
-  return {
-    changes: {},
-    effects: [{ do: 'peer', linkId, event: { type: 'peer.close', code: closeCodes.ok, reason } }],
-  };
+  return sending({ do: 'peer', linkId, event: { type: 'peer.close', code: closeCodes.ok, reason } });
 }
 
 // g[impl membership.rejoin]

@@ -4,6 +4,7 @@ import { closeCodes, linkFailuresMax } from '../../src/protocol/index.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled } from '../dial/dial-events.ts';
 import type { LinkAccepted } from '../events.ts';
+import { changing, sending } from '../interpreter.ts';
 import { type LinkEffect, type LinkFacts, type LinkRecord, type LinkStep, nothing } from './links-context.ts';
 import { endOf } from './subscribers.ts';
 
@@ -60,12 +61,12 @@ export function turnAwayFailing(
     do: 'endpoint',
     event: { type: 'link.reject', linkId, code: closeCodes.busy, reason },
   };
-  if (type === 'link.accepted') return { changes: {}, effects: [reject] };
+  if (type === 'link.accepted') return sending(reject);
   const down = { type: 'link.down' as const, linkId, fingerprint, greeted: false, error: true, reason };
-  return { changes: {}, effects: [reject, { do: 'dialLoop', event: down }] };
+  return sending(reject, { do: 'dialLoop', event: down });
 }
 
 export function forgiveLink({ linkFailures }: LinkFacts, fingerprint: string): LinkStep {
   const index = linkFailures.indexOf(fingerprint);
-  return { changes: { linkFailures: linkFailures.filter((_failed, at) => at !== index) }, effects: [] };
+  return changing({ linkFailures: linkFailures.filter((_failed, at) => at !== index) });
 }

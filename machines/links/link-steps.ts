@@ -18,6 +18,7 @@ import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled, LinkRetire, MembersSought, PeersChanged } from '../dial/dial-events.ts';
 import type { LinkAccepted, Publish, Standing } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
+import { changing, sending } from '../interpreter.ts';
 import type {
   CandidateJudged,
   LinksToPeer,
@@ -91,12 +92,10 @@ function isKnownPeer({ links, boots }: LinkFacts, fingerprint: string): boolean 
 /** Closes a link that the node cannot use in its current state. */
 export function turnAway(_context: LinkFacts, { linkId }: { readonly linkId: string }): LinkStep {
   const reason = 'this node is in no grove';
-  return {
-    changes: {},
-    effects: [
-      { do: 'endpoint', event: { type: 'link.reject', linkId, code: closeCodes.unauthorised, reason } },
-    ],
-  };
+  return sending({
+    do: 'endpoint',
+    event: { type: 'link.reject', linkId, code: closeCodes.unauthorised, reason },
+  });
 }
 
 export function noteGreeted(context: LinkFacts, event: PeerGreeted): LinkStep {
@@ -106,7 +105,7 @@ export function noteGreeted(context: LinkFacts, event: PeerGreeted): LinkStep {
   const claimed = claimOf(event);
   const ahead = isAhead(context, claimed) ? { ahead: claimed } : {};
   const greeted = { ...record, boot, greetedAt: at, ...ahead, ...doubtOf(event) };
-  return { changes: { links: { ...context.links, [linkId]: greeted } }, effects: [] };
+  return changing({ links: { ...context.links, [linkId]: greeted } });
 }
 
 function claimOf({ seq, line }: PeerGreeted): Pick<Version, 'seq' | 'line'> {
@@ -160,13 +159,11 @@ function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): L
     removal === undefined
       ? []
       : [{ do: 'tree', event: { type: 'link.revoked', linkId, version: removal, isFormer: true } }];
-  return {
-    changes: {},
-    effects: [
-      ...proof,
-      { do: 'peer', linkId, event: { type: 'peer.retire', code: closeCodes.revoked, reason } },
-    ],
-  };
+  return sending(...proof, {
+    do: 'peer',
+    linkId,
+    event: { type: 'peer.retire', code: closeCodes.revoked, reason },
+  });
 }
 
 const goOnAboveMs = 10_000;
@@ -223,7 +220,7 @@ export function tellPeers(context: LinkFacts, { entries, news }: PeersChanged): 
 }
 
 export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHints): LinkStep {
-  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'hints', from: fingerprint, entries } }] };
+  return sending({ do: 'dialLoop', event: { type: 'hints', from: fingerprint, entries } });
 }
 
 // g[impl dial.metered]
@@ -234,7 +231,7 @@ export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkR
     const ofPeer = Object.values(links).filter((link) => link.fingerprint === fingerprint);
     return { changes: {}, effects: ofPeer.map(({ linkId }) => ({ do: 'peer', linkId, event })) };
   }
-  return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.surplus', fingerprint } }] };
+  return sending({ do: 'tree', event: { type: 'link.surplus', fingerprint } });
 }
 
 /** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
@@ -248,14 +245,14 @@ export function passVerdict(context: LinkFacts, event: CandidateJudged): LinkSte
       return toTree({ type: 'payload.forked', linkId, version: outcome.version });
     case 'refused':
     case 'parked':
-      return { changes: {}, effects: [{ do: 'peer', linkId, event }] };
+      return sending({ do: 'peer', linkId, event });
     default:
       return nothing;
   }
 }
 
 function toTree(event: SupervisorToTree): LinkStep {
-  return { changes: {}, effects: [{ do: 'tree', event }] };
+  return sending({ do: 'tree', event });
 }
 
 export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
@@ -312,10 +309,7 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
   const takesHandedOver = publishes && standing?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationVoices.filter((reporter) => reporter !== event.fingerprint);
-  return {
-    changes: { revocationVoices: [...reporters, event.fingerprint].slice(-revocationReportsMin) },
-    effects: [],
-  };
+  return changing({ revocationVoices: [...reporters, event.fingerprint].slice(-revocationReportsMin) });
 }
 
 /**
@@ -339,18 +333,15 @@ export function forgetRemovalReports(
   const isStarting = standing === null && join === null && !publishes;
   if (isStarting || revocationReporters.length === 0 || node.revoked || node.standing === standing)
     return nothing;
-  return {
-    changes: {
-      revocationVoices: removalReportersAfter(
-        { revocationVoices: revocationReporters, standing },
-        node.standing,
-      ),
-    },
-    effects: [],
-  };
+  return changing({
+    revocationVoices: removalReportersAfter(
+      { revocationVoices: revocationReporters, standing },
+      node.standing,
+    ),
+  });
 }
 
 /** `members.sought` passes through the links actor, so that it reaches the publisher after the greeting of the last member. */
 export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
-  return { changes: {}, effects: [{ do: 'publisher', event }] };
+  return sending({ do: 'publisher', event });
 }

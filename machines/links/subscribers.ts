@@ -1,5 +1,6 @@
 /** The events that tell the links actor's subscribers of a greeted or closed link, and a new subscriber of the open links. */
 
+import { sending } from '../interpreter.ts';
 import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
 import {
   doubtOf,
@@ -28,7 +29,7 @@ const missedBy: { readonly [Name in Subscriber]: (context: LinksContext) => read
 
 /** A peer has greeted, so the subscribers with messages of their own may use its link. */
 export function announceGreeted({ links }: LinkFacts, link: Pick<LinkRecord, 'linkId'>): LinkStep {
-  return link.linkId in links ? { changes: {}, effects: [toReports(link), toEnrolments(link)] } : nothing;
+  return link.linkId in links ? sending(toReports(link), toEnrolments(link)) : nothing;
 }
 
 export function endOf({ linkId, greetedAt }: LinkRecord, { by, code, reason }: LinkEnd): LinkEffect[] {

@@ -2,6 +2,7 @@
 
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import type { Standing, TrustSet } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import {
   callersOf,
   type LinkEffect,
@@ -21,7 +22,7 @@ export function trustOf({ members, version, succession }: Standing): TrustSet {
 /** A member accepts the members of the payload in force. */
 export function beginMembership({ standing }: LinkFacts): LinkStep {
   if (standing === null) return nothing;
-  return { changes: {}, effects: [{ do: 'endpoint', event: trustOf(standing) }] };
+  return sending({ do: 'endpoint', event: trustOf(standing) });
 }
 
 // g[impl membership.trust] g[impl gossip.revocation]
@@ -33,7 +34,7 @@ export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeC
   const revoked = Object.values(links)
     .filter(({ fingerprint }) => membersRemoved.includes(fingerprint))
     .map(({ linkId }): LinkEffect => ({ do: 'peer', linkId, event }));
-  return { changes: {}, effects: [...revoked, ...beginMembership(context).effects] };
+  return sending(...revoked, ...beginMembership(context).effects);
 }
 
 /** A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts the members that it knew. */
@@ -41,7 +42,7 @@ export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
   if (members.length === 0) return nothing;
   const event: TrustSet = { type: 'trust.set', members, seq: 0, farewell: notNow };
-  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+  return sending({ do: 'endpoint', event });
 }
 
 const notNow = { code: closeCodes.ok, reason: 'this node takes no links now' };
@@ -65,7 +66,7 @@ export function closeLeaving(context: LinkFacts): LinkStep {
 }
 
 export function trustNobody(context: LinkFacts): LinkStep {
-  return { changes: {}, effects: [{ do: 'endpoint', event: nobodyTrusted(context) }] };
+  return sending({ do: 'endpoint', event: nobodyTrusted(context) });
 }
 
 // g[impl membership.return]
@@ -78,7 +79,7 @@ export function trustLeader({ standing }: LinkFacts): LinkStep {
     ...{ members: [leaderFingerprint], seq: version.seq },
     farewell: notNow,
   };
-  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+  return sending({ do: 'endpoint', event });
 }
 
 // g[impl terms.removed] g[impl removal.still-heard]
@@ -90,7 +91,7 @@ export function trustFormerMembers({ companions: formerMembers, standing }: Link
   if (formerMembers.length === 0) return nothing;
   const seq = standing?.version.seq ?? 0;
   const event = { type: 'trust.set' as const, members: formerMembers, seq, admitsFormer: true };
-  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+  return sending({ do: 'endpoint', event });
 }
 
 // g[impl gossip.stopping]
@@ -100,7 +101,7 @@ export function trustFormerMembers({ companions: formerMembers, standing }: Link
  */
 export function receiveNobody(context: LinkFacts): LinkStep {
   const event = { ...nobodyTrusted(context), farewell };
-  return { changes: {}, effects: [{ do: 'endpoint', event }] };
+  return sending({ do: 'endpoint', event });
 }
 
 const farewell = { code: closeCodes.shuttingDown, reason: 'this node stops' };

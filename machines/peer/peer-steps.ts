@@ -13,6 +13,7 @@ import {
   revokedReason,
 } from '../../src/protocol/index.ts';
 import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+import { changing, sending } from '../interpreter.ts';
 import { nothing, type PeerContext, type PeerEffect, type PeerStep } from './peer-context.ts';
 import type {
   CandidateJudged,
@@ -89,20 +90,17 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
       readsReports: hello.reports === true,
       boot: hello.nonce,
     };
-    return { changes: {}, effects: [{ do: 'reports', event }] };
+    return sending({ do: 'reports', event });
   }
-  return { changes: {}, effects: [{ do: 'tree', event: { type: 'link.greeted', linkId, hello } }] };
+  return sending({ do: 'tree', event: { type: 'link.greeted', linkId, hello } });
 }
 
 // g[impl hint.metered]
 /** A metered peer is sent only the addresses that it can use. */
 export function say({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
-  if (message.type !== 'peers' || hello?.metered !== true)
-    return { changes: {}, effects: [{ do: 'say', event: message }] };
+  if (message.type !== 'peers' || hello?.metered !== true) return sending({ do: 'say', event: message });
   const entries = entriesForMetered(message.entries, ownFingerprint);
-  return entries.length === 0
-    ? nothing
-    : { changes: {}, effects: [{ do: 'say', event: { type: 'peers', entries } }] };
+  return entries.length === 0 ? nothing : sending({ do: 'say', event: { type: 'peers', entries } });
 }
 
 export function submitCandidate(context: PeerContext, message: VersionEvent): PeerStep {
@@ -112,7 +110,7 @@ export function submitCandidate(context: PeerContext, message: VersionEvent): Pe
     do: 'applier',
     event: { type: 'candidate', linkId, fingerprint, boot, message },
   };
-  if (!joins) return { changes: {}, effects: [candidate] };
+  if (!joins) return sending(candidate);
   // g[impl membership.join-silent]
   const answered: PeerEffect = { do: 'tell', event: { type: 'peer.answered', linkId } };
   return { changes: { joins: false }, effects: [answered, candidate] };
@@ -123,7 +121,7 @@ export function submitCandidate(context: PeerContext, message: VersionEvent): Pe
 export function hearVerdict(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
   if (outcome.kind !== 'parked' || outcome.why !== 'created_in_future') return nothing;
   const reason = { other: 'created_in_future' };
-  return { changes: {}, effects: [{ do: 'say', event: { type: 'abort', reason } }] };
+  return sending({ do: 'say', event: { type: 'abort', reason } });
 }
 
 /** The peer's payload was refused: sends an `abort` with the reason, and closes the link. */
@@ -145,7 +143,7 @@ export function isAdvice(reason: AbortReason): boolean {
 }
 
 export function noteEnd(_context: PeerContext, { by, code, reason, at }: WireClosed): PeerStep {
-  return { changes: { end: { by, code, reason, at } }, effects: [] };
+  return changing({ end: { by, code, reason, at } });
 }
 
 export function reportClosed(context: PeerContext): PeerStep {
@@ -153,11 +151,11 @@ export function reportClosed(context: PeerContext): PeerStep {
   const end = context.end ?? { by: 'us' as const, ...closing, at: null };
   const greeted = context.hello !== null;
   const event: PeerClosed = { type: 'peer.closed', linkId, fingerprint, greeted, aborted, ...end };
-  return { changes: {}, effects: [{ do: 'tell', event }] };
+  return sending({ do: 'tell', event });
 }
 
 export function closingWith(code: number, reason: string): PeerStep {
-  return { changes: { closing: { code, reason } }, effects: [] };
+  return changing({ closing: { code, reason } });
 }
 
 // g[impl gossip.abort]

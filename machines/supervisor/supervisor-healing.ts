@@ -10,6 +10,7 @@ import { isLater, parseTimestamp } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { Standing, StoreReopened } from '../events.ts';
+import { changing, sending } from '../interpreter.ts';
 import { saysRemoved } from './join-failures.ts';
 import {
   inSequence,
@@ -75,14 +76,14 @@ export function passCaller({ join, links }: SupervisorContext): SupervisorStep {
   const link = links[join?.linkId ?? ''];
   if (link === undefined) return nothing;
   const { linkId, address } = link;
-  return { changes: {}, effects: [{ do: 'join', event: { type: 'join.dialled', linkId, address } }] };
+  return sending({ do: 'join', event: { type: 'join.dialled', linkId, address } });
 }
 
 // g[impl healing.revoked-meanwhile]
 /** The record cannot know of a revocation while the member was off. Nothing is stored, because the first try after a start finds it again. */
 export function noteRemoval({ rejoinRoute }: SupervisorContext, refusal: Refusal): SupervisorStep {
   if (rejoinRoute == null || !saysRemoved(refusal, rejoinRoute.confirmed.seq)) return nothing;
-  return { changes: { rejoinRoute: { ...rejoinRoute, isRevoked: true } }, effects: [] };
+  return changing({ rejoinRoute: { ...rejoinRoute, isRevoked: true } });
 }
 
 export function rejoinDelay({ rejoinRoute, rejoins = 0 }: SupervisorContext): number {

@@ -3,6 +3,7 @@ import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, type Membership } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import type { JoinInput } from './join-machine.ts';
 import {
   nothing,
@@ -119,10 +120,7 @@ export function learnAddresses(
   );
   if (rows.length === 0) {
     const message = 'none of these addresses is of another member of this grove: see `members`';
-    return {
-      changes: {},
-      effects: [settle(event.requestId, { ok: false, reason: { code: 'not_found', message } })],
-    };
+    return sending(settle(event.requestId, { ok: false, reason: { code: 'not_found', message } }));
   }
   const value: Membership = {
     grove_id: groveId,
@@ -130,13 +128,10 @@ export function learnAddresses(
     leader_fp: leaderFingerprint,
     already_member: true,
   };
-  return {
-    changes: {},
-    effects: [
-      { do: 'dialLoop', event: { type: 'addresses.told', rows } },
-      settle(event.requestId, { ok: true, value }),
-    ],
-  };
+  return sending(
+    { do: 'dialLoop', event: { type: 'addresses.told', rows } },
+    settle(event.requestId, { ok: true, value }),
+  );
 }
 
 /** One row for each node, with its addresses in their order. */

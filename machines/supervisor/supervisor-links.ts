@@ -3,6 +3,7 @@ import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, revocationReportsMin } from '../../src/protocol/index.ts';
 import type { BookSave, MembershipChanged } from '../dial/dial-events.ts';
 import type { Standing, WorldChanged } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import { membersToDial } from '../links/links-context.ts';
 import type { LinksChanged } from '../links/links-events.ts';
 import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supervisor-context.ts';
@@ -29,7 +30,7 @@ export function isSuspected({ revocationVoices: revocationReporters, standing }:
 }
 
 export function suspect(_context: SupervisorContext, on: boolean): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'revocation.suspected', on } }] };
+  return sending({ do: 'dialLoop', event: { type: 'revocation.suspected', on } });
 }
 
 // g[impl dial.own-addresses]
@@ -38,7 +39,7 @@ export function passWorldChange(
   { what, ownAddresses }: WorldChanged,
 ): SupervisorStep {
   const clockMoved: SupervisorEffect = { do: 'applier', event: { type: 'clock.moved' } };
-  if (what === 'clock') return { changes: {}, effects: [clockMoved] };
+  if (what === 'clock') return sending(clockMoved);
   const { listensOnLoopback } = input;
   return {
     // A restarted dial loop begins with these addresses.
@@ -52,18 +53,15 @@ export function passWorldChange(
 }
 
 export function askFormerMembers({ companions: formerMembers }: SupervisorContext): SupervisorStep {
-  return {
-    changes: {},
-    effects: [
-      { do: 'dialLoop', event: { type: 'membership.changed', members: formerMembers } },
-      { do: 'dialLoop', event: { type: 'revocation.suspected', on: true } },
-    ],
-  };
+  return sending(
+    { do: 'dialLoop', event: { type: 'membership.changed', members: formerMembers } },
+    { do: 'dialLoop', event: { type: 'revocation.suspected', on: true } },
+  );
 }
 
 /** Stops all dialling by giving the dial loop an empty member list. */
 export function restDialling(_context: SupervisorContext): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'membership.changed', members: [] } }] };
+  return sending({ do: 'dialLoop', event: { type: 'membership.changed', members: [] } });
 }
 
 // g[impl membership.return]
@@ -73,7 +71,7 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {
   const members = membersToDial(context);
-  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'membership.changed', members } }] };
+  return sending({ do: 'dialLoop', event: { type: 'membership.changed', members } });
 }
 
 /** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
@@ -88,8 +86,8 @@ export function membershipOf({ members, role }: Standing): MembershipChanged {
  */
 export function restApplier({ standing }: SupervisorContext): SupervisorStep {
   const lost: SupervisorEffect = { do: 'applier', event: { type: 'standing.lost' } };
-  if (standing === null) return { changes: {}, effects: [lost] };
-  return { changes: {}, effects: [lost, { do: 'applier', event: { type: 'standing.changed', standing } }] };
+  if (standing === null) return sending(lost);
+  return sending(lost, { do: 'applier', event: { type: 'standing.changed', standing } });
 }
 
 /** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */

@@ -22,6 +22,7 @@ import type {
   PublishUnchanged,
   StoreDegraded,
 } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import { isCatchingUp, removalReportersAfter } from '../links/links-context.ts';
 import {
   nothing,
@@ -39,7 +40,7 @@ export function reportReceived(
   _context: SupervisorContext,
   { fingerprint, seq }: PayloadReceived,
 ): SupervisorStep {
-  return { changes: {}, effects: [received(fingerprint, seq)] };
+  return sending(received(fingerprint, seq));
 }
 
 function received(peer_fp: string, seq: number): SupervisorEffect {
@@ -225,7 +226,7 @@ export function reportRecovered(context: SupervisorContext, event: PayloadApplie
   if (context.standing?.role !== 'leader' || event.standing.role !== 'leader' || event.revokesUs)
     return nothing;
   const { seq } = event.standing.version;
-  return { changes: {}, effects: [{ do: 'emit', event: { type: 'grove.leader-state-recovered', seq } }] };
+  return sending({ do: 'emit', event: { type: 'grove.leader-state-recovered', seq } });
 }
 
 export function reportRejected(_context: SupervisorContext, event: PayloadRejected): SupervisorStep {

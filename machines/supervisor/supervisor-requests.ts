@@ -14,6 +14,7 @@ import type {
   Publish,
   RequestWithdraw,
 } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import {
   nothing,
   type SupervisorContext,
@@ -51,7 +52,7 @@ export function passPublish(
 }
 
 export function passWithdrawal(_context: SupervisorContext, event: RequestWithdraw): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'publisher', event }] };
+  return sending({ do: 'publisher', event });
 }
 
 export function reportFounded(
@@ -59,21 +60,16 @@ export function reportFounded(
   { standing, actor }: PayloadPublished,
 ): SupervisorStep {
   const { groveId, version, leaderFingerprint } = standing;
-  return {
-    changes: {},
-    effects: [
-      {
-        do: 'emit',
-        event: {
-          type: 'grove.joined',
-          grove_id: groveId,
-          leader_fp: leaderFingerprint,
-          seq: version.seq,
-          actor,
-        },
-      },
-    ],
-  };
+  return sending({
+    do: 'emit',
+    event: {
+      type: 'grove.joined',
+      grove_id: groveId,
+      leader_fp: leaderFingerprint,
+      seq: version.seq,
+      actor,
+    },
+  });
 }
 
 export function noteLeaving(
@@ -227,15 +223,12 @@ export function refuseWaitingApp(
     rejoinRoute == null
       ? `the apps of this node wait until its disk takes writes: ${unwritable}`
       : `the apps of this node wait until it has version ${rejoinRoute.confirmed.seq} again, which its disk lost: see \`status\``;
-  return {
-    changes: {},
-    effects: [settle(requestId, { ok: false, reason: { code: 'operation_in_progress', message } })],
-  };
+  return sending(settle(requestId, { ok: false, reason: { code: 'operation_in_progress', message } }));
 }
 
 export function refuseApp({ failure }: SupervisorContext, { requestId }: AppRequest): SupervisorStep {
   const refused = failure === null ? refusalOf('stopping') : refusalOf('failed', failure);
-  return { changes: {}, effects: [settle(requestId, refused)] };
+  return sending(settle(requestId, refused));
 }
 
 // g[impl actuation.last]
@@ -249,5 +242,5 @@ export function actuate({
   const { seq } = standing.version;
   const mayAssign = paramsChanged.some((name) => appOfParam(name) !== null);
   const event = { type: 'params.changed', seq, ...(mayAssign && { mayAssign }) } as const;
-  return { changes: {}, effects: [{ do: 'paramActuator', event }] };
+  return sending({ do: 'paramActuator', event });
 }

@@ -1,6 +1,7 @@
 /** The supervisor and a takeover by this node: when it is refused, and how the node waits for members before it publishes. */
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { Publish, Standing } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import {
   inSequence,
   type SupervisorContext,
@@ -60,7 +61,7 @@ function begin(event: Publish, term: 'at-once' | 'after-listening'): SupervisorS
 }
 
 export function endSeeking(): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'dialLoop', event: { type: 'members.seek', replacing: null } }] };
+  return sending({ do: 'dialLoop', event: { type: 'members.seek', replacing: null } });
 }
 
 /** Whether the publisher's answer belongs to the takeover, which is the first of the pending requests. */

@@ -1,5 +1,6 @@
 /** The supervisor and the trial's machine, which runs while the node leads. */
 import type { PayloadApplied, PayloadPublished, PublishRefused } from '../events.ts';
+import { sending } from '../interpreter.ts';
 import {
   type TrialChanged,
   type TrialHappened,
@@ -9,11 +10,11 @@ import {
 import { nothing, type SupervisorContext, type SupervisorStep } from './supervisor-context.ts';
 
 export function startTrial(): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'spawn-service', name: 'trial' }] };
+  return sending({ do: 'spawn-service', name: 'trial' });
 }
 
 export function stopTrial(): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'stop', id: 'trial' }] };
+  return sending({ do: 'stop', id: 'trial' });
 }
 
 export function trialInput({ input, standing }: SupervisorContext): TrialInput {
@@ -40,14 +41,14 @@ export function tellTrial(
     ending: (isOwn ? event.trialEnding : undefined) ?? null,
     ...(isOwn && event.keptTrial !== undefined && { kept: event.keptTrial }),
   };
-  return { changes: {}, effects: [{ do: 'trial', event: changed }] };
+  return sending({ do: 'trial', event: changed });
 }
 
 export function passRefusal(_context: SupervisorContext, event: PublishRefused): SupervisorStep {
   if (!event.requestId.startsWith(trialRequestPrefix)) return nothing;
-  return { changes: {}, effects: [{ do: 'trial', event }] };
+  return sending({ do: 'trial', event });
 }
 
 export function reportTrial(_context: SupervisorContext, { event }: TrialHappened): SupervisorStep {
-  return { changes: {}, effects: [{ do: 'emit', event }] };
+  return sending({ do: 'emit', event });
 }
