@@ -108,6 +108,16 @@ describe('a member that was off for six minutes while the leader published', () 
   });
 });
 
+it('writes an expectation that a scenario misses into its trace, as a violation', () => {
+  const write = () => ({ plan: [], mustFail: [{ check: 'everybody-current', node: 1 }] });
+  const scenario = { name: 'too-good', about: '', nodes: 2, nodesMin: 2, write };
+  const { world } = playScenario(scenario, { seed: 1, keepsTrace: true });
+  onTestFinished(() => world.close());
+  expect(world.trace.records.filter(({ event }) => event === 'violation')).toMatchObject([
+    { node: 'n1', detail: 'scenario-goes-as-told: everybody-current was to fail here, and did not' },
+  ]);
+});
+
 it.each(variations(nodesDefault, referenceFleet.nodes))(
   'every site of a reference fleet of %i gets its values, and the leader has the reason of each of its apps',
   (nodes) => {

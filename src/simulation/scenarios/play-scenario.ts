@@ -48,11 +48,7 @@ function missing({ world }: Played, mustBeIn: readonly number[]): readonly Viola
 }
 
 function violationAt(world: Played['world'], node: number, detail: string): Violation {
-  return {
-    check: 'scenario-goes-as-told',
-    node: `n${node}`,
-    at: world.time.now,
-    step: world.time.steps,
-    detail,
-  };
+  const [check, name, at] = ['scenario-goes-as-told', `n${node}`, world.time.now];
+  world.trace.note({ at, node: name, event: 'violation', detail: `${check}: ${detail}` });
+  return { check, node: name, at, step: world.time.steps, detail };
 }

@@ -52,7 +52,7 @@ export class Trace {
     this.#records = this.#records.slice(-keptMax);
   }
 
-  /** A change of state: for readers, not for the hash, which must not depend on whether anybody reads. */
+  /** A record for readers, such as a change of state. It stays out of the hash, which must not depend on whether anybody reads. */
   note(record: TraceRecord, position = this.position): void {
     if (this.keeps) this.#records.splice(Math.max(0, position - this.dropped), 0, record);
   }
