@@ -123,6 +123,10 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   await says('Trial started; till tried: New');
   await leader.ask('trial', 'promote', '--force');
   await says('Trial promoted; till deployed: New');
+  await leader.ask('set', 'app-till', '', '--on', 'site-1', '--force');
+  await says('till turned off');
+  await leader.ask('unset', 'app-till', '--on', 'site-1', '--force');
+  await says('till unset');
 });
 
 // i[verify release.kept-data]
