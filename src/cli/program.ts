@@ -164,7 +164,7 @@ function createProgram(io: CtlIo): Command {
       example(
         'seedling-ctl apps deploy shop.yaml --on sites --try-on site-1 --promote',
         'seedling-ctl set greeting "kia ora" --wait',
-        'seedling-ctl set release 1.6.0 --try-on 2 --bake 10m --promote --wait',
+        'seedling-ctl set firmware 1.6.0 --try-on 2 --bake 10m --promote --wait',
         'seedling-ctl --host 192.0.2.7:7891 --json members',
       ),
     )

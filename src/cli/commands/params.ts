@@ -96,7 +96,7 @@ function addSet(parent: Command, run: Run): void {
     set,
     'greeting "kia ora"',
     'ntp-server 192.0.2.9 --on north',
-    'release 1.6.0 --try-on north --bake 10m --promote',
+    'firmware 1.6.0 --try-on north --bake 10m --promote',
     'ca-bundle --kind multiline --file ca.pem',
     'tls-key --kind password --file 7.key --on clinic-7',
     'app-nginx --kind app --file apps/nginx.yaml --on web',

@@ -51,7 +51,7 @@ export function addTrialCommands(grove: Command, run: Run): void {
     .addHelpText(
       'after',
       example(
-        'seedling-ctl set release 1.6.0 --try-on clinic-1,clinic-2 --bake 10m',
+        'seedling-ctl set firmware 1.6.0 --try-on clinic-1,clinic-2 --bake 10m',
         'seedling-ctl trial --wait',
         'seedling-ctl trial promote',
       ),

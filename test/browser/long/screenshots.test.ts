@@ -54,7 +54,7 @@ beforeAll(async () => {
   clinics = [member, clinics[1], clinics[2], clinics[3], clinics[4]];
   await leader.ask('keys', 'authorise', loadUserKey({ HOME: place.path }).fingerprint, 'ana');
   await leader.ask('grove', 'group', 'add', 'north', 'clinic-1', 'clinic-2');
-  await set('release', '1.4.2');
+  await set('firmware', '1.4.2');
   await set('backup-time', '02:30');
   await set('till-hours', hours, '--kind', 'multiline');
   await set('ntp-server', '192.0.2.1');
@@ -69,7 +69,7 @@ beforeAll(async () => {
   );
   await set('smtp-password', 'correct-horse', '--kind', 'password');
   for (const [index, clinic] of clinics.entries()) {
-    await addApp(clinic, 'till', 'release', index === 2 ? '1.5.0' : 'none');
+    await addApp(clinic, 'till', 'firmware', index === 2 ? '1.5.0' : 'none');
     await addApp(clinic, 'chrony', 'ntp-server');
     await addApp(clinic, 'backup', 'backup-time');
   }
@@ -89,10 +89,10 @@ describe('while all members are well', () => {
   });
 });
 
-describe('after a release that one member undid, with another member off', () => {
+describe('after a value that one member undid, with another member off', () => {
   beforeAll(async () => {
     await clinics[4].stop();
-    await set('release', '1.5.0', '--message', 'New receipt printer');
+    await set('firmware', '1.5.0', '--message', 'New receipt printer');
   });
   picture('grove', 'overview', (page) => page.getByText('1 undid it').first().waitFor());
   picture('apps', 'apps', (page) => page.getByText('no driver for the receipt printer').first().waitFor());
@@ -107,7 +107,7 @@ describe('after a release that one member undid, with another member off', () =>
     await page.getByText('This would change').waitFor();
   });
   picture('editor', 'params', async (page) => {
-    await page.getByRole('button', { name: 'Change release', exact: true }).click();
+    await page.getByRole('button', { name: 'Change firmware', exact: true }).click();
     await page.getByLabel('Value', { exact: true }).fill('1.5.1');
     await page.getByLabel('Try first on…').check();
   });
@@ -128,12 +128,12 @@ describe('after a release that one member undid, with another member off', () =>
 });
 
 describe('after a trial that failed', () => {
-  beforeAll(() => set('release', '1.5.0-beta', '--try-on', 'clinic-1,clinic-3', '--promote'));
+  beforeAll(() => set('firmware', '1.5.0-beta', '--try-on', 'clinic-1,clinic-3', '--promote'));
   picture('aborted', 'params', (page) => page.locator('[data-trial="aborted"] .app-output').waitFor());
 });
 
 describe('during a trial', () => {
-  beforeAll(() => set('release', '1.5.1', '--try-on', 'clinic-1,clinic-3', '--bake', '5m', '--promote'));
+  beforeAll(() => set('firmware', '1.5.1', '--try-on', 'clinic-1,clinic-3', '--bake', '5m', '--promote'));
   afterAll(() => leader.ask('trial', 'promote', '--force'));
   picture('params', 'params', (page) => page.locator('[data-trial="baking"]').waitFor());
 });
@@ -291,7 +291,7 @@ it.for(wantedLooks)('the picture trace-%s is taken', async (look) => {
 let patch = 1;
 async function publish(): Promise<void> {
   patch += 1;
-  await set('release', `1.5.${patch}`);
+  await set('firmware', `1.5.${patch}`);
 }
 
 async function openGossip(page: Page, drawing: 'Versions' | 'Reports', words: string): Promise<void> {
