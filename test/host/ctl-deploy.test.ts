@@ -353,10 +353,12 @@ it('refuses to apply a definition, but applies params that are named like its fi
 
 // i[verify deploy.counted]
 it('shortens the hashes of a deploy only on a terminal', async () => {
+  write('shop.yaml', `${definition}restart: {unit: shop}\n`);
   await deploy();
   write('shop/page', 'two');
   const { stdout } = await atTerminal('sites', { stdin: 'y\n' });
   expect(stdout).toMatch(/grove-source:\w{12}…\n.* by SHA256:.{12}…\n/s);
+  expect(stdout).toContain('each member applies this and restarts shop');
   write('shop/page', 'three');
   expect((await atTerminal('sites', { terminal: false })).stdout).toMatch(
     /grove-source:\w{64}:.*\nsigner: \S{50}\n/s,
