@@ -78,6 +78,7 @@ export interface GroveSystem {
   readonly events: EventLog;
   /** Messages about enrolments that members pass on. */
   readonly enrolments: WiredEnrolmentLines;
+  /** Every node has it. It is optional for programs that implement this interface as it was released. */
   readonly cache?: PayloadCache;
   /** @deprecated The released name of `cache`. */
   readonly shelf: PayloadCache;

@@ -14,7 +14,7 @@ export function allHeads(store: GroveStore, beforeSeq = Number.MAX_SAFE_INTEGER)
 // g[impl store.scopes]
 /**
  * What a version has changed, without reading its payload. `apps` names an app once for each changed place, and once more for a trial.
- * Null after a gap in the history, and for a version that another leader has published.
+ * Null after a gap in the history, and for a version without a stored scope: another leader's, an old one, or a very large change.
  */
 export function appChangesAt(store: CompleteStore, seq: number) {
   const [head, previous] = store.historyHeads({ limit: 2, beforeSeq: seq + 1 });

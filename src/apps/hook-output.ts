@@ -36,14 +36,10 @@ export class HookOutput {
       .toSorted((left, right) => right.length - left.length);
     const head = toBytesText(Buffer.concat(this.#head));
     const tail = toBytesText(Buffer.concat(this.#tail));
-    if (this.#droppedBytes === 0) {
-      return {
-        output: fromBytesText(hideForms(withoutColours(head + tail), wanted)),
-        outputTruncated: false,
-      };
-    }
-    const start = fromBytesText(withoutBegun(hideForms(withoutColours(head), wanted), wanted));
-    const end = fromBytesText(withoutEnded(hideForms(withoutColours(tail), wanted), wanted));
+    const hide = (text: string) => hideForms(withoutColours(text), wanted);
+    if (this.#droppedBytes === 0) return { output: fromBytesText(hide(head + tail)), outputTruncated: false };
+    const start = fromBytesText(withoutBegun(hide(head), wanted));
+    const end = fromBytesText(withoutEnded(hide(tail), wanted));
     return { output: `${start}${outputGap(this.#droppedBytes)}${end}`, outputTruncated: true };
   }
 

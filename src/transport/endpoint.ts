@@ -185,12 +185,10 @@ class SharedEndpoint implements Endpoint {
   }
 
   dial(target: DialTarget, handler: Parameters<Endpoint['dial']>[1]): () => void {
+    const timeout = target.lookUpMs && { timeoutMs: target.lookUpMs };
     // Behind a proxy, outside names often have no address here.
     if (this.proxy !== undefined || this.#closing !== null)
-      return this.#dialler.dial(
-        { ...target, ...(target.lookUpMs && { timeoutMs: target.lookUpMs }) },
-        handler,
-      );
+      return this.#dialler.dial({ ...target, ...timeout }, handler);
     return dialNamed(target, handler, {
       lookUps: this.#lookUps,
       dial: (...dial) => this.#dialler.dial(...dial),

@@ -1,8 +1,9 @@
 /** The running actors as a tree, with the central ones first. */
 import { signal } from '@preact/signals';
+import { naturalOrder } from '../../../text/index.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
-import { actorTitle, byName } from './actor-names.ts';
+import { actorTitle } from './actor-names.ts';
 import { toneOf, toneTitles } from './meanings.ts';
 import { actorsAtCursor, selectedActor, showActor, useTimeline } from './selection.ts';
 
@@ -19,7 +20,7 @@ const nodeFilter = signal('');
 export function ActorTree() {
   const timeline = useTimeline(drawEveryMs);
   const children = childrenOf(timeline);
-  const all = (children.get(null) ?? []).toSorted((a, b) => byName.compare(a.name, b.name));
+  const all = (children.get(null) ?? []).toSorted((a, b) => naturalOrder(a.name, b.name));
   const wanted = nodeFilter.value.toLowerCase();
   const roots = all.filter(({ name }) => name.toLowerCase().includes(wanted)).slice(0, rootsMax);
   return (
