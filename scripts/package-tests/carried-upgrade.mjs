@@ -69,7 +69,7 @@ export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, 
     'it is not tried again, after a reboot either': async () => {
       await clinic.reboot();
       const { output } = await office.attempt('seedling-ctl set greeting hello --wait --all --timeout 2m');
-      assert.match(output, /clinic undid .*\n.*fix the cause and .*retry/);
+      assert.match(output, /clinic undid .*\n.*fix it and run `seedling-ctl retry/);
       assert.equal(await tries(), '1');
     },
     'retry upgrades the site': async () => {
