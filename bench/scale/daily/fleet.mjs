@@ -82,12 +82,10 @@ export function buildFleet(root, sites, build, { fill = fillHistory, versionsBeh
     copy(place, join(root, 'joined'));
     await startLinked({ leader, member });
     await fill({ leader, place });
+    // After a burst of versions, the member holds the last one well before it reports that.
     await until('the member has reported', async () => {
       const { answer: members } = await leader.ctl('members');
-      return (
-        members.find(({ label }) => label === 'site-1').last_seq ===
-        (await leader.ctl('grove', 'status')).answer.current_seq
-      );
+      return members.find(({ label }) => label === 'site-1').state === 'up-to-date';
     });
     await stop();
     copyReport(openStore({ directory: leader.directory }), protocol, member, signers, versionsBehind);
