@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { historyVersionsMax } from '../../../dist/src/protocol/limits.js';
+import { evidenceTimes } from '../../../dist/src/protocol/reports/loss-evidence.js';
 import { referenceApps } from '../../../dist/src/simulation/reference-fleet.js';
 import { historyBytesMaxOf } from '../../../dist/src/store/limits.js';
 import {
@@ -14,6 +15,7 @@ import {
   loadIdentity,
 } from '../../../dist/src/transport/index.js';
 import { fileOf } from '../../lib/builds.mjs';
+import { sleep } from '../../lib/time.mjs';
 import { storeReports, until } from '../leaders.mjs';
 import { Machine } from './machine.mjs';
 import { writeRepository } from './repository.mjs';
@@ -87,6 +89,9 @@ export function buildFleet(root, sites, build, { fill = fillHistory, versionsBeh
       const { answer: members } = await leader.ctl('members');
       return members.find(({ label }) => label === 'site-1').state === 'up-to-date';
     });
+    // The leader saves reports in batches, and does not save the last batch when it stops.
+    await sleep(evidenceTimes.save);
+    await leader.rest();
     await stop();
     copyReport(openStore({ directory: leader.directory }), protocol, member, signers, versionsBehind);
     copy(place, join(root, 'full'));
