@@ -125,6 +125,8 @@ async function fillHistory({ leader }) {
 /** Gives every other site the real member's report, under its own signature. */
 function copyReport(store, { chunksOf, reportSignedBytes, withChunks }, member, signers, versionsBehind) {
   const model = store.reports().find(({ fingerprint }) => fingerprint === member.fingerprint);
+  if (model.report.seq !== store.inForce().payload.seq)
+    throw new Error("the leader has not saved the member's report of the last version");
   const hashes = new Map();
   store.keepReports(
     signers.map((signer, index) => {
