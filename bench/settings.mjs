@@ -2,7 +2,7 @@
  * How much is measured. `usual` has what the targets need. `long` adds rounds, iroh, restarts, open pages and nodes at rest. `quick`
  * shows with a few samples that all parts run.
  */
-import { builds, released } from './lib/builds.mjs';
+import { builds } from './lib/builds.mjs';
 
 const mobile10 = { kbits: 1_000, delayMs: 150, lossPercent: 10, queueMs: 500 };
 
@@ -39,7 +39,7 @@ export const long = {
     processesMax: 4,
     linksPerNode: 6,
     /** How many links every node has before a group counts as linked; iroh leaves some nodes with one. */
-    linksMin: { gossipsub: 3, grove: 3, [released]: 3, 'iroh-gossip': 1, 'iroh-docs': 1 },
+    linksMin: { usual: 3, 'iroh-gossip': 1, 'iroh-docs': 1 },
     documentBytes: 1_024,
     settleMs: 5_000,
     applyLimitMs: 10_000,

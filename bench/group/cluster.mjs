@@ -25,7 +25,7 @@ export async function startCluster(system, size, settings) {
           await child.call('join', { index, ticket: cluster.tickets[index] });
       }
     }
-    const enough = Math.min(size - 1, settings.linksMin[system]);
+    const enough = Math.min(size - 1, settings.linksMin[system] ?? settings.linksMin.usual);
     await until(async () => (await linkCounts(cluster)).every((links) => links >= enough), {
       limitMs: linkLimitMs,
       what: `${size} nodes of ${system} have ${enough} links each`,
