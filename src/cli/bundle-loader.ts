@@ -70,7 +70,7 @@ function readCache(file: string, text: Buffer): Buffer | undefined {
   try {
     cache = readFileSync(`${file}.cache`);
   } catch {
-    // Whatever keeps the cache from being read, the bundle is enough.
+    // The cache only saves time, so the command runs without one that cannot be read.
     return undefined;
   }
   const code = cache.subarray(checksumBytes);

@@ -1,5 +1,5 @@
 // i[impl library.close]
-/** The parts of a node that are open. A refused start and `close` end them in the same way: the last one first. */
+/** The parts of a node that are open. Both a refused start and `close` close these parts in the reverse order of their opening. */
 export class OpenParts {
   #closeAll = async () => {};
   #closed: Promise<void> | null = null;

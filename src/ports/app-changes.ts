@@ -99,7 +99,7 @@ export interface DiagnoseRequest extends AppTask {
   readonly values: AppValues;
   /** Limits `diagnose: true` to the unit's journal since this time of the wall clock. */
   readonly sinceMs?: number | undefined;
-  /** With `sinceMs`, which gives no output without this end and `replacedId`. */
+  /** The end of that excerpt. A request with `sinceMs` gives no output unless it also has `untilMs` and `replacedId`. */
   readonly untilMs?: number | undefined;
   readonly replacedId?: RestartNote['replacedId'] | undefined;
 }

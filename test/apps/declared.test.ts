@@ -383,7 +383,7 @@ describe('the journal of a failed change', () => {
     expect((await journalOf([...old, ...entries])).output).toBe(`${stack.join('\n')}\n`);
   });
 
-  it('says that it may not be read', async () => {
+  it('shows the refusal of journalctl when the user may not read the journal', async () => {
     const { diagnose } = machine(fields(), { journalctl: 'echo insufficient permissions >&2; exit 1' });
     expect((await diagnose(span)).output).toBe('insufficient permissions\n');
   });

@@ -81,7 +81,7 @@ function answerAfterEnd(
   seq: number,
   step: keyof typeof outcomes,
 ): Result<Published, Refusal> {
-  // So does a script that resumes the trial after each restart, and comes too late.
+  // A script may resume the trial after each restart of the leader. That succeeds too if the trial was promoted meanwhile.
   const hasGoneOn = step === 'resume' && state === 'promoted' && leader_restarted === true;
   if (state === outcomes[step] || hasGoneOn) return { ok: true, value: { seq, changes: [], trial: id } };
   const message = `no trial is running: trial ${id} was ${state} in version ${seq}`;

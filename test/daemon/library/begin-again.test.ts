@@ -60,7 +60,7 @@ function blockDatabase({ dataDir }: OperatedNode): () => void {
 }
 
 // i[verify library.gives-up] g[verify membership.begin-again]
-it('says everywhere that it has given up, and begins again later each time', async () => {
+it('a node that has given up reports its failure everywhere, and waits longer before each restart', async () => {
   const warn = warningsOfProcess();
   const node = await operatedNode({ metrics: '127.0.0.1:0' });
   await node.request('/grove/init', { label: 'office' });

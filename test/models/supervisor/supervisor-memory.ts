@@ -52,7 +52,7 @@ export interface SupervisorMemory {
   readonly reporters: readonly string[];
   readonly restarts: number;
   readonly beginsAgain: boolean;
-  /** Tries to begin again that are not forgiven. */
+  /** How often the supervisor has begun again since its restarts were last forgiven. */
   readonly beginnings: number;
   /** Of links, by the peer. */
   readonly linkFailures: { readonly [fingerprint: string]: number };
