@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { signing } from './dated-certificates.mjs';
 import { setUpReader } from './deploying.mjs';
 import { home, Router, tryEach } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
 import { foundGrove } from './recipes.mjs';
 import { save } from './tutorial.mjs';
-import { signing } from './web-scene.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {Awaited<ReturnType<typeof setUp>>} Scene */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { signing } from './dated-certificates.mjs';
 import { environment, say } from './machines.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
@@ -131,7 +132,9 @@ WantedBy=multi-user.target\n`,
 
   await publish('site-upstream 127.0.0.1:8080', 0);
   await leader.run(`openssl req -x509 -key site.key -out other.crt -subj /CN=other.example.org
-    openssl x509 -in site.crt -key site.key -days 0 -out ended.crt; openssl x509 -in site.crt -key site.key -days 9 -out ending.crt`);
+    openssl x509 -in site.crt -key site.key -days 0 -out ended.crt
+    openssl req -new -key site.key -subj /CN=clinic.example.org -out ending.csr
+    ${signing('81 days ago', '9 days')} -selfsign -keyfile site.key -in ending.csr -out ending.crt`);
   /** @param {string} words @param {RegExp} reason */
   const isRefused = async (words, reason) => {
     await leader.run(`seedling-ctl set ${words}`);

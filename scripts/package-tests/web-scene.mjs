@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { signing } from './dated-certificates.mjs';
 import { setUpReader } from './deploying.mjs';
 import { home } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
@@ -89,13 +90,6 @@ export const hostOf = (app) => `${app}.site-1.example.org`;
 
 /** @param {{ readonly number: number }} machine */
 export const ipv6Of = ({ number }) => `2001:db8::${number}`;
-
-/** The start of a command that signs a request for this time, as `date` reads it. @param {string} from @param {string} to */
-export const signing = (from, to) => `touch issued
-  printf '%s\\n' database=issued unique_subject=no serial=serial new_certs_dir=. default_md=sha256 copy_extensions=copy \\
-    policy=any '[any]' commonName=supplied >authority.cnf
-  openssl ca -batch -notext -rand_serial -config authority.cnf -name default \\
-    -startdate $(date -ud '${from}' +%y%m%d%H%M%SZ) -enddate $(date -ud '${to}' +%y%m%d%H%M%SZ)`;
 
 /**
  * Makes an authority with an intermediate certificate, whose root the visitors trust. The leader's machine finds these apps by name,
