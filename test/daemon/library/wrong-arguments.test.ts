@@ -73,7 +73,8 @@ function rightCalls(fp: string, directory: string): Call[] {
     { kind: 'capacity', bytes: 2_097_152 },
     { kind: 'republish', above: 1 },
     { kind: 'standby', add: true, fp: stranger, recoveryKey: key },
-    { kind: 'hand-over', fp: stranger, recovery, recoveryKey: key },
+    // No call invites this machine. A hand-over that succeeded would end the leader's changes.
+    { kind: 'hand-over', fp: '12'.repeat(32), recovery, recoveryKey: key },
     { kind: 'take-over', from: 1, after: { seq: 1, hash: key }, recovery },
     { kind: 'recovery-key', key },
     { kind: 'share-keys' },
