@@ -128,7 +128,7 @@ export interface NodeOptions {
   readonly inspector?: GivenInspectorSettings;
   /** `ip:port` at which `/metrics`, `/healthz` and `/readyz` are served without the page. */
   readonly metrics?: string;
-  /** Called when the supervisor gives up. The node then stays failed, and its creator has to close it. Without this callback, the node restarts its actors by itself. */
+  /** Called when the supervisor gives up. The node then stays failed, and its creator has to close it. Without this callback, the node begins again from its database. */
   readonly failed?: (detail: string) => void;
 }
 

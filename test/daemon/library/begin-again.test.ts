@@ -60,7 +60,7 @@ function blockDatabase({ dataDir }: OperatedNode): () => void {
 }
 
 // i[verify library.gives-up] g[verify membership.begin-again]
-it('a node that has given up reports its failure everywhere, and waits longer before each restart', async () => {
+it('a node that has given up reports its failure everywhere, and waits longer each time before it begins again', async () => {
   const warn = warningsOfProcess();
   const node = await operatedNode({ metrics: '127.0.0.1:0' });
   await node.request('/grove/init', { label: 'office' });
