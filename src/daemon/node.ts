@@ -12,7 +12,7 @@ import {
   shareKeys,
   whenStoreFails,
 } from '../../actors/index.ts';
-import { ownHostname, refuseUnsafeLinks } from '../files/index.ts';
+import { closeToGroup, ownHostname, refuseUnsafeLinks } from '../files/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
   type AuthorisedKeys,
@@ -183,6 +183,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
   const warnings = new RecentWarnings();
   const log = warnings.recording(logApart(options.log ?? silentNodeLog));
   refuseUnsafeLinks(dataDir);
+  closeToGroup(dataDir);
   const record = ownRecord(dataDir);
   const keeping = new HealingStore({
     directory: dataDir,

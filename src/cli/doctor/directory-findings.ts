@@ -1,7 +1,7 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
 import { accessSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskOf, isCode, isLink, pidFileName } from '../../files/index.ts';
+import { diskOf, isCode, isGroupVolume, isLink, pidFileName } from '../../files/index.ts';
 import { bad, type Finding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */
@@ -70,20 +70,9 @@ function isReadOnly(directory: string): boolean {
   }
 }
 
-function rightsFindings(directory: string, owner: Stats): readonly Finding[] {
-  const findings: Finding[] = [];
-  if ((owner.mode & 0o700) !== 0o700)
-    findings.push(
-      bad(
-        'rights',
-        `the owner of ${directory} has no permission to write there`,
-        `run chmod 700 ${directory}`,
-      ),
-    );
-  if ((owner.mode & 0o022) !== 0) {
-    const message = `other users may write into ${directory}, and replace the node's keys`;
-    findings.push(bad('rights', message, `run chmod 700 ${directory}`));
-  }
+function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
+  const owner = userOfNode(directory, stats);
+  const findings = directoryRights(directory, stats, owner);
   const files = [...privateFiles, ...otherFiles].flatMap((name) => {
     const path = join(directory, name);
     const file = statOrNull(path);
@@ -98,12 +87,45 @@ function rightsFindings(directory: string, owner: Stats): readonly Finding[] {
     if (isPrivate && (file.mode & 0o077) !== 0)
       findings.push(bad('rights', `${path} is open to other users`, `run chmod 600 ${path}`));
     if (file.uid !== owner.uid) {
-      const message = `${path} belongs to another user than its directory, which can lock the node out of it`;
+      const message = `${path} belongs to another user than ${owner === stats ? 'its directory' : "the node's key"}, which can lock the node out of it`;
       findings.push(bad('rights', message, `run chown ${owner.uid}:${owner.gid} ${path}`));
     }
   }
   if (findings.length > 0 || files.length === 0) return findings;
-  return [good('rights', `only the owner of ${directory} can read its keys and its database`)];
+  const user = owner === stats ? `the owner of ${directory}` : `the user ${owner.uid}`;
+  const shared = isGroupVolume(stats)
+    ? `, but the group ${stats.gid} shares the directory and can replace them`
+    : '';
+  return [good('rights', `only ${user} can read its keys and its database${shared}`)];
+}
+
+// i[impl ctl.doctor-rights]
+/**
+ * The entry whose owner runs the node: usually the directory. A container's volume belongs to root, and the node gets in through a
+ * group. There the key tells the user, and advice that favours the directory's owner would lock the node out.
+ */
+function userOfNode(directory: string, stats: Stats): Stats {
+  const path = join(directory, 'oi.key');
+  const key = isLink(path) ? null : statOrNull(path);
+  if (key === null || key.uid === 0 || key.uid === stats.uid) return stats;
+  return stats.uid === 0 || (stats.mode & 0o022) !== 0 ? key : stats;
+}
+
+function directoryRights(directory: string, stats: Stats, owner: Stats): Finding[] {
+  const open = `other users may write into ${directory}, and replace the node's keys`;
+  // The group may be the node's only way in, and the next mount would open the directory to it again.
+  if (isGroupVolume(stats) && (stats.mode & 0o700) === 0o700)
+    return (stats.mode & 0o002) === 0 ? [] : [bad('rights', open, `run chmod o-w ${directory}`)];
+  const close = `chmod 700 ${directory}`;
+  if (owner !== stats) {
+    const message = `${directory} belongs to another user than the node's key`;
+    return [bad('rights', message, `run chown ${owner.uid}:${owner.gid} ${directory} && ${close}`)];
+  }
+  const messages = [
+    ...((stats.mode & 0o700) === 0o700 ? [] : [`the owner of ${directory} has no permission to write there`]),
+    ...((stats.mode & 0o022) === 0 ? [] : [open]),
+  ];
+  return messages.map((message) => bad('rights', message, `run ${close}`));
 }
 
 /** Null for a missing file, or without permission to read the directory. */
