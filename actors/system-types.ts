@@ -99,6 +99,8 @@ export interface GroveSystem {
   reportRefusedFiles?(files: readonly RefusedFile[] | null): void;
   /** Makes a new report if any reported fact has changed. */
   reportFacts?(): void;
+  /** Names these params as watched in the node's report, until the returned function is called. That function is idempotent. */
+  noteWatched?(names: readonly string[]): () => void;
   /** Links that are up. */
   linkCount(): number;
   /** Names of the payload's secrets that this node cannot open. */

@@ -34,8 +34,12 @@ export function watchValue(system: NodeSystem, name: string, callback: (value: s
 
   // `createGroveSystem` reports a failure of the supervisor.
   const subscription = system.supervisor.subscribe({ next: look, error: () => {} });
+  const forget = system.noteWatched([typedName(name)]);
   tell(last);
-  return () => subscription.unsubscribe();
+  return () => {
+    subscription.unsubscribe();
+    forget();
+  };
 }
 
 /** Undefined when the node has no such value. Null when it cannot tell now: the payload is unreadable, or the secret's key is late. */

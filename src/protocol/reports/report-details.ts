@@ -104,6 +104,8 @@ export interface OwnDetails {
   readonly troubles: readonly AppTrouble[];
   /** Names of the grove params that apps follow. */
   readonly follows: readonly string[];
+  /** Names of the grove params that the program around the node watches. */
+  readonly watches?: readonly string[];
   /** Names of the grove params that apps with a health check follow. */
   readonly checked?: readonly string[];
   /** Names of the grove params that required app params follow. */
@@ -147,6 +149,8 @@ export interface ReportDetails {
   readonly follows: string;
   /** False when the author follows more names than `follows` has, or cannot say. */
   readonly hasAllFollows: boolean;
+  /** The digests of the watched names; true when they are too many to list. Absent without any. */
+  readonly watches?: string | true;
   /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
   readonly failingFollows: string | null;
   /** The same for the apps that wait. Absent when none waits, or the author cannot say. */
@@ -168,6 +172,7 @@ export const troublesMax = 8;
 export const attachedTroublesMax = 32;
 export const troubleParamsMax = 3;
 export const conflictsMax = 2;
+export const watchedNamesMax = 64;
 const featuresMax = 32;
 export const takesSecondsMax = 86_400;
 
@@ -181,7 +186,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 }
 
 function readDetails(fields: DetailFields): ReportDetails {
-  const { program, features, boot, conflicts, takes, trial } = fields;
+  const { program, features, boot, conflicts, takes, trial, watches } = fields;
   const states = stateFieldsOf(fields);
   const { troubles } = states;
   const failing = states.failing_follows ?? expandedList(states.failing_derived, fields);
@@ -204,6 +209,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     troubles: listOf(troubles, attachedTroublesMax).flatMap(readTrouble),
     follows: isDigests(follows) ? follows : '',
     hasAllFollows: words !== null && isDigests(follows) && (isWhole || isInline),
+    ...((watches === true || isDigests(watches)) && { watches }),
     failingFollows: isDigests(failing) ? failing : null,
     ...(isDigests(waiting) && { waitingFollows: waiting }),
     ...(isDigests(checked) && checked !== '' ? { checked } : {}),

@@ -9,7 +9,7 @@
 import { utf8Length } from '../encoding/bytes.ts';
 import type { Json } from '../types.ts';
 import { hostFields, isInTrouble, reasonFields, runsFields } from './report-apps.ts';
-import { attach, attachmentBytesMax, type ReportFields, withChunks } from './report-attachments.ts';
+import { attach, attachmentBytesMax, chunksOf, type ReportFields, withChunks } from './report-attachments.ts';
 import { divideParams, shortenedList } from './report-derived.ts';
 import {
   conflictsMax,
@@ -18,6 +18,7 @@ import {
   programFeatures,
   takesSecondsMax,
   troublesMax,
+  watchedNamesMax,
 } from './report-details.ts';
 import { noticesField } from './report-file-notices.ts';
 import { dismissedNamedMax, healedField } from './report-healing.ts';
@@ -32,6 +33,18 @@ const urgentTroublesMax = 3;
 // g[impl report.details] g[impl report.attachments]
 /** The fields for a report that has `bytesMax` left, with the chunks of their attachments. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
+  const { watches = [] } = own;
+  const fields = fieldsWithoutWatchers(own, bytesMax);
+  if (watches.length === 0) return fields;
+  // g[impl trial.watched-names]
+  // Watchers get only the room that is left, so that they change nothing that an earlier release reads.
+  const step: Step = (room) =>
+    (watches.length <= watchedNamesMax && room.put({ watches: nameDigests(watches) })) ||
+    room.put({ watches: true });
+  return withChunks(filled(fields, bytesMax, [step]), chunksOf(fields));
+}
+
+function fieldsWithoutWatchers(own: OwnDetails, bytesMax: number): DetailFields {
   const { listed } = own;
   const whole = filled(nodeFields(own), Number.POSITIVE_INFINITY, [
     ...nodeSteps(own),

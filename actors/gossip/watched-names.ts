@@ -1,0 +1,40 @@
+/**
+ * The params that the program around this node follows with `node.watch`, for the node's report.
+ *
+ * A program may begin and end watchers in a loop, and each change of the list costs a report on a metered line. So the list grows at
+ * once, but shrinks only a few times an hour. In between, the name of an ended watcher stays listed, which does no harm: at worst
+ * this node tries a value that it no longer needs.
+ */
+import { watchedNamesMax } from '../../src/protocol/index.ts';
+
+const shrinksMax = 6;
+const shrinksWithinMs = 60 * 60_000;
+
+export class WatchedNames {
+  /** The names of each watcher. */
+  readonly #watchers = new Set<readonly string[]>();
+  #listed: readonly string[] = [];
+  #shrunkMs: readonly number[] = [];
+
+  /** Adds a watcher, and returns the function that ends it. `changed` is called after each of the two. */
+  add(names: readonly string[], changed: () => void): () => void {
+    const watcher = [...names];
+    this.#watchers.add(watcher);
+    changed();
+    return () => {
+      if (this.#watchers.delete(watcher)) changed();
+    };
+  }
+
+  // g[impl trial.watched-names]
+  /** The names for a report that is made now. One name above the bound shows that there are too many. */
+  list(nowMs: number): readonly string[] {
+    const watched = new Set([...this.#watchers].flat());
+    const recent = this.#shrunkMs.filter((ms) => nowMs - ms < shrinksWithinMs);
+    const shrinks = recent.length < shrinksMax && this.#listed.some((name) => !watched.has(name));
+    this.#shrunkMs = shrinks ? [...recent, nowMs] : recent;
+    const names = new Set([...(shrinks ? [] : this.#listed), ...watched]);
+    this.#listed = [...names].slice(0, watchedNamesMax + 1).sort();
+    return this.#listed;
+  }
+}
