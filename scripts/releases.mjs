@@ -12,6 +12,7 @@ export const commitOfRelease = /** @type {const} */ ({
   '0.8.0': 'bdad23a0',
   '0.9.0': '1d053fa2',
   '0.10.0': 'ff308456',
+  '0.11.0': '14efec1f',
 });
 
 /** @typedef {keyof typeof commitOfRelease} Release */
