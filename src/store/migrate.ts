@@ -102,8 +102,9 @@ export function migrationsDirectory(): string {
   return join(directory, 'migrations');
 }
 
+/** Known by its program and not by its name, which a private registry or a fork changes. */
 function isOwnPackage(directory: string): boolean {
   const manifest = join(directory, 'package.json');
   const isPackage = existsSync(manifest) && existsSync(join(directory, 'migrations'));
-  return isPackage && JSON.parse(readFileSync(manifest, 'utf8')).name === 'grove-node';
+  return isPackage && JSON.parse(readFileSync(manifest, 'utf8')).bin?.seedlingd !== undefined;
 }
