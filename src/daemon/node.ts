@@ -55,8 +55,8 @@ import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-dir
 import { mayGoBack } from './downgrade-window.ts';
 import { enrolNode, readToken } from './enrol-node.ts';
 import { apart, logApart } from './library/apart.ts';
-import { checkOptions } from './library/check-options.ts';
 import { asAuthor, checkedControl } from './library/checked-control.ts';
+import { readOptions } from './library/read-options.ts';
 import { type NodeRequest, requestOf } from './library/request.ts';
 import { watchValue } from './library/watch-value.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
@@ -163,8 +163,8 @@ export interface StartedNode extends GroveNode {
 }
 
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do, and `TypeError` for a wrong option. */
-export async function startNode(options: NodeOptions): Promise<StartedNode> {
-  checkOptions(options);
+export async function startNode(given: NodeOptions): Promise<StartedNode> {
+  const options = readOptions(given);
   // A bundled node has none, and must refuse before it touches the directory.
   shippedMigrations();
   const opened = new OpenParts();

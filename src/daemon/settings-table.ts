@@ -1,6 +1,7 @@
 /**
  * Every option of `seedlingd`, declared once. From its row follow its flag and help, its variable, its key in the config file, its field
- * of `Configuration`, and what `reload` and a bug report say of it. The row `log_level` is `SEEDLING_LOG_LEVEL` and `logLevel`.
+ * of `Configuration`, how `startNode` reads it, and what `reload` and a bug report say of it.
+ * The row `log_level` is `SEEDLING_LOG_LEVEL` and `logLevel`.
  */
 import * as z from 'zod';
 import {
@@ -27,6 +28,8 @@ export interface Setting {
   readonly help: string;
   /** How a text is read before the schema judges it. A `switch` may be `true` or `false`, and a `path` may begin with `~`. */
   readonly form: 'text' | 'path' | 'list' | 'number' | 'switch';
+  /** Reads a `number` that is written with a unit. Null for any other text. */
+  readonly readUnit?: (text: string) => number | null;
   readonly schema: z.ZodType;
   /** The value of the field when no source has the option. Without a default, an option that is missing or `false` gives no field. */
   readonly default?: Json;
@@ -38,6 +41,8 @@ export interface Setting {
   readonly changesAtOnce?: true;
   /** For a value that may hold a secret: what a bug report shows. No error message repeats such a value. */
   readonly redact?: (value: string) => string;
+  /** Only `seedlingd` uses the option, so `startNode` ignores it. */
+  readonly ofDaemon?: true;
   /** The options of the page have no field each: they lie together in `inspector`. */
   readonly ofPage?: (page: GivenInspectorSettings) => Json | undefined;
 }
@@ -81,9 +86,9 @@ function wholeNumber(min: number, max: number, rule: string) {
 
 /** A number of bytes, or a text with a unit that may end with `suffix`. */
 function byteSize(min: number, rule: string, suffix: RegExp | '' = '') {
-  const read = (given: unknown) =>
-    typeof given === 'string' ? (readByteSize(given.replace(suffix, '')) ?? given) : given;
-  return { form: 'number', schema: z.preprocess(read, z.int(rule).min(min, rule)) } as const;
+  const readUnit = (text: string) => readByteSize(text.replace(suffix, ''));
+  const read = (given: unknown) => (typeof given === 'string' ? (readUnit(given) ?? given) : given);
+  return { form: 'number', readUnit, schema: z.preprocess(read, z.int(rule).min(min, rule)) } as const;
 }
 
 function server(whenTrue: string) {
@@ -132,6 +137,7 @@ export const settingsTable = {
       z.enum(logLevels, `must be one of ${logLevels.join(', ')}`),
     ),
     default: 'info',
+    ofDaemon: true,
     changesAtOnce: true,
   },
   log_format: {
@@ -140,6 +146,7 @@ export const settingsTable = {
     form: 'text',
     schema: z.enum(logFormats, `must be ${logFormats.join(' or ')}`),
     whenAbsent: 'auto',
+    ofDaemon: true,
   },
   strict_timestamp_window: {
     flag: '--strict-timestamp-window',
@@ -309,6 +316,12 @@ export function describeSettings(configured: Configured): { readonly [field: str
   });
   const page = inspector === undefined ? null : { ...inspector, tls: inspector.tls != null };
   return { dataDir, ...Object.fromEntries(fields), inspector: page };
+}
+
+/** Reads the text of a switch. Returns other texts unchanged. */
+export function truth(text: string | undefined): string | boolean | undefined {
+  const word = text?.trim().toLowerCase();
+  return word === 'true' ? true : word === 'false' ? false : text;
 }
 
 /** Leaves out the user and the password of a URL in the text. */

@@ -1,6 +1,6 @@
 /** How the command line, the environment and the config file spell the rows of the table of options. Schemas judge the results. */
 import { Option } from 'commander';
-import type { SettingRow } from '../settings-table.ts';
+import { type SettingRow, truth } from '../settings-table.ts';
 
 export function optionOf(row: SettingRow): Option {
   const { flag, help, variable, form } = row;
@@ -37,10 +37,4 @@ export function gather(rows: readonly SettingRow[], read: (row: SettingRow) => u
   return Object.fromEntries(
     rows.map((row) => [row.name, read(row)]).filter(([, value]) => value !== undefined),
   );
-}
-
-/** Returns other texts unchanged. */
-export function truth(text: string | undefined): string | boolean | undefined {
-  const word = text?.trim().toLowerCase();
-  return word === 'true' ? true : word === 'false' ? false : text;
 }

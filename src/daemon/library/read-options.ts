@@ -1,0 +1,109 @@
+/**
+ * Reads the options of `startNode`. A program in JavaScript has no compiler, takes values from its environment, and writes
+ * `inspector: isDev && { … }`. So each option that `seedlingd` has too is read by the form of its row in the table. The row's rules,
+ * such as its bounds, do not apply: programs have always started nodes outside them. Only a value that would throw in the middle of a
+ * start, or end the node later, is refused.
+ */
+import { fileURLToPath } from 'node:url';
+import { silentNodeLog } from '../log.ts';
+import type { NodeOptions } from '../node.ts';
+import { type Setting, settingRows, settingsTable, truth } from '../settings-table.ts';
+import { logApart } from './apart.ts';
+import { callback, type Fields, orNull, plain, refuseMisshapen, text } from './plain-shape.ts';
+import { programWarner } from './warn-program.ts';
+
+const rows = settingRows.filter(({ ofPage, ofDaemon }) => ofPage === undefined && ofDaemon === undefined);
+
+const number = plain('a number', (value) => !['symbol', 'bigint'].includes(typeof value));
+const shapeOfForm = { text, path: text, list: [text], number, switch: () => null } satisfies Fields;
+
+const shape: Fields = {
+  dataDir: plain('the path of a directory', (value) => typeof value === 'string'),
+  ...Object.fromEntries(rows.map(({ field, form }) => [`${field}?`, shapeOfForm[form]])),
+  'appsDir?': orNull(text),
+  'helper?': text,
+  'log?': orNull({ info: callback }),
+  'limits?': plain('an object of positive whole numbers', (value) =>
+    Object.values(value ?? {}).every((limit) => Number.isSafeInteger(limit) && Number(limit) > 0),
+  ),
+  'inspect?': plain('a function or an observer', (value) => {
+    const { next, error, complete } = Object(value);
+    return typeof (next ?? error ?? complete ?? value) === 'function';
+  }),
+  'inspector?': { 'address?': text, 'hosts?': [text], 'tls?': orNull({ certificate: text, key: text }) },
+  'metrics?': plain(
+    'ADDR:PORT',
+    (value) => typeof value === 'string' && Number(value.split(':').at(-1)) < 65_536,
+  ),
+};
+
+// i[impl library.options]
+/** The options with the types that `NodeOptions` declares. Throws a `TypeError` that names the option. */
+export function readOptions(given: NodeOptions): NodeOptions {
+  const fields = Object(given);
+  const options = Object.fromEntries([
+    ...Object.entries(fields).map(([field, value]) => [field, ifSet(value)]),
+    ...rows.map((row) => [row.field, byForm(row, fields[row.field])]),
+    ['inspector', readPage(fields.inspector)],
+  ]);
+  // An empty token is a secret that the program did not get. The node reports it like any token that it cannot read.
+  if (fields.join === '') options.join = '';
+  const refused = refuseMisshapen(shape, options, 'options');
+  if (refused !== null) throw new TypeError(refused.reason.message);
+
+  const warn = programWarner(options, logApart(options.log ?? silentNodeLog));
+  for (const row of rows.filter(({ form }) => form === 'number')) {
+    const value = options[row.field];
+    options[row.field] = numberOf(row, value);
+    if (value != null && options[row.field] === undefined)
+      warn(`options.${row.field} is no ${row.readUnit ? 'size' : 'number'}, so its default applies`, {
+        value,
+      });
+  }
+  // Up to 0.11.0, the text `'false'` left a carrier on. A node that started then must not fail now for lack of a carrier.
+  const lacksCarrier = ({ quic = true, tcp = true, proxy }: NodeOptions) => !tcp && (!quic || !!proxy);
+  if (!lacksCarrier(options) || lacksCarrier(given)) return options;
+  warn(
+    "options.quic or options.tcp is 'false', and is ignored: links need one of them, and a proxy needs TCP",
+  );
+  return { ...options, quic: fields.quic, tcp: fields.tcp };
+}
+
+/** `NaN`, an empty text and `false` are what a variable that is not set, or a condition that does not hold, leaves behind. */
+function ifSet<Value>(value: Value): Value | undefined {
+  return value === '' || value === false || Number.isNaN(value) ? undefined : value;
+}
+
+function byForm({ form, whenTrue }: Setting, given: unknown): unknown {
+  const { href, protocol } = Object(given);
+  if (form === 'text' && typeof href === 'string') return href;
+  if (form === 'path' && protocol === 'file:') return fileURLToPath(href);
+  if (form !== 'switch') return ifSet(given);
+  const value = typeof given === 'string' ? truth(given) : given;
+  if (value === true) return whenTrue ?? true;
+  return value === false && whenTrue === undefined ? false : ifSet(value);
+}
+
+/** Undefined for a value that is no number. As `NaN` it would pass no comparison, and a leader would delete files that it should keep. */
+function numberOf({ readUnit }: Setting, given: unknown): number | undefined {
+  if (typeof given === 'number') return given;
+  if (typeof given !== 'string' || given.trim() === '') return undefined;
+  const read = readUnit?.(given) ?? Number(given);
+  return read >= 0 ? read : undefined;
+}
+
+function readPage(given: unknown): unknown {
+  if (given === null) return null;
+  if (!byForm(settingsTable.inspect, given)) return undefined;
+  const { address, readOnly, hosts, tls } = Object(given);
+  const files = ifSet(tls) && {
+    certificate: byForm(settingsTable.inspect_tls_cert, tls.certificate),
+    key: byForm(settingsTable.inspect_tls_key, tls.key),
+  };
+  return {
+    address: byForm(settingsTable.inspect, address),
+    readOnly: byForm(settingsTable.inspect_read_only, readOnly),
+    hosts: byForm(settingsTable.inspect_hosts, hosts),
+    tls: files,
+  };
+}

@@ -1,0 +1,112 @@
+/** A program in JavaScript gives `startNode` texts from its environment, and what its conditions leave behind. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { NodeOptions } from '../../../src/daemon/index.ts';
+import { readOptions } from '../../../src/daemon/library/read-options.ts';
+import { settingRows } from '../../../src/daemon/settings-table.ts';
+import { temporaryDirectory } from '../../cli/ctl.ts';
+import { operatedNode } from '../secret-nodes.ts';
+
+function read(given: object) {
+  const warnings: string[] = [];
+  const log = { info: () => {}, warn: (_: object, message: string) => warnings.push(message) };
+  const { dataDir: _, log: __, ...options } = readOptions({ dataDir: 'data', log, ...given } as never);
+  return { options, warnings };
+}
+
+// i[verify library.options]
+it.each([
+  [
+    { filesMax: '2GiB', filesRate: '400kbit/s' },
+    { filesMax: 2 ** 31, filesRate: 50_000 },
+  ],
+  [
+    { filesMax: '1e9', inboundLinksMax: '8' },
+    { filesMax: 1e9, inboundLinksMax: 8 },
+  ],
+  [
+    { filesRate: '500B', inboundLinksMax: 0 },
+    { filesRate: 500, inboundLinksMax: 0 },
+  ],
+  [{ filesRate: null, inboundLinksMax: null, logLevel: 5 }, { logLevel: 5 }],
+  [
+    { quic: 'false', metered: ' False' },
+    { quic: false, metered: false },
+  ],
+  [
+    { tcp: false, strictTimestampWindow: 'true' },
+    { tcp: false, strictTimestampWindow: true },
+  ],
+  [{ metrics: 'true' }, { metrics: '127.0.0.1:7893' }],
+  [{ metrics: 'false', inspector: 'false' }, {}],
+  [
+    { inspector: { address: '', readOnly: 'false', hosts: false, tls: false } },
+    { inspector: { readOnly: false } },
+  ],
+  [{ join: '' }, { join: '' }],
+])('reads %j as %j', (given, options) => {
+  expect(read(given)).toEqual({ options, warnings: [] });
+});
+
+// i[verify library.options]
+it.each([Number.NaN, '', false])(
+  'takes %o as not set, but for a switch that is off and an empty token',
+  (value) => {
+    const fields = settingRows.filter(({ ofPage }) => ofPage === undefined).map(({ field }) => field);
+    const others = ['helper', 'limits', 'inspect', 'inspector', 'reload', 'failed', 'joinRefused'];
+    const off = { quic: false, tcp: false, strictTimestampWindow: false, metered: false };
+    expect(read(Object.fromEntries([...fields, ...others].map((field) => [field, value])))).toEqual({
+      options: value === false ? off : value === '' ? { join: '' } : {},
+      warnings: [],
+    });
+    expect(() => read({ dataDir: value })).toThrow('options.dataDir');
+  },
+);
+
+// i[verify library.options]
+it.each(['plenty', '-1', ' ', true, {}])('takes the default for the size %j, and warns', (filesMax) => {
+  expect(read({ filesMax })).toEqual({
+    options: {},
+    warnings: [expect.stringContaining('options.filesMax')],
+  });
+});
+
+it('gives a process warning for a wrong size to a program without a log', async () => {
+  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => emitWarning.mockRestore());
+  await operatedNode({ filesMax: 'plenty' } as never);
+  expect(emitWarning.mock.calls).toEqual([[expect.stringContaining('options.filesMax'), 'GroveWarning']]);
+});
+
+it.each([
+  { quic: 'false', tcp: 'false' },
+  { tcp: 'false', proxy: 'http://127.0.0.1:1' },
+])('still starts with %j, and warns that a carrier stays on', async (given) => {
+  expect(read(given).warnings).toEqual([expect.stringContaining('options.tcp')]);
+  await operatedNode({ ...given, log: { info: () => {}, warn: () => {} } } as never);
+});
+
+// i[verify library.options]
+it('runs a node with the options that it has read', async () => {
+  const given = { filesMax: '1MiB', quic: 'false', inspector: false, metrics: '' };
+  const node = await operatedNode(given as unknown as NodeOptions);
+  expect(node).toMatchObject({ inspector: null, metricsUrl: null });
+  expect(await node.request('/server/debug', { seconds: 0 })).toMatchObject({
+    value: { configuration: { filesMax: 2 ** 20, quic: false } },
+  });
+});
+
+it("takes a URL for the proxy and for the page's certificate", async () => {
+  const { path, remove } = temporaryDirectory();
+  onTestFinished(remove);
+  const [certificate, key] = [join(path, 'the page.crt'), join(path, 'the page.key')];
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost'.split(' ');
+  execFileSync('openssl', [...request, '-out', certificate, '-keyout', key], { stdio: 'ignore' });
+  const tls = { certificate: pathToFileURL(certificate), key: pathToFileURL(key) };
+  const proxy = new URL('http://127.0.0.1:1');
+  const node = await operatedNode({ proxy, inspector: { address: '127.0.0.1:0', tls } } as never);
+  expect(node.endpoint.proxy).toBe('http://127.0.0.1:1/');
+  expect(node.inspector?.url).toMatch(/^https:/);
+});
