@@ -1,5 +1,6 @@
 /**
- * Plays docs/releasing.md as it stands: two colleagues and a job, each with a clone and keys of their own, and three sites.
+ * Plays docs/releasing.md and the special cases of docs/reference/releases.md as they stand: two colleagues and a job, each with a clone
+ * and keys of their own, and three sites.
  * Each site has its own `machine/` in a mount namespace, where a small `systemctl` runs the released program as a real process.
  */
 import { spawn } from 'node:child_process';
@@ -49,6 +50,7 @@ it('runs on every site the release that apps fleet names, after each step of the
     writeFileSync(at(path), content, { mode: 0o755 });
   };
   const page = new PageBlocks('docs/releasing.md');
+  const reference = new PageBlocks('docs/reference/releases.md');
   const PATH = `${at('bin')}:${process.env.PATH}`;
   write('bin/systemctl', systemctl(at('machine')));
   write('bin/seedling-ctl', `#!/bin/sh\nexec node ${ctlProgram} "$@"\n`);
@@ -208,7 +210,7 @@ it('runs on every site the release that apps fleet names, after each step of the
     'in an empty directory',
     'there, for a release that CI signed',
     'there, in both cases',
-  ].map((title) => page.take(title));
+  ].map((title) => reference.take(title));
   const promote = `cp ${at('job/.ssh/grove-apps.pub')} ~/ci.pub; cd "$(mktemp -d -p ~)"\n${promotion.join('')}`;
   await type('ana', promote);
   await expectRunning('Add coupons', 'Add coupons', 'Add coupons');
@@ -228,10 +230,10 @@ it('runs on every site the release that apps fleet names, after each step of the
   await type('ana', `git fetch ${at('job/clone')}; git reset --hard FETCH_HEAD`);
   const head = async () => (await type('ana', 'git rev-parse --short HEAD')).trim();
   const RUNNING = await head();
-  expect(await type('ana', page.take('on your computer, forward'))).not.toContain('pull');
+  expect(await type('ana', reference.take('on your computer, forward'))).not.toContain('pull');
   expect(passwords()).toEqual(['made-up-new', 'made-up-new']);
   await type('ana', 'git pull --rebase');
-  await type('ana', page.take('on your computer, back'));
+  await type('ana', reference.take('on your computer, back'));
   expect(passwords()).toEqual(['made-up-old', 'made-up-old']);
 
   // A hotfix during a trial that has migrated the data of one site
@@ -244,14 +246,17 @@ it('runs on every site the release that apps fleet names, after each step of the
   // i[verify deploy.guard]
   expect((await deploy('ana', '', '--json')).stderr).toContain('operation_in_progress');
   expect(await type('ana', 'git status --short')).toBe('');
-  await type('ana', page.take('on your computer, with everything committed'), {
+  await type('ana', reference.take('on your computer, with everything committed'), {
     RUNNING,
     TRIED,
     FIX: await head(),
   });
   await expectRunning('Add coupons', 'Fix tax', 'Fix tax');
   expect(await type('ana', 'git switch -; ! git merge hotfix')).toContain('conflict in shop.yaml.signed');
-  await type('ana', `${page.take('on your computer, during the merge or rebase')}git commit -m 'Fix tax'`);
+  await type(
+    'ana',
+    `${reference.take('on your computer, during the merge or rebase')}git commit -m 'Fix tax'`,
+  );
   expect(await deploy('ana', '')).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('pull') });
   expect(passwords()).toEqual(['made-up-new', 'made-up-new']);
 
@@ -270,6 +275,7 @@ it('runs on every site the release that apps fleet names, after each step of the
   await expectRunning(undefined, undefined, undefined);
   expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
   page.assertAllTaken();
+  reference.assertAllTaken();
 }, 900_000);
 
 /** For each site, the subject of the commit whose release a terminal shows in its row. */

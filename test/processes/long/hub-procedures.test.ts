@@ -1,5 +1,5 @@
 /**
- * The procedures of `docs/operating/network.md`, run as they stand on real nodes. The leader and two sites are behind NATs of their
+ * The procedures of `docs/operating/network.md` and its reference, run as they stand on real nodes. The leader and two sites are behind NATs of their
  * own, one site is off during each procedure, and no command runs on a site.
  */
 import { execFile } from 'node:child_process';
@@ -11,7 +11,9 @@ import { createPlace, ctlProgram, type Daemon } from '../support.ts';
 
 type Name = 'office' | 'hub' | 'new' | 'on' | 'off';
 
-const manual = readFileSync(new URL('../../../docs/operating/network.md', import.meta.url), 'utf8');
+const manual = ['operating', 'reference']
+  .map((folder) => readFileSync(new URL(`../../../docs/${folder}/network.md`, import.meta.url), 'utf8'))
+  .join('');
 const hubName = 'hub.example.org';
 const listen = ['--listen', '[::]:7891'];
 const asHub = [...listen, '--advertise', `${hubName}:7891`];
@@ -113,7 +115,7 @@ describe.runIf(canSeparate())('all sites come back to a hub', { timeout: 400_000
     await star.expectSitesBack();
   });
 
-  it.each(['Moved', 'Replaced'])('by the procedure %s', async (heading) => {
+  it.each(['Moved', 'The hub has no backup'])('by the procedure "%s"', async (heading) => {
     const star = await starWithOneSiteOff();
     await star.stop('hub');
     star.pointNameTo('new');
@@ -131,7 +133,7 @@ describe.runIf(canSeparate())('all sites come back to a hub', { timeout: 400_000
     await inTwoMinutes(() => expect(star.running.on?.stderr.join()).toContain('member-revoked'));
     await star.stop('on');
     await star.start('on');
-    await star.follow('Revoked');
+    await star.follow('You revoke a hub');
     await star.expectSitesBack();
   });
 });
