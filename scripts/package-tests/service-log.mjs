@@ -55,6 +55,43 @@ const releases = [
   ],
 ];
 
+const noteId = 'echo $INVOCATION_ID >/run/failed-id';
+/**
+ * Three ways in which the invocation id does not tell the running release's lines from the next one's. With `hasNewId`, the test first
+ * makes sure that journald has given a private line the id of the failed release.
+ *
+ * @type {readonly { title: string, edit?: [string, string], running: Partial<typeof good>, failing: Partial<typeof good>, cause: RegExp, hasNewId: boolean }[]}
+ */
+const oldLines = [
+  {
+    title: 'the last lines of the replaced process are left out, although journald reads them late',
+    running: {},
+    // A paused journald stands for that of a busy machine.
+    failing: {
+      'build.sh': 'systemctl kill -s STOP systemd-journald',
+      'serve.sh': `${noteId}; sleep 1; systemctl kill -s CONT systemd-journald; echo "no table invoices"; ${unwell}`,
+    },
+    cause: /no table invoices/,
+    hasNewId: true,
+  },
+  {
+    title: 'a unit whose worker outlives the restart gets no excerpt',
+    edit: ['Restart=always', 'KillMode=process'],
+    running: { 'serve.sh': `while :; do ${privateLine}; sleep .1; done &\n${good['serve.sh']}` },
+    failing: { 'serve.sh': `${noteId}; ${unwell}` },
+    cause: /health check/,
+    hasNewId: true,
+  },
+  {
+    title: 'a stop that outlasts the step does not count as a reload',
+    edit: ['unit: till.service', 'unit: till.service, action: reload-or-restart, timeout_ms: 5000'],
+    running: { 'serve.sh': good['serve.sh'].replace('1 2 3 4 5 6 7 8 9 10', '$(seq 70)') },
+    failing: { answer: 'unwell' },
+    cause: /restart/,
+    hasNewId: false,
+  },
+];
+
 /**
  * @param {import('./machines.mjs').Site} site
  * @param {string} image
@@ -96,6 +133,19 @@ export async function tryServiceLog(site, image) {
     assertOnly(cause, await askPage(office, '/grove/trial', {}));
     await office.run('seedling-ctl rollout --wait');
     say(`a trial that fails at ${step} has its own cause in its JSON`);
+  }
+
+  for (const { title, edit, running, failing, cause, hasNewId } of oldLines) {
+    office.write('till.yaml', edit === undefined ? definition : definition.replace(...edit));
+    await deploy(running, 0);
+    const output = await deploy({ ...running, ...failing });
+    if (hasNewId)
+      assert.match(await shop.run('journalctl _SYSTEMD_INVOCATION_ID=$(cat /run/failed-id)'), secret);
+    for (const shown of [output, (await office.attempt('seedling-ctl apps fleet till')).output]) {
+      assert.match(shown, cause);
+      assert.doesNotMatch(shown, secret);
+    }
+    say(title);
   }
 }
 

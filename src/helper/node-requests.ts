@@ -118,6 +118,7 @@ export function nodeRequestSchema() {
       sinceMs: z.number().optional(),
       untilMs: z.number().optional(),
       replacedId: z.string().max(64).optional(),
+      replacedPid: z.string().max(64).optional(),
     }),
     z.strictObject({ method: z.literal('prepare'), ...task, digest, isGoodPrepare: z.boolean().optional() }),
     z.strictObject({ method: z.enum(['recover', 'forget']), ...task }),
@@ -206,8 +207,8 @@ export function requestOf(call: Call): AppRequest {
         remembers: call.request.remembers,
       };
     case 'diagnose': {
-      const { values, sinceMs, untilMs, replacedId } = call.request;
-      return { method: 'diagnose', ...task, values, sinceMs, untilMs, replacedId };
+      const { values, sinceMs, untilMs, replacedId, replacedPid } = call.request;
+      return { method: 'diagnose', ...task, values, sinceMs, untilMs, replacedId, replacedPid };
     }
     case 'prepare':
       return { method: 'prepare', ...task, ...earlier, isGoodPrepare: call.request.isGoodPrepare };
@@ -243,8 +244,8 @@ export function callOf(request: AppRequest, definition: AppDefinition): Call | s
     return callOf({ ...request, values: null, hasWorked: true }, definition);
   if (problem !== null) return problem;
   if (request.method === 'diagnose') {
-    const { sinceMs, untilMs, replacedId } = request;
-    return { method: 'diagnose', request: { ...task, values, sinceMs, untilMs, replacedId } };
+    const { sinceMs, untilMs, replacedId, replacedPid } = request;
+    return { method: 'diagnose', request: { ...task, values, sinceMs, untilMs, replacedId, replacedPid } };
   }
   if (request.method === 'confirm')
     return { method: 'confirm', request: { ...task, values, step: request.step } };

@@ -102,6 +102,7 @@ export interface DiagnoseRequest extends AppTask {
   /** The end of that excerpt. A request with `sinceMs` gives no output unless it also has `untilMs` and `replacedId`. */
   readonly untilMs?: number | undefined;
   readonly replacedId?: RestartNote['replacedId'] | undefined;
+  readonly replacedPid?: RestartNote['replacedPid'];
 }
 
 /** Where the lines of a change's own process begin in the journal of the unit of `restart`. */
@@ -110,6 +111,8 @@ export interface RestartNote {
   readonly sinceMs: number;
   /** systemd's invocation id of the process that the step has replaced. Empty: none, as after a first start or a reload. */
   readonly replacedId: string;
+  /** The process id of the main process that the step has replaced, if there was one. */
+  readonly replacedPid?: string | undefined;
 }
 
 export interface CompareRequest extends AppTask, Pick<ChangeNews, 'stamp'> {

@@ -353,6 +353,23 @@ describe('the journal of a failed change', () => {
   );
 
   it.each([
+    ['no', 'can only be restarted', { sinceMs: 1_500, replacedId: 'old', replacedPid: '41' }],
+    ['yes', 'can reload', { sinceMs: 1_500, replacedId: '' }],
+  ])(
+    'with CanReload=%s, a process that keeps its id is noted as that of a unit that %s',
+    async (can, _, note) => {
+      const systemctl = `case "$*" in
+      *InvocationID,MainPID,KillMode,CanReload*) printf '%s\\n' InvocationID=old MainPID=41 KillMode=mixed CanReload=${can};;
+      *" reload-or-restart "*) exit 1;;
+    esac`;
+      const { restartNote } = await machine(fields('reload-or-restart'), { build: '', systemctl }).change();
+      expect(restartNote).toEqual(note);
+    },
+  );
+
+  it.each([
+    ['leaves workers running', '', 'echo InvocationID=old; echo KillMode=process', undefined],
+    ['stops no process', '', 'echo InvocationID=old; echo KillMode=none', undefined],
     ['fails before the restart', 'exit 1', 'echo InvocationID=old', 'on_change'],
     ['cannot read the id', '', 'case "$*" in *InvocationID*) exit 1; esac', undefined],
   ])('has no beginning if the change %s', async (_, build, systemctl, step) => {
@@ -374,6 +391,17 @@ describe('the journal of a failed change', () => {
     expect((await journalOf(entries, { ...span, replacedId: '' })).output).toContain('jane');
     // A node of 0.10.0 asks like this.
     expect(await journalOf(entries, { sinceMs: 1_500 })).toMatchObject({ output: '', steps: '' });
+  });
+
+  it('lacks a late line of the replaced main process, which has got the new id', async () => {
+    const entries = [
+      { MESSAGE: 'card declined for jane', _SYSTEMD_INVOCATION_ID: 'new', _PID: '41' },
+      { MESSAGE: 'no table orders', _SYSTEMD_INVOCATION_ID: 'new', _PID: '410' },
+    ];
+    expect(await journalOf(entries, { ...span, replacedPid: '41' })).toMatchObject({
+      output: 'no table orders\n',
+      steps: expect.stringContaining(',_PID,'),
+    });
   });
 
   it('keeps a long stack whole, however much the replaced process has logged', async () => {

@@ -619,7 +619,7 @@ export class TaskRun {
 
   *#restart(asked: AppRestart, hasNewUnit: boolean, isAnnounced: boolean): Steps<ChangeFailure | null> {
     // An unannounced restart brings the last good state back, whose log explains no failure.
-    const note = isAnnounced ? yield* this.#noteStart(asked) : undefined;
+    const before = isAnnounced ? yield* this.#noteStart(asked) : undefined;
     const refusal = this.#begin('restart', isAnnounced ? 'restart' : null);
     if (refusal !== null) return refusal;
     // A process that only reloads keeps the command line and the variables of its earlier unit.
@@ -629,9 +629,12 @@ export class TaskRun {
       this.parts.actions.restartUnit({ id: `${this.#id}-restart`, restart }, resume),
     );
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
-    const after = note && restart.action.startsWith('reload') ? yield* this.#noteStart(restart) : undefined;
     // A process that has only reloaded is not replaced, and its lines have the error.
-    this.#restartNote = note && after?.replacedId === note.replacedId ? { ...note, replacedId: '' } : note;
+    // The unchanged id alone does not prove a reload: a process that is slow to stop keeps its id too.
+    const mayReload = before?.canReload === true && restart.action.startsWith('reload');
+    const after = mayReload ? yield* this.#noteStart(restart) : undefined;
+    const hasReloaded = mayReload && after?.note.replacedId === before.note.replacedId;
+    this.#restartNote = hasReloaded ? { sinceMs: before.note.sinceMs, replacedId: '' } : before?.note;
     if (!outcome.ok) return failureOf('restart', outcome);
     this.#output += outcome.result.output;
     yield* this.unit(true);
@@ -639,17 +642,23 @@ export class TaskRun {
   }
 
   // g[impl report.service-log]
-  /** The note by which `service-journal.ts` chooses its lines. Undefined when no journal will be read, or systemd does not name the unit's start. */
-  *#noteStart({ unit }: AppRestart): Steps<RestartNote | undefined> {
+  /**
+   * The note by which `service-journal.ts` chooses its lines. Undefined when no journal will be read, when systemd does not name the unit's
+   * start, or when a worker may outlive the restart: journald would give that worker's lines the id of the new start.
+   */
+  *#noteStart({ unit }: AppRestart): Steps<{ note: RestartNote; canReload: boolean } | undefined> {
     const { tell_leader, diagnose } = this.definition;
     if (!tell_leader || diagnose !== true) return undefined;
-    const command = ['systemctl', 'show', '--property=InvocationID', '--', unit];
+    const command = ['systemctl', 'show', '--property=InvocationID,MainPID,KillMode,CanReload', '--', unit];
     const end = yield* this.execute({ command, timeoutMs: showTimeoutMs, isVerbatim: true });
-    const isShown = 'output' in end && end.exitCode === 0;
-    const replacedId = isShown ? /^InvocationID=(.*)$/m.exec(end.output)?.[1] : undefined;
+    const shown = 'output' in end && end.exitCode === 0 ? end.output : '';
+    if (/^KillMode=(process|none)$/m.test(shown)) return undefined;
+    const replacedId = /^InvocationID=(.*)$/m.exec(shown)?.[1];
+    const replacedPid = /^MainPID=([1-9]\d*)$/m.exec(shown)?.[1];
     // The time comes second: a start that ended between the two would be in the excerpt, and have another id.
     const sinceMs = this.parts.now?.();
-    return replacedId === undefined || sinceMs === undefined ? undefined : { sinceMs, replacedId };
+    if (replacedId === undefined || sinceMs === undefined) return undefined;
+    return { note: { sinceMs, replacedId, replacedPid }, canReload: !/^CanReload=no$/m.test(shown) };
   }
 
   /** Null: the task was stopped before the program began, or cancelled while it ran. */
