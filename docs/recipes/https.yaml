@@ -42,9 +42,27 @@ render:
         chain_of() { openssl crl2pkcs7 -nocrl -certfile "$1" 2>/dev/null; }
         verify() { openssl verify "$@" >/dev/null 2>&1; }
         is_trusted() { verify -partial_chain -purpose sslserver "${@:2}" -untrusted "$1" "$1"; }
+        covers() { [[ $(openssl x509 -in "$1" -noout -checkhost "$2" 2>/dev/null) == *' does match '* ]]; }
+        # certbot's next certificate has exactly https-names.
+        next_covers() { if [[ $PARAM_CERTIFICATE ]]; then covers "$0" "$1"; else grep -qixF "$1" <(tr ' \t' '\n' <<<"$PARAM_NAMES"); fi; }
+        served=/etc/nginx/grove-https-served.pem
+        [[ -e $served ]] || served=/etc/nginx/grove-https.pem
+
+        # An app may be giving a name up in this same version. So it gets some seconds, and then 75 asks for a later try.
+        check_dropped_names() {
+          [[ $REASON != undo && $REASON != drift ]] || return 0
+          while IFS=: read -r file name; do
+            if next_covers "$name" || ! covers "$served" "$name"; then continue; fi
+            for _ in {1..5}; do sleep 1; grep -qsxF "$name" "$file" || continue 2; done
+            app=$(basename "${file%/*}" | cut -c 2-)
+            refuse "the next certificate lacks $name, which the app $app lists: keep it in https-names and the certificate, or take it from $app-names" 75
+          done < <(set +f; grep -sH . /srv/.[!.]*/host-names)
+        }
+
         if [[ -z $PARAM_CERTIFICATE ]]; then
           [[ $PARAM_EMAIL ]] || refuse 'set https-certificate and https-key, or https-email on a public server'
           [[ $PARAM_NAMES != *'*'* ]] || refuse 'the HTTP challenge cannot prove a wildcard: list each name in https-names, or set https-certificate'
+          check_dropped_names
           exit 0
         fi
 
@@ -60,17 +78,16 @@ render:
         done
         [[ $public == "$(certificate -pubkey)" ]] || refuse "$mismatch"
         for name in $PARAM_NAMES; do
-          [[ $(certificate -checkhost "$name") == *' does match '* ]] || refuse "the certificate lacks the name $name"
+          covers "$0" "$name" || refuse "the certificate lacks the name $name"
         done
 
         # A certificate that is in place must not block a repair or an undo. With another chain, it counts as new.
         [[ $REASON != undo ]] || exit 0
-        served=/etc/nginx/grove-https-served.pem
-        [[ -e $served ]] || served=/etc/nginx/grove-https.pem
         if certificate -fingerprint -sha256 | cmp -s - "/srv/.$APP/loaded"; then
           [[ -e $served && $(chain_of "$served") != "$(chain_of "$0")" ]] || exit 0
         fi
 
+        [[ $(certificate -issuer) != *'(STAGING)'* ]] || refuse 'https-certificate is a test certificate of a staging server, which no browser trusts'
         from=$(certificate -startdate | cut -d= -f2) to=$(certificate -enddate | cut -d= -f2)
         now="this machine's time is $(LC_ALL=C date -u '+%b %e %T %Y GMT')"
         # 75 asks for a later try, because the clock may be wrong.
@@ -90,6 +107,7 @@ render:
         else
           has_issuer
         fi || refuse "a certificate of the chain has ended or not begun, and $now" 75
+        check_dropped_names
       - "{{file}}"
   # Each app with host names includes this file.
   - target: /etc/nginx/grove-https.conf
@@ -202,7 +220,7 @@ render:
         answer=$(timeout 10 openssl s_client -connect 127.0.0.1:443 -servername grove-https.invalid </dev/null 2>&1 | fingerprint 2>&1) || true
         [[ $answer == "$(fingerprint <"$file")" ]] || fail "port 443 does not answer with the certificate in $file"
         [[ $file == "$served" ]] || return 0
-        has_names "$served" || fail 'certbot has got no certificate for https-names yet'
+        if is_test "$served" || ! has_names "$served"; then fail 'certbot has got no certificate for https-names yet'; fi
         ! is_overdue "$served" || fail "certbot has not renewed the certificate, which ends on $(date_of "$served" -enddate): diagnose shows why"
       }
 
@@ -219,7 +237,7 @@ render:
       # nginx needs some certificate before it can answer the first challenge.
       provide_certificate() {
         if [[ ${PARAM_CERTIFICATE-} || -s $served ]]; then return; fi
-        if [[ -e $issued ]]; then
+        if [[ -e $issued ]] && ! is_test "$issued"; then
           keep "$issued" "${issued%/*}/privkey.pem"
         else
           keep <(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=placeholder -keyout - 2>/dev/null)
@@ -229,24 +247,28 @@ render:
       # A dropped name needs a new certificate too, or it would fail each renewal. An undo or a repair makes do with what is there.
       needs_certbot() {
         [[ -z ${PARAM_CERTIFICATE-} ]] || return
-        if [[ ${REASON-} =~ ^(undo|drift)$ ]] && has_names "$issued"; then return 1; fi
-        [[ $(names_of "$issued") != "$names" ]] || is_overdue "$issued"
+        local usable=$issued
+        if is_test "$issued"; then usable=$served; fi
+        if [[ ${REASON-} =~ ^(undo|drift)$ ]] && has_names "$usable"; then return 1; fi
+        [[ $(names_of "$issued") != "$names" ]] || is_overdue "$issued" || is_test "$issued"
       }
 
       # Debian's certbot.timer renews the certificate. /etc/letsencrypt/cli.ini can name another server.
       run_certbot() {
-        local said
+        local said when=--keep-until-expiring
         check_certbot
+        # certbot would keep a test certificate, and renew it at the server that issued it.
+        if is_test "$issued"; then when=--force-renewal; fi
         install -d -m 755 "$work"
         # A try that is cut off counts as failed.
         echo "$EPOCHSECONDS" >>"$work/failed-times"
         echo "$names" >>"$work/failed-names"
         echo 'certbot was cut off' >"$work/failed-reason"
         if said=$(timeout 200 certbot certonly --non-interactive --agree-tos --no-eff-email --email "$PARAM_EMAIL" \
-          --cert-name grove-https --domains "$names" --keep-until-expiring --renew-with-new-domains \
-          --webroot --webroot-path "$work" --deploy-hook "env APP=$APP $0 renewed" 2>&1) && ! needs_certbot; then
-          rm -f "$work"/failed-*
-          return
+          --cert-name grove-https --domains "$names" "$when" --renew-with-new-domains \
+          --webroot --webroot-path "$work" --deploy-hook "env APP=$APP $0 renewed" 2>&1); then
+          if ! needs_certbot; then rm -f "$work"/failed-*; return; fi
+          if is_test "$issued"; then said='a staging server has issued a test certificate: take that server out of /etc/letsencrypt/cli.ini, and retry'; fi
         fi
         echo "$said"
         { grep -m 1 '^ *Detail: ' <<<"$said" || grep -v '^Ask for help\|^Saving debug log\|^$' <<<"$said" | tail -n 2; } >"$work/failed-reason" || true
@@ -273,7 +295,7 @@ render:
 
       serve_issued() {
         lock_nginx
-        if [[ $(fingerprint <"$issued") == "$(fingerprint <"$served")" ]]; then return; fi
+        if is_test "$issued" || [[ $(fingerprint <"$issued") == "$(fingerprint <"$served")" ]]; then return; fi
         keep "$issued" "${issued%/*}/privkey.pem"
         reload_nginx
       }
@@ -294,6 +316,11 @@ render:
         local from to
         from=$(date -d "$(date_of "$1" -startdate)" +%s) to=$(date -d "$(date_of "$1" -enddate)" +%s)
         ((to - EPOCHSECONDS <= 14 * 86400 && to - EPOCHSECONDS <= (to - from) / 4))
+      }
+
+      # No browser trusts a certificate of Let's Encrypt's staging server.
+      is_test() {
+        [[ $(openssl x509 -in "$1" -noout -issuer 2>/dev/null) == *'(STAGING)'* ]]
       }
 
       date_of() {

@@ -1,10 +1,10 @@
-/** The check with which the recipe https judges a new certificate, with real certificates and a directory in place of the machine. */
+/** How the recipe https judges a new certificate, with real certificates and a directory in place of the machine. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 
 const host = 'shop.example.org';
@@ -34,10 +34,10 @@ mkdirSync(join(directory, '.https'));
 function issue(
   name: string,
   issuer: string,
-  { subject = name, key = '', fromDays = -2, toDays = 90 } = {},
+  { subject = name, key = '', names = host, fromDays = -2, toDays = 90 } = {},
 ): void {
   const extension = name.includes('leaf')
-    ? `subjectAltName=DNS:${host}`
+    ? `subjectAltName=DNS:${names}`
     : 'basicConstraints=critical,CA:true';
   const signer = issuer === name ? '-selfsign' : `-cert ${issuer}`;
   const keyWords = key ? `-key ${key}.key` : `-newkey ed25519 -nodes -keyout ${name}.key`;
@@ -61,11 +61,15 @@ issue('posing-leaf', 'private', { subject: 'private' });
 issue('early-leaf', 'middle', { fromDays: 1 });
 issue('ended-leaf', 'middle', { toDays: -1 });
 issue('orphan-leaf', 'old-middle');
+issue('staging', 'staging', { subject: '(STAGING)Wheat' });
+issue('staging-leaf', 'staging');
+issue('wide-leaf', 'middle', { names: '*.example.org' });
+issue('both-leaf', 'middle', { names: `${host},DNS:wiki.example.org` });
 
-/** The exit code and the output. The machine's only root is `root`. */
-function judge(chain: string, served: string, reason: string): string {
+/** The exit code and the output. The machine's only root is `root`. Without a chain, certbot is to get the next certificate. */
+function judge(chain: string, served: string, reason: string, variables = {}): string {
   const keyOf = (names: string) => read(`${/\S*leaf/.exec(names)?.[0]}.key`);
-  write('new.pem', read(chain) + keyOf(chain));
+  write('new.pem', chain && read(chain) + keyOf(chain));
   write('grove-https-served.pem', read(served) + keyOf(served));
   write('.https/loaded', `sha256 Fingerprint=${new X509Certificate(read(served)).fingerprint256}\n`);
   const [shell, flags, script] = recipe.render[0].check;
@@ -76,7 +80,9 @@ function judge(chain: string, served: string, reason: string): string {
     APP: 'https',
     REASON: reason,
     PARAM_NAMES: `\n ${host} \n`,
-    PARAM_CERTIFICATE: read(chain),
+    PARAM_CERTIFICATE: chain && read(chain),
+    PARAM_EMAIL: 'ops@example.org',
+    ...variables,
   };
   const { status, stdout, stderr } = spawnSync(shell, ['--norc', ...words], { env, encoding: 'utf8' });
   return `${status} ${stdout}${stderr}`;
@@ -106,6 +112,7 @@ it.each([
   ['the loaded certificate that loses its chain', 'leaf', 'leaf middle', lacksIssuer],
   ["another authority of the issuer's name", 'leaf namesake', 'own-leaf', lacksIssuer],
   ['a certificate that only names itself as its issuer', 'posing-leaf', 'own-leaf', lacksIssuer],
+  ['a certificate of a staging server', 'staging-leaf staging', 'own-leaf', /^1 .*test certificate/],
   ['a reversed chain', 'middle leaf', 'own-leaf', /^1 the chain is reversed/],
   ['a private chain after a trusted one', 'private-leaf private', 'leaf middle', untrusted],
   ['a self-signed certificate after a trusted one', 'own-leaf', 'leaf middle', untrusted],
@@ -118,4 +125,73 @@ it.each([
 
 it('lets an undo bring back an untrusted certificate without its chain', () => {
   expect(judge('private-leaf', 'leaf middle', 'undo')).toMatch(passes);
+});
+
+describe.each([
+  ['a given certificate', 'leaf middle'],
+  ["certbot's next certificate", ''],
+])('%s that has only the name of the shop', (_, chain) => {
+  const refused = /^75 the next certificate lacks Wiki\.example\.org, which the app wiki lists/;
+  /** `meanwhile` runs in place of each pause of the check. */
+  const judgeBesideWiki = (served: string, reason: string, meanwhile = ':') => {
+    mkdirSync(join(directory, '.wiki'), { recursive: true });
+    onTestFinished(() => rmSync(join(directory, '.wiki'), { recursive: true }));
+    write('.wiki/host-names', 'elsewhere.example.net\nWiki.example.org\n');
+    return judge(chain, served, reason, { 'BASH_FUNC_sleep%%': `() { ${meanwhile}; }` });
+  };
+
+  it.each([
+    ['is refused while the wiki has its name in the served one', 'both-leaf middle', 'changed', refused],
+    ['is refused while a served wildcard covers the wiki', 'wide-leaf middle', 'retry', refused],
+    ['passes if the served one does not cover the wiki either', 'next-leaf middle', 'changed', passes],
+    ['passes in an undo', 'both-leaf middle', 'undo', passes],
+    ['passes in a repair', 'both-leaf middle', 'drift', passes],
+  ])('%s', (_, served, reason, verdict) => {
+    expect(judgeBesideWiki(served, reason)).toMatch(verdict);
+  });
+
+  it('passes if the wiki gives its name up during the check', () => {
+    const givesUp = `: >${directory}/.wiki/host-names`;
+    expect(judgeBesideWiki('both-leaf middle', 'changed', givesUp)).toMatch(passes);
+  });
+});
+
+describe('a certificate that certbot gets from a staging server', () => {
+  /** Runs a step of the recipe's script on a machine whose nginx is stopped. The stand-in for certbot keeps a certificate unless it is forced. */
+  function run(step: string, reason: string, names: string, issues: string): string {
+    const script = recipe.render
+      .at(-1)
+      .template.replaceAll(/\/etc\/(?:nginx|letsencrypt)|\/srv|\/run\b/g, directory);
+    const standIns = `systemctl() { [[ $1 != show ]] || echo 0; }; nginx() { :; }; timeout() { "\${@:2}"; }
+      certbot() { [[ -e $issued && $* != *--force-renewal* ]] || install -D ${issues} "$issued"; touch "\${issued%/*}/privkey.pem"; }\n`;
+    write('script', standIns + script);
+    const env = {
+      PATH: process.env.PATH,
+      APP: 'https',
+      REASON: reason,
+      PARAM_NAMES: names,
+      PARAM_EMAIL: 'ops@example.org',
+    };
+    const { status, stdout, stderr } = spawnSync('bash', ['script', step], {
+      cwd: directory,
+      env,
+      encoding: 'utf8',
+    });
+    return `${status} ${stdout}${stderr}`;
+  }
+
+  it('fails the change, is not served, blocks no undo, and gives way to a real one in a retry', () => {
+    const served = () => read('grove-https-served.pem');
+    write('grove-https-served.pem', read('both-leaf'));
+    expect(run('load', 'changed', host, 'staging-leaf')).toMatch(/^75 a staging server .*cli\.ini/);
+    expect(run('renewed', '', '', 'staging-leaf')).toMatch(passes);
+    for (const step of ['check', 'load'])
+      expect(run(step, 'undo', `${host} wiki.example.org`, 'staging-leaf')).toMatch(/^0 /);
+    expect(served()).toBe(read('both-leaf'));
+
+    // The recipe's `prepare` does this for a retry.
+    rmSync(join(directory, '.https.certbot/failed-names'));
+    expect(run('load', 'retry', host, 'leaf')).toMatch(/^0 /);
+    expect(served()).toBe(read('leaf'));
+  });
 });
