@@ -122,13 +122,13 @@ has_own_php() {
 }
 
 # The data moves from www-data to the site's account with the newer definition, and back with a rollback.
+# An older script does not move the data back, so neither the owner of data/ nor the live release tells alone.
 plan_move() {
   if has_own_php next; then
-    # An older script does not move the data back, so the owner of data/ alone does not tell.
     if [[ $(stat -Lc %U "$data") == www-data ]] || { [[ -e $state/live ]] && ! has_own_php live; }; then
       giver=www-data taker=$account
     fi
-  elif has_own_php live; then
+  elif has_own_php live || [[ $(stat -Lc %U "$data") == "$account" ]]; then
     giver=$account taker=www-data
   fi
 }

@@ -103,6 +103,21 @@ async function tryMove(scene) {
     await deploy(uploading('5'));
   });
   assert.equal(await owners(), 'grove-blog');
+  // That site cannot write into a folder of the account. The first step of the move gives the data back.
+  const closed = () =>
+    member.run('cd /; runuser -u www-data -- find /srv/blog/data/uploads -type d ! -writable');
+  await copyReleased(scene, '0.10.0', blog);
+  addSecrets('group: www-data', 'group: www-data');
+  await deploy(uploading('6'));
+  assert.notEqual(await closed(), '');
+  await serves(['6', '7'], async () => {
+    await takeNewer(scene, 'script', blog);
+    assert.deepEqual([await owners(), await closed()], ['www-data', '']);
+    await member.shows("systemctl list-units --no-legend 'blog.php@*'", /^$/);
+    await type('cp newer/* .');
+    await deploy(uploading('7'));
+  });
+  assert.equal(await owners(), 'grove-blog');
   await member.shows("systemctl list-units --no-legend 'blog.php@*' | wc -l", /^1\n$/);
   await member.run(`for order in $(cat /srv/blog/data/orders); do
     test "$(curl -fsS ${url}uploads/$order/a.txt)" = $order
