@@ -139,7 +139,7 @@ async function trySteps(scene) {
   for (const member of sites)
     await leader.run(`seedling-ctl rename ${await member.run('seedling-ctl fingerprint')} ${member.name}`);
   await next();
-  await next();
+  await type(page.take('on your computer, to turn on HTTPS').replace(/^.*# only for a public server\n/m, ''));
   for (const member of sites) await servesNewest(scene, member);
 }
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { home, say, tryEach } from './machines.mjs';
 import { bare } from './web-programs.mjs';
-import { appAt, fromGuide, hostOf, ipv6Of, setUp, setUpAuthority } from './web-scene.mjs';
+import { appAt, fromGuide, fromReference, hostOf, ipv6Of, setUp, setUpAuthority } from './web-scene.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof setUpServer>>} Scene */
 
@@ -23,6 +23,10 @@ export async function tryCertbot(site, image, repository) {
     'the guide gives a public server its own certificate, once its name is in the DNS': () => tryFirst(scene),
     'no request fails while a new name is late, and certbot tries within the limits': () =>
       tryLateName(scene),
+    "a list without an app's name is refused, and both lists can drop a name together": () =>
+      tryDroppedName(scene),
+    'a certificate of a staging server replaces no working one, and retry gets a real one': () =>
+      tryStaging(scene),
     'a wildcard is refused, and a certificate of the site wins until it is unset': () => tryBothWays(scene),
     "https is unhealthy when renewals have stopped, until certbot's timer renews": () => tryTimer(scene),
     'a placeholder is unhealthy, and an app on port 80 lets the challenge pass': () => tryPlaceholder(scene),
@@ -80,7 +84,8 @@ async function setUpServer(scene) {
 /** @param {Scene} scene */
 async function tryFirst({ leader, type, shop, retry }) {
   await leader.run(`cp /etc/hosts hosts; sed -i /${hostOf('shop')}/d /etc/hosts`);
-  const { output } = await type(fromGuide('on your computer, for a public server'), 4);
+  await type(fromGuide('on your computer, for a public server'));
+  const { output } = await type(fromGuide('on your computer, to turn on HTTPS'), 4);
   assert.match(output, /certbot failed, and tries again after .*shop\.site-1/);
   await leader.run('cp hosts /etc/hosts');
   await retry();
@@ -117,6 +122,53 @@ async function tryLateName({ leader, member, shop, served, orders, setNames, ret
     );
     await setNames(['shop']);
     assert.equal((await served()).subjectAltName, `DNS:${hostOf('shop')}`);
+  });
+}
+
+/** @param {Scene} scene */
+async function tryDroppedName({ leader, member, type, shop, served, orders, setNames }) {
+  const [host, wiki] = [hostOf('shop'), hostOf('wiki')];
+  const adding = fromGuide('on your computer, to add a name');
+  const [first, before] = [await served(), await orders()];
+  await leader.run(`cp /etc/hosts hosts; echo ${member.address} ${wiki} >>/etc/hosts`);
+  await shop.serves(['1'], async () => {
+    assert.match((await setNames(['wiki'], 4)).output, /lacks shop\.site-1\S+ which the app shop lists/);
+    assert.deepEqual([(await served()).fingerprint, await orders()], [first.fingerprint, before]);
+
+    await type(adding + adding.replace('https-names', 'shop-names'));
+    assert.equal(await leader.run(`curl -fsS https://${wiki}`), 'code 1, file 1');
+    leader.write(`${home}/fewer-names.yaml`, fromReference('fewer-names.yaml'));
+    await type('seedling-ctl apply fewer-names.yaml --wait');
+    assert.equal((await served()).subjectAltName, `DNS:${host}`);
+  });
+  await leader.run('cp hosts /etc/hosts');
+}
+
+/** A second Pebble stands in for the staging server. Its issuer's name is fixed in the program, so a copy gets another. @param {Scene} scene */
+async function tryStaging({ leader, member, shop, served, setNames, retry }) {
+  const ini = '/etc/letsencrypt/cli.ini';
+  const real = member.read(ini);
+  await leader.run(`sed 's/Pebble Intermediate CA/(STAGING) Intermediate/' /usr/bin/pebble >/usr/local/bin/staging
+    chmod +x /usr/local/bin/staging; sed 's/000"/001"/g' /etc/pebble.json >/etc/staging.json
+    systemd-run -E PEBBLE_VA_ALWAYS_VALID=1 -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 staging -config /etc/staging.json`);
+  await leader.shows(`curl -fsS --cacert /etc/pebble.crt https://${leader.address}:14001/dir`, /newOrder/);
+  const first = await served();
+  await shop.serves(['1'], async () => {
+    member.write(ini, real.replace('14000', '14001'));
+    const { output } = await setNames(['shop', 'test'], 4);
+    assert.match(output, /a staging server has issued a test certificate.*cli\.ini/);
+    await member.run(`openssl x509 -in ${lineage}/cert.pem -noout -issuer | grep -F '(STAGING)'`);
+    assert.equal((await served()).fingerprint, first.fingerprint);
+
+    member.write(ini, real);
+    await leader.run(`echo ${member.address} ${hostOf('test')} >>/etc/hosts`);
+    await retry();
+    assert.equal(
+      await leader.run(`curl -sS -o /dev/null -w '%{http_code}' https://${hostOf('test')}`),
+      '404',
+    );
+    assert.match(member.read('/etc/letsencrypt/renewal/grove-https.conf'), /^server = .*:14000/m);
+    await setNames(['shop']);
   });
 }
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { home, say, tryEach } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
 import { bare, php } from './web-programs.mjs';
-import { appAt, fromGuide, hostOf, ipv6Of, setUp, setUpAuthority } from './web-scene.mjs';
+import { appAt, fromGuide, fromReference, hostOf, ipv6Of, setUp, setUpAuthority } from './web-scene.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof setUpApps>>} Scene */
 
@@ -23,6 +23,8 @@ export async function tryHttps(site, image, repository) {
     'port 443 serves only apps with names, and port 80 redirects only those names': () => tryNames(scene),
     'IPv6 and HTTP/2 are served, and no cipher without forward secrecy': () => tryProtocols(scene),
     'blanks among the names do no harm, and www is redirected': () => tryMoreNames(scene),
+    "a certificate without an app's name is refused, until the app has given that name up": () =>
+      tryDroppedName(scene),
     'an app sees its visitor, and uploads, cookies, events and WebSockets pass': () => tryPassing(scene),
     'no request fails in a good and a bad release, and the worker and the timer follow': () =>
       tryReleases(scene),
@@ -51,7 +53,7 @@ async function setUpApps(scene) {
   ];
   await scene.type(`seedling-ctl apps new shop --from web-service; seedling-ctl apps new wiki --from web-site
     ${fromGuide('on your computer, for the host names')}`);
-  shop.addToRender(fromGuide('at the end of render, for a worker and a timer'));
+  shop.addToRender(fromReference('at the end of render, for a worker and a timer'));
   shop.edit('.yaml', 'within:', 'for: 5s, within:');
   shop.edit('.yaml', 'hourly', '*:*:0/2');
   shop.edit('.yaml', /(?<=start-seconds, default_value: )"30"/, '"10"');
@@ -117,15 +119,25 @@ async function tryMoreNames({ leader, member, type, shop, issue, publish }) {
   await issue('www', { hosts: [hostOf('*'), www] });
   await publish('www');
   await type(`printf '\n %s \n\n%s\t\n' ${host} ${www} | seedling-ctl set https-names - --on site-1 --wait
-    printf '%s\n' ${host} ${www} | seedling-ctl set shop-names - --kind multiline --on site-1 --wait`);
-  shop.edit('.nginx.conf', /^ {2}client_max_body_size/m, `${fromGuide('in NAME.nginx.conf, for www')}$&`);
+    printf '%s\n' ${host} ${www} | seedling-ctl set shop-names - --on site-1 --wait`);
+  shop.edit('.nginx.conf', /^ {2}client_max_body_size/m, `${fromReference('in NAME.nginx.conf, for www')}$&`);
   await shop.deploy();
   const visit = `curl -fsSL -w '%{url_effective}' --connect-to ::${member.address}:`;
   for (const name of [host, www])
     assert.equal(await leader.run(`${visit} ${name}/a?b`), `code 1, file 1\n${shop.url}a?b`);
   const { output } = await type(`seedling-ctl set https-names ${host}. --on site-1 --wait`, 4);
   assert.match(output, /does not match the pattern/);
-  await publish('first');
+}
+
+/** The shop still lists www, which the certificate `first` lacks. @param {Scene} scene */
+async function tryDroppedName({ leader, member, type, shop, publish }) {
+  await shop.serves(['1'], async () => {
+    assert.match(await publish('first', { exitCode: 4 }), /lacks www\.shop\.\S+ which the app shop lists/);
+    await leader.run(`curl -fsS --connect-to ::${member.address}: https://${hostOf('www.shop')}`);
+    await type(`seedling-ctl set shop-names ${hostOf('shop')} --on site-1`);
+    await leader.shows(servedCertificate, /^first\n$/);
+    await type('seedling-ctl rollout --wait');
+  });
 }
 
 /** @param {Scene} scene */
@@ -221,7 +233,7 @@ async function tryCertificates(scene) {
 
 /** @param {Scene} scene */
 async function tryAuthorities({ leader, member, type, publish }) {
-  leader.write(`${home}/roots.yaml`, fromGuide('roots.yaml'));
+  leader.write(`${home}/roots.yaml`, fromReference('roots.yaml'));
   await type('cp private.crt root.crt; seedling-ctl apps deploy roots.yaml --on sites');
   await publish('unknown', { chain: 'private.crt' });
   assert.equal(await leader.run(servedCertificate), 'unknown');

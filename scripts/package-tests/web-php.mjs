@@ -1,7 +1,7 @@
 /** The recipe web-site with a static site, and with Slim and WordPress from Debian. */
 import assert from 'node:assert/strict';
 import { home, say, tryEach } from './machines.mjs';
-import { appAt, fromGuide, hostOf, setUp, setUpAuthority } from './web-scene.mjs';
+import { appAt, fromGuide, fromReference, hostOf, setUp, setUpAuthority } from './web-scene.mjs';
 
 /** @typedef {import('./web-scene.mjs').Scene} Scene */
 
@@ -111,10 +111,10 @@ async function deployWordPress(scene) {
   await issue('first');
   await publish('first');
   await appAt(scene, 'https', 443).deploy();
-  await type(`${fromGuide('on your computer, for WordPress')}
+  await type(`${fromReference('on your computer, for WordPress')}
     seedling-ctl set blog-password --kind password --file password --on sites
     seedling-ctl set blog-names ${hostOf('blog')} --on site-1`);
-  blog.addToRender(fromGuide('at the end of render, for WordPress'));
+  blog.addToRender(fromReference('at the end of render, for WordPress'));
   await blog.deploy();
   return blog;
 }

@@ -285,7 +285,7 @@ async function tryPlainRestart(scene) {
   await retire();
   await type('rm -f till.yaml*; seedling-ctl apps new till --from web-service');
   edit('.yaml', /808(\d)/g, '300$1');
-  const handOver = new PageBlocks('docs/web-apps.md')
+  const handOver = new PageBlocks('docs/reference/web-apps.md')
     .take('at the end of prepare')
     .replaceAll('shop', 'till');
   edit('.yaml', /^render:/m, `${handOver.replace(/^(?=.)/gm, '    ')}$&`);

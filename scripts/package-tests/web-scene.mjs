@@ -85,6 +85,9 @@ export function appAt({ leader, member, type, total }, app, port) {
 /** @param {string} comment the first line of a block of the guide */
 export const fromGuide = (comment) => new PageBlocks('docs/web-apps.md').take(comment);
 
+/** @param {string} comment the first line of a block of the reference */
+export const fromReference = (comment) => new PageBlocks('docs/reference/web-apps.md').take(comment);
+
 /** @param {string} app */
 export const hostOf = (app) => `${app}.site-1.example.org`;
 
