@@ -85,6 +85,8 @@ export interface StoreCondition {
   readonly unrecorded?: string;
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;
+  /** Only one failed call has shown `damage`, as a passing read error does. The check of every page is still to come. */
+  readonly isUnchecked?: true;
   /** The damage that the last opening of the store has healed. */
   readonly healed: string | null;
 }

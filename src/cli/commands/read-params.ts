@@ -158,7 +158,12 @@ async function valuesAt(
   if (seq === undefined) return request('/grove/params', { on });
   const stored = await request('/grove/payload', versionParams(seq));
   const payload = payloadView(stored.payload as { readonly [field: string]: Json });
-  const level = on === undefined ? await ownFingerprint(request) : levelNamed(payload, on);
+  const status = on === undefined ? await request('/grove/status') : null;
+  const own = status?.is_member ? status.own_fp : '';
+  // g[impl levels.removal]
+  if (status?.state === 'revoked' && !payload.members.some(({ fp }) => fp === own))
+    return request('/grove/params');
+  const level = on === undefined ? own : levelNamed(payload, on);
   return valuesOf(payload, level).map((value) => {
     const member = payload.members.find(({ fp }) => fp === value.on);
     const source =
@@ -176,11 +181,6 @@ async function valuesAt(
       ...(value.isTried ? { tried: true } : {}),
     };
   });
-}
-
-async function ownFingerprint(request: CommandContext['request']): Promise<string> {
-  const status = await request('/grove/status');
-  return status.is_member ? status.own_fp : '';
 }
 
 /** A group's name or a member's fingerprint, by the names of that version. */

@@ -7,13 +7,13 @@ import {
   namedVersion,
   type SettledRequest,
   unheardMembers,
+  whenStoreFails,
 } from '../../../actors/index.ts';
 import type { CompleteControl } from '../../operator/control.ts';
 import {
   type GroveCommand,
   type GroveStatus,
   type PeerStatus,
-  type Problem,
   type ResultOf,
   refuseInDowngradeWindow,
 } from '../../operator/index.ts';
@@ -32,7 +32,7 @@ import type { Payload, Refusal, RequestActor, Result } from '../../protocol/type
 import { downgradeWindowProblem } from '../downgrade-window.ts';
 import { findAdvice } from '../problems/advice.ts';
 import { dismissUndone, undoneVersions } from '../problems/changes-undone.ts';
-import { findProblems } from '../problems/problems.ts';
+import { findProblems, readFailure } from '../problems/problems.ts';
 import { givenAddressOf, hubsNamedAddresses, reachOf, wasDialled } from '../problems/reach.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 import { roomLeft } from '../problems/room.ts';
@@ -60,7 +60,7 @@ import {
 import { recoveryKeyControl, withRecoveryKey } from './kept-recovery-key.ts';
 import { isHeardSoon, leadingKeys } from './next-leaders.ts';
 import { olderMembers } from './older-programs.ts';
-import { ownParams } from './own-values.ts';
+import { ownParams, ownPayload } from './own-values.ts';
 import { readHistory } from './read-history.ts';
 import { recordedReleases, releasesOf } from './releases.ts';
 import { membersMarkedOlder, rolloutCountsOf, rolloutOf, standingsOf } from './rollout.ts';
@@ -74,8 +74,10 @@ export function createNodeControl(given: GivenSources): CompleteControl {
   const named = new NamedRequests(system);
 
   /** Reads of a grove, refused outside one. */
-  function inGrove<Value>(read: (payload: Payload) => Value): Result<Value, Refusal> {
-    const payload = currentPayload(parts);
+  function inGrove<Value>(
+    read: (payload: Payload) => Value,
+    payload = currentPayload(parts),
+  ): Result<Value, Refusal> {
     return payload === null ? notMember : { ok: true, value: read(payload) };
   }
 
@@ -95,7 +97,8 @@ export function createNodeControl(given: GivenSources): CompleteControl {
     isHeardSoon: (fingerprint, options) => isHeardSoon(parts, fingerprint, options),
     status: () => statusOf(parts),
     members: () => inGrove(({ members }) => members.map(({ fp, label }) => ({ fingerprint: fp, label }))),
-    params: () => inGrove((payload) => withFollowers(parts, ownParams(parts, payload))),
+    params: () => inGrove((payload) => withFollowers(parts, ownParams(parts, payload)), ownPayload(parts)),
+    ownVersion: () => inGrove((payload) => payload, ownPayload(parts)),
     peers: () => inGrove((payload) => peersOf(parts, payload)),
     rollout: (timeZone, failedParams) => rolloutOf(parts, timeZone, failedParams),
     standings: (fingerprints) => standingsOf(parts, fingerprints),
@@ -292,14 +295,22 @@ async function execute(
   }
 }
 
+// i[impl library.status]
+/** A read that fails is a problem in the answer, because the status is where an operator looks for it. */
 function statusOf(parts: ControlSources): GroveStatus {
   const snapshot = parts.system.supervisor.getSnapshot();
   const { standing } = snapshot.context;
   const own_fp = parts.ownFingerprint;
-  const problems: readonly Problem[] = findProblems(parts);
-  const payload = currentPayload(parts);
+  const problems = [...findProblems(parts)];
+  const unlessUnreadable = <Value>(read: () => Value) =>
+    whenStoreFails<Value | undefined>(read, (error) => {
+      problems.push(...readFailure(problems, parts, error));
+      return undefined;
+    });
+  const payload = unlessUnreadable(() => currentPayload(parts));
   const state = stateOf(parts);
   if (standing === null || payload === null) return { is_member: false, state, own_fp, problems };
+  const advice = failureOf(snapshot) === null ? unlessUnreadable(() => findAdvice(parts)) : null;
   return {
     is_member: true,
     state,
@@ -310,13 +321,13 @@ function statusOf(parts: ControlSources): GroveStatus {
     current_seq: standing.version.seq,
     payload_hash: standing.version.hash,
     created_at: standing.createdAt,
-    members_count: payload.members.length,
-    params_count: new Set(allValues(payload).map(({ name }) => name)).size,
+    members_count: standing.members.length,
+    params_count: new Set(payload && allValues(payload).map(({ name }) => name)).size,
     connected_peers: connectedPeers(parts).size,
     was_dialled: wasDialled(parts),
     problems,
-    advice: failureOf(snapshot) === null ? findAdvice(parts) : [],
-    room: roomLeft(payload),
+    advice: advice ?? [],
+    ...(payload && { room: roomLeft(payload) }),
   };
 }
 

@@ -17,7 +17,6 @@ import {
   unknownParts,
   valuesOf,
 } from '../../protocol/index.ts';
-import { StoreError } from '../../store/index.ts';
 import { type ControlSources, completeSources } from '../control/control-sources.ts';
 import { signersProblems } from '../control/grove-signers.ts';
 import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
@@ -33,30 +32,46 @@ import { noLinks } from './reach.ts';
 import { removalProblems } from './removals.ts';
 import { reportedProblems } from './reported-problems.ts';
 import { lackingSources } from './source-copies.ts';
-import { storageProblems } from './storage.ts';
+import { damageProblems, storageProblems } from './storage.ts';
 
 // i[impl daemon.problems]
 export function findProblems(given: ControlSources): readonly Problem[] {
   const failed = nodeFailed(given.system);
-  if (failed === null) return problemsOfParts(given);
-  const others = whenStoreFails(
-    () => problemsOfParts(given),
-    (error) => [problemOf('store-unreadable', { part: 'the database', error })],
+  const problems = failed === null ? [] : [failed];
+  return whenStoreFails(
+    () => addProblemsOfParts(given, problems),
+    (error) => [...problems, ...readFailure(problems, given, error)],
   );
-  return [failed, ...others];
 }
 
-function problemsOfParts(given: ControlSources): readonly Problem[] {
+/** The problem of a read that has just failed, unless `problems` already says that the database cannot be read. */
+export function readFailure(
+  problems: readonly Problem[],
+  given: ControlSources,
+  error: string,
+): readonly Problem[] {
+  if (problems.some(({ code }) => code === 'store-damaged' || code === 'store-unreadable')) return [];
+  const [damaged] = damageProblems(completeSources(given));
+  return [damaged ?? problemOf('store-unreadable', { part: 'the database', error })];
+}
+
+/** Adds to the caller's list, so that a read that fails does not lose the problems that were found before it. */
+function addProblemsOfParts(given: ControlSources, problems: Problem[]): readonly Problem[] {
   const parts = completeSources(given);
   const { system, loopbackOnly } = parts;
   const snapshot = system.supervisor.getSnapshot();
   const { standing, degraded } = snapshot.context;
   const { links } = noticesOf(system.supervisor.system).links;
-  const problems: Problem[] = [];
-  const [parked, evidence] = waiting(parts, problems);
 
   if (loopbackOnly) problems.push(problemOf('loopback-only'));
   problems.push(...storageProblems(parts));
+  const [parked, evidence] = whenStoreFails<[readonly ParkedPayload[], readonly ForkEvidence[]]>(
+    () => [parts.store.parked(), parts.store.forkEvidence()],
+    (error) => {
+      problems.push(...readFailure(problems, parts, error));
+      return [[], []];
+    },
+  );
   if (degraded !== null) problems.push(problemOf('store-degraded', degraded));
   if (snapshot.matches('revoked') || snapshot.matches('removed')) problems.push(problemOf('revoked'));
   if (snapshot.matches({ member: { following: 'suspectedRevoked' } }))
@@ -220,20 +235,6 @@ function isForkFresh(
 ): boolean {
   const since = clock.now() - forkShownMs;
   return evidence.some(({ seq, seenAt }) => seq >= currentSeq || (parseTimestamp(seenAt) ?? 0) >= since);
-}
-
-/** The parked payloads. An unreadable store is reported as a problem of its own. */
-function waiting(
-  { store }: ControlSources,
-  problems: Problem[],
-): readonly [readonly ParkedPayload[], readonly ForkEvidence[]] {
-  try {
-    return [store.parked(), store.forkEvidence()];
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    problems.push(problemOf('store-unreadable', { part: 'the database', error: error.message }));
-    return [[], []];
-  }
 }
 
 // i[impl daemon.damage]

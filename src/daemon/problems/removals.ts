@@ -2,7 +2,6 @@
 
 import type { Problem } from '../../operator/index.ts';
 import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
-import { StoreError } from '../../store/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
 import { keptRecoveryKey } from '../control/kept-recovery-key.ts';
@@ -15,17 +14,12 @@ export function removalProblems(parts: ControlSources): readonly Problem[] {
     revocationVoices: revocationReporters,
   } = parts.system.supervisor.getSnapshot().context;
   const replaced = revocationReporters.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
-  try {
-    const leads = standing?.role === 'leader' && !revoked;
-    return [
-      ...removedLeader(parts),
-      ...(leads ? [...replaced, ...removedKeys(parts), ...recoveryKeyNeeded(parts)] : []),
-      ...keyOnNode(parts, leads),
-    ];
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    return [problemOf('store-unreadable', { part: 'the keys of former leaders', error: error.message })];
-  }
+  const leads = standing?.role === 'leader' && !revoked;
+  return [
+    ...removedLeader(parts),
+    ...(leads ? [...replaced, ...removedKeys(parts), ...recoveryKeyNeeded(parts)] : []),
+    ...keyOnNode(parts, leads),
+  ];
 }
 
 // g[impl terms.key-place]

@@ -22,9 +22,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   const { system, store, clock } = parts;
   const { standing, revoked, rejoinRoute = null } = system.supervisor.getSnapshot().context;
   const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
-  const problems: Problem[] = [];
-  if (damage !== null)
-    problems.push(problemOf('store-damaged', damage, { leads: standing?.role === 'leader' }));
+  const problems = [...damageProblems(parts)];
   if (disk !== null) problems.push(problemOf(`disk-${disk}`, unwritable));
   if (access === 'denied') problems.push(problemOf('store-denied', unwritable ?? ''));
   if (access === 'unreadable')
@@ -71,6 +69,17 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
       problemOf('store-healed', factsOf(healing), { label, id: healing.id }),
     ),
   ];
+}
+
+// g[impl healing.leader]
+/** A restore loses a leader's newest versions, so it is advised only after a check of the database has failed too. */
+export function damageProblems({ system, store }: ControlSources): readonly Problem[] {
+  const { damage, isUnchecked } = store.care.condition();
+  if (damage === null) return [];
+  const leads = system.standing?.role === 'leader';
+  if (!leads || isUnchecked !== true) return [problemOf('store-damaged', damage, { leads })];
+  const error = 'the error may pass, and the node checks every page within seconds';
+  return [problemOf('store-unreadable', { part: 'the database', error })];
 }
 
 function membersWithoutRecord(parts: ControlSources): readonly string[] {

@@ -88,6 +88,7 @@ export class HealingStore implements StoreCare {
   #damage: string | null = null;
   /** The damage is inside a row, where a check of the pages does not find it. */
   #isRowDamaged = false;
+  #isUnchecked = false;
   /** Since when the database is damaged or unreadable. */
   #failingSinceMs: number | null = null;
   #canRecoverLost = false;
@@ -157,7 +158,13 @@ export class HealingStore implements StoreCare {
       this.#lacksInodes || (unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full');
     const disk = isFull ? 'full' : unwritable && 'read-only';
     const unrecorded = disk === null && this.#damage === null ? this.#keeper.failure : null;
-    return { ...known, disk, ...(unrecorded !== null && { unrecorded }) };
+    const isUnchecked = this.#damage !== null && this.#isUnchecked;
+    return {
+      ...known,
+      disk,
+      ...(unrecorded !== null && { unrecorded }),
+      ...(isUnchecked && { isUnchecked }),
+    };
   };
 
   readonly watch: StoreCare['watch'] = (tell) => {
@@ -329,6 +336,7 @@ export class HealingStore implements StoreCare {
     if (mayBeDamage(error)) {
       this.#damage = causeOf(error);
       this.#isRowDamaged = error.details.reason === undefined;
+      this.#isUnchecked = !this.#isRowDamaged;
       // Check again soon: a passing check clears the damage after a transient disk error.
       if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
     } else if (!this.#isDiskFull) {
@@ -403,6 +411,7 @@ export class HealingStore implements StoreCare {
     if (this.#damage === null) this.#checkpoint();
     const found = this.#guarded(() => findDamage(directory));
     if (found !== undefined) this.#damage = found;
+    this.#isUnchecked = false;
     this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
     this.#checkedMs = nowMs;
     // A leader keeps running with damage, which may be a transient read error. The pause between checks doubles.
